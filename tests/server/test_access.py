@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import hashlib
 import json
 import time
 from collections.abc import Callable
@@ -16,6 +17,7 @@ from joserfc.jwk import KeySet, OctKey, OKPKey
 
 from tests.server.conftest import JWT_SECRET, bearer, body_of, check_proof, client_of, make_record, token
 from tests.server.test_ledger_api import problem
+from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.ledger import DatasetEntry
 from zkp_nb.server import Settings, create_app
 from zkp_nb.server.auth import key_name, new_api_key
@@ -275,13 +277,21 @@ async def test_the_audit_log_tells_and_shows_changes(app: FastAPI) -> None:
         actions = [each["event"]["action"] for each in events]
         assert actions == ["node started", "entry appended", "authentication refused", "role missing"]
         state = app.state.node.state
-        assert state.check_audit() == 4
+        assert [*broken_links(state)] == []
         with state._database.writing() as connection:
             connection.execute(
                 "UPDATE audit SET event = replace(event, 'refused', 'granted') WHERE number = 2"
             )
-        with pytest.raises(Exception, match="changed at event 2"):
-            state.check_audit()
+        assert next(broken_links(state)) == 2
+
+
+def broken_links(state):
+    """The numbers of the audit events whose stored hash is not that of the chain."""
+    chain = b""
+    for number, event in enumerate(state.audit_events(0, 100)):
+        chain = hashlib.sha256(chain + canonical_json(event.event)).digest()
+        if (event.number, event.chain) != (number, chain):
+            yield number
 
 
 async def test_metrics_and_cluster_status(app: FastAPI) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from zkp_nb.circuits.naming import fenced, is_plain, poses, spelled
@@ -56,6 +56,11 @@ def listed(words: Iterable[str], last: str = "and") -> str:
     """`a`, `a and b`, `a, b and c`."""
     *head, tail = list(words)
     return f"{', '.join(head)} {last} {tail}" if head else tail
+
+
+def first_few(words: Sequence[str], limit: int) -> list[str]:
+    """At most that many words, followed by `12 more` if there are others."""
+    return [*words[:limit], f"{len(words) - limit:,} more"] if len(words) > limit else [*words]
 
 
 def count_of(number: int, noun: str) -> str:

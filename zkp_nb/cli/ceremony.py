@@ -6,7 +6,7 @@ from pathlib import Path
 
 import click
 
-from zkp_nb.cli.output import project_option, quiet_option, say
+from zkp_nb.cli.output import largest_rows_option, project_option, quiet_option, say
 from zkp_nb.cli.setup import say_what_changes
 
 _file = click.argument("file", type=click.Path(path_type=Path))
@@ -27,13 +27,7 @@ def ceremony() -> None:
 @ceremony.command()
 @_file
 @_name
-@click.option(
-    "--rows",
-    type=click.IntRange(min=1),
-    default=1_000_000,
-    show_default=True,
-    help="Rows of the largest table to support.",
-)
+@largest_rows_option
 @click.option(
     "--ptau",
     type=click.Path(path_type=Path),

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from zkp_nb.cli.output import say, tell
-from zkp_nb.notebook.views.words import SHAPES, origin_words, seconds
+from zkp_nb.notebook.views.words import SHAPES, grade_of, origin_words, seconds
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project import Project
@@ -25,7 +25,7 @@ def table_name(file: Path) -> str:
 
 
 def print_receipt(receipt: Receipt) -> None:
-    tell(SHAPES["weak" if receipt.weaknesses else receipt.status], str(receipt))
+    tell(SHAPES[grade_of(receipt)], str(receipt))
     for note in (*receipt.weaknesses, *receipt.disclosed.withheld, *receipt.disclosed.warnings):
         say(f"  {note}")
     for label, value in (

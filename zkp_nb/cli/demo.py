@@ -112,7 +112,7 @@ class _Demo:
 
     def _commit(self) -> None:
         self._title("Commit", "Every flight that left New York City in 2013. Others see commitments only.")
-        with self._progress() as progress:
+        with progress_bar() as progress:
             dataset = self._project.commit(self._flights, "flights", progress=progress)
         self._say(dataset.receipt)
         self._print(f"setup: {origin_words(dataset.receipt.origin)}", indent=4)
@@ -140,7 +140,7 @@ class _Demo:
         parents: list[pd.DataFrame] | None = None,
         others: dict[str, pd.DataFrame] | None = None,
     ) -> None:
-        with self._progress() as progress:
+        with progress_bar() as progress:
             for other, part in (others or {}).items():
                 self._project.commit(part, other, progress=progress)
             receipt = self._project.prove(frame, wanted, name=name, parents=parents or (), progress=progress)
@@ -276,11 +276,6 @@ class _Demo:
         blank = " " * indent
         lines = textwrap.fill(text, width, initial_indent=blank, subsequent_indent=f"{blank}  ")
         self._console.print(lines, markup=False)
-
-    @contextlib.contextmanager
-    def _progress(self) -> Iterator[Any]:
-        with progress_bar() as progress:
-            yield progress
 
 
 def _timed(path: Path, verifier: Verifier) -> tuple[Verdict, float]:

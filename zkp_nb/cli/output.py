@@ -23,6 +23,13 @@ project_option = click.option(
     show_default=True,
     help="Folder with the vault and the ledger.",
 )
+largest_rows_option = click.option(
+    "--rows",
+    type=click.IntRange(min=1),
+    default=1_000_000,
+    show_default=True,
+    help="Rows of the largest table to support.",
+)
 quiet_option = click.option("-q", "--quiet", is_flag=True, help="Show no progress bar.")
 
 

@@ -11,7 +11,7 @@ from typing import Final
 import click
 
 from zkp_nb.cli.common import open_project
-from zkp_nb.cli.output import data_file, project_option, quiet_option, say, tell
+from zkp_nb.cli.output import data_file, largest_rows_option, project_option, quiet_option, say, tell
 from zkp_nb.cli.reading import FileOptions, file_options
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.views.words import origin_words
@@ -25,13 +25,7 @@ def setup() -> None:
 
 
 @setup.command()
-@click.option(
-    "--rows",
-    type=click.IntRange(min=1),
-    default=1_000_000,
-    show_default=True,
-    help="Rows of the largest table to support.",
-)
+@largest_rows_option
 @click.option(
     "--from",
     "source",
@@ -166,7 +160,7 @@ def say_what_changes(srs_id: str | None, folder: Path) -> None:
 
 def _offer_redo(srs_id: str, folder: Path) -> None:
     from zkp_nb.circuits.naming import fenced
-    from zkp_nb.circuits.wording import listed
+    from zkp_nb.circuits.wording import first_few, listed
     from zkp_nb.proving.project import is_project
     from zkp_nb.proving.project.setup_change import under_other_setups
 
@@ -176,6 +170,5 @@ def _offer_redo(srs_id: str, folder: Path) -> None:
             with closing(open_project(folder)) as project:
                 names = [*map(fenced, under_other_setups(project, srs_id))]
     if names:
-        more = [f"{len(names) - _SHOWN:,} more"] if len(names) > _SHOWN else []
-        say(f"In {folder}, the receipts about {listed([*names[:_SHOWN], *more])} are under another setup.")
+        say(f"In {folder}, the receipts about {listed(first_few(names, _SHOWN))} are under another setup.")
         say("To redo them, run your notebook or script again. For tables in files: zkp setup redo FILE...")

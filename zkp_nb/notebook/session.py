@@ -34,7 +34,7 @@ from zkp_nb.notebook.derivations import forget_layouts, from_code, remember_layo
 from zkp_nb.notebook.shell import cells, current_shell, is_cell, script_arguments, variables
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.sql.running import Queried, queried
-from zkp_nb.notebook.versions import Tracking, is_followed
+from zkp_nb.notebook.versions import is_followed
 from zkp_nb.notebook.views.graph import Graph, graph_of
 from zkp_nb.notebook.views.graphview import GraphView
 from zkp_nb.progress import Progress, progress_bar
@@ -53,6 +53,7 @@ from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import AnyReceipt
 
 if TYPE_CHECKING:
+    from zkp_nb.notebook.tracking import Tracker
     from zkp_nb.proving import Prover
     from zkp_nb.proving.project.derivations import Derivation
 
@@ -69,7 +70,7 @@ _SPLITS: Final = ("train", "test", "validation")
 
 _MAKES_VARIABLES: Final = re.compile(r"\b(globals|locals|vars|exec|setattr)\(")
 
-tracking: Tracking | None = None
+tracking: Tracker | None = None
 """The tracker of this session, set by `tracking.tracker`; None until tracking is first used."""
 
 _opening = threading.Lock()

@@ -10,7 +10,7 @@ from typing import Any, Final, NamedTuple
 import numpy as np
 import pyarrow as pa
 
-from zkp_nb.notebook.code.lineage import statements_of
+from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.notebook.versions import is_followed
 from zkp_nb.table.frames import is_series
 

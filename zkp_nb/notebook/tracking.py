@@ -36,6 +36,7 @@ from zkp_nb.progress import Progress
 from zkp_nb.proving.project.parent_resolution import Tracked
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_labelled_series
+from zkp_nb.util.graphs import reachable
 from zkp_nb.util.text import printable
 
 
@@ -57,13 +58,6 @@ class TrackingStatus:
         )
         lines = [f"Tracking is {'on' if self.on else 'off'}: {done or 'no frame seen yet'}."]
         return "\n".join([*lines, *map(printable, self.troubles)])
-
-
-@dataclass(frozen=True)
-class _Seen:
-    """The frame that a variable held at the last scan. The reference is weak, so that the frame can be freed."""
-
-    frame: weakref.ref[Any]
 
 
 _NONE: Final = frozenset[Version]()
@@ -97,7 +91,8 @@ class Tracker:
 
     def __init__(self, shell: Any) -> None:
         self._shell = shell
-        self._seen: dict[str, _Seen] = {}
+        # The frame of each variable at the last scan. References are weak, so that frames can be freed.
+        self._seen: dict[str, weakref.ref[Any]] = {}
         self._values: dict[str, frozenset[Version]] = {}
         self._versions: dict[bytes, Version] = {}
         self._held: dict[int, Held] = {}
@@ -267,7 +262,7 @@ class Tracker:
         return [
             name
             for name, seen in self._seen.items()
-            if seen.frame() is frames.get(name) and digests.get(name) not in self._versions
+            if seen() is frames.get(name) and digests.get(name) not in self._versions
         ]
 
     def _look(
@@ -331,7 +326,7 @@ class Tracker:
 
     def _is_same(self, name: str, frame: object | None) -> bool:
         """Whether a variable holds the same object as at the last scan."""
-        return frame is not None and name in self._seen and self._seen[name].frame() is frame
+        return frame is not None and name in self._seen and self._seen[name]() is frame
 
     def _take(
         self,
@@ -344,7 +339,7 @@ class Tracker:
     ) -> frozenset[Version]:
         """Records a frame, and returns what its children take as parents: its version, or else its own sources."""
         if digest is None:
-            self._seen[name] = _Seen(weakref.ref(frame))
+            self._seen[name] = weakref.ref(frame)
             return sources
         if (earlier := self._versions.get(digest)) and earlier.optional and earlier.dataset is None:
             self._versions.pop(digest, None)  # other frames may depend on this content now, so it cannot wait
@@ -355,7 +350,7 @@ class Tracker:
                 digest, Version(name if session.is_written_name(name) else "data", digest)
             )
             self._worker.put(self._job(look, version, name, frame, sources, made))
-        self._seen[name] = _Seen(weakref.ref(frame))
+        self._seen[name] = weakref.ref(frame)
         # Code that reads a Series or an empty frame is proven from the frames behind it.
         passes_on = (is_labelled_series(frame) and bool(sources)) or not len(frame)
         content = sources if passes_on else frozenset({version})
@@ -483,18 +478,7 @@ def _says_more(made: Made | None, sources: Collection[Version], version: Version
         or version.receipt.exact
     ):
         return False
-    return made.code != version.code and version not in _with_ancestors(sources)
-
-
-def _with_ancestors(versions: Collection[Version]) -> set[Version]:
-    """The versions and all their ancestors."""
-    found, waiting = set[Version](), [*versions]
-    while waiting:
-        version = waiting.pop()
-        if version not in found:
-            found.add(version)
-            waiting += version.parents
-    return found
+    return made.code != version.code and version not in reachable(sources, lambda source: source.parents)
 
 
 def _failed_line(result: Any, user_ns: Mapping[str, Any]) -> int | None:
@@ -510,18 +494,14 @@ def _failed_line(result: Any, user_ns: Mapping[str, Any]) -> int | None:
     return None
 
 
-_tracker: Tracker | None = None
-
-
 def tracker(shell: Any) -> Tracker:
     """The tracker of a shell, made on first use."""
-    global _tracker
     shell = shell_of(shell)
-    if _tracker is None or _tracker._shell is not shell:
-        _tracker = session.tracking = Tracker(shell)
-    return _tracker
+    if session.tracking is None or session.tracking._shell is not shell:
+        session.tracking = Tracker(shell)
+    return session.tracking
 
 
 def current() -> Tracker | None:
     """The tracker of this session; None if tracking was never used."""
-    return _tracker
+    return session.tracking

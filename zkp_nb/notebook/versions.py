@@ -1,17 +1,15 @@
-"""The versions of frames that tracking records, and what the session may ask a tracker."""
+"""The versions of frames that tracking records."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Literal, Protocol
+from typing import TYPE_CHECKING, Any, Literal
 
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import is_pandas
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project.committed_tables import VariableAt
-    from zkp_nb.proving.project.parent_resolution import Tracked
     from zkp_nb.receipt import Dataset, Receipt
 
 State = Literal["pending", "proven", "asserted", "committed", "failed"]
@@ -46,21 +44,6 @@ class Version:
     variables: tuple[VariableAt, ...] = field(default=(), repr=False)
     frame: Any = field(default=None, repr=False)
     optional: bool = False
-
-
-class Tracking(Protocol):
-    """The part of `tracking.Tracker` that the session uses."""
-
-    on: bool
-    listeners: list[Callable[[], None]]
-
-    def wait(self) -> None: ...
-
-    def versions(self) -> list[Version]: ...
-
-    def version_of(self, frame: object) -> Version | str: ...
-
-    def seen(self, dataset_id: str) -> Tracked: ...
 
 
 def is_followed(value: object) -> bool:

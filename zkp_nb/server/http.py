@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import base64
 import hashlib
-from collections.abc import Awaitable, Callable, Collection
-from typing import Annotated, Any, Final
+from collections.abc import Awaitable, Callable, Collection, Iterable
+from typing import Annotated, Any, Final, TypeVar
 
 from fastapi import Depends, Header, Request
 from fastapi.responses import JSONResponse, Response
 from fastapi.security import HTTPAuthorizationCredentials, HTTPBearer
-from pydantic import BaseModel
+from pydantic import BaseModel, ValidationError
 
+from zkp_nb.errors import LedgerError
+from zkp_nb.formats.records import first_complaint
 from zkp_nb.server.auth import Caller, Role
 from zkp_nb.server.namespaces import Access
 from zkp_nb.server.node import Node
@@ -32,6 +35,8 @@ _bearer: Final = HTTPBearer(
 )
 
 Credentials = Annotated[HTTPAuthorizationCredentials | None, Depends(_bearer)]
+
+Parsed = TypeVar("Parsed")
 
 
 def node_of(request: Request) -> Node:
@@ -232,3 +237,28 @@ def created(document: BaseModel, status: int = 201) -> Response:
     """A document that must not be kept by anybody on the way."""
     content: dict[str, Any] = document.model_dump(mode="json")
     return JSONResponse(content, status, {"Cache-Control": "no-store"})
+
+
+def json_body(*models: type[BaseModel]) -> dict[str, Any]:
+    """The OpenAPI description of a body that the operation parses itself, as one of these models."""
+    references = [{"$ref": f"#/components/schemas/{model.__name__}"} for model in models]
+    schema = references[0] if len(references) == 1 else {"oneOf": references}
+    return {"requestBody": {"required": True, "content": {"application/json": {"schema": schema}}}}
+
+
+def parse_body(validate: Callable[[bytes], Parsed], body: bytes) -> Parsed:
+    """A validated JSON body. Raises `Problem` if it is malformed or invalid."""
+    try:
+        return validate(body)
+    except ValidationError as error:
+        first = error.errors(include_input=False, include_url=False)[0]
+        raise Problem(
+            "malformed" if first["type"] == "json_invalid" else "invalid", first_complaint(error)
+        ) from None
+    except LedgerError as error:
+        raise Problem("invalid", str(error)) from None
+
+
+def base64_texts(hashes: Iterable[bytes]) -> list[str]:
+    """Hashes as they are written in a document."""
+    return [base64.b64encode(digest).decode() for digest in hashes]

@@ -25,7 +25,7 @@ from zkp_nb.server.backups.scheduler import Scheduler
 from zkp_nb.server.backups.single import scheduler_for
 from zkp_nb.server.cache import Cache
 from zkp_nb.server.cluster.members import Condition, Members
-from zkp_nb.server.jobs import JobStore, Workers
+from zkp_nb.server.jobs import SqlJobs, Workers
 from zkp_nb.server.metrics import Metrics
 from zkp_nb.server.namespaces import Namespace, Namespaces
 from zkp_nb.server.quota import Quota
@@ -179,7 +179,7 @@ class Node:
         return self.storage.state
 
     @property
-    def jobs(self) -> JobStore:
+    def jobs(self) -> SqlJobs:
         """Proving jobs."""
         return self.storage.jobs
 

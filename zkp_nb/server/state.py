@@ -8,7 +8,7 @@ from __future__ import annotations
 import hashlib
 import json
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 
@@ -190,31 +190,6 @@ class SqlState:
                 (start, limit),
             ).fetchall()
         return [AuditEvent(number, json.loads(event), chain) for number, event, chain in rows]
-
-    def check_audit(self) -> int:
-        """Recompute the chain over all events.
-
-        Returns:
-            The number of events.
-
-        Raises:
-            LedgerError: one was changed or removed. Cutting off the newest is not seen here.
-        """
-        chain = b""
-        for expected, event in enumerate(self._all_events()):
-            number, content, stored = event
-            chain = hashlib.sha256(chain + content).digest()
-            if (number, chain) != (expected, stored):
-                raise LedgerError(f"The audit log was changed at event {expected}.")
-        with self._database.reading() as connection:
-            (count,) = connection.execute("SELECT count(*) FROM audit").fetchone()
-        return int(count)
-
-    def _all_events(self) -> Iterator[tuple[int, bytes, bytes]]:
-        with self._database.reading() as connection:
-            yield from connection.execute(
-                "SELECT number, CAST(event AS BLOB), CAST(chain AS BLOB) FROM audit ORDER BY number"
-            )
 
     def reserve(self, subject: str, key: str, fingerprint: bytes) -> bool | Remembered:
         now = time.time()

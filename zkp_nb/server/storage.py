@@ -15,7 +15,7 @@ from zkp_nb.formats.note import Checkpoint
 from zkp_nb.ledger.sqlite import SqliteStore
 from zkp_nb.ledger.store import LogStore
 from zkp_nb.server import optional_part
-from zkp_nb.server.jobs import JobStore, SqlJobs
+from zkp_nb.server.jobs import SqlJobs
 from zkp_nb.server.jobs.store import SCHEMA as JOBS
 from zkp_nb.server.jobs.uploads import FolderUploads
 from zkp_nb.server.settings import Settings
@@ -89,7 +89,7 @@ class Storage(NamespaceStorage):
     """
 
     directory: Directory
-    jobs: JobStore
+    jobs: SqlJobs
     coordination: Coordination | None = None
     release: Callable[[], object] = lambda: None
     replication_lag: Callable[[], int] = lambda: 0

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import math
 import tracemalloc
 from dataclasses import replace
 
@@ -285,7 +286,7 @@ def test_a_product_of_many_columns_is_small() -> None:
     """Verifiers compile programs before they look at a proof."""
     graph = Graph()
     tracemalloc.start()
-    graph.product([1 - graph.leaf("aux", at) for at in range(200)])
+    math.prod(1 - graph.leaf("aux", at) for at in range(200))
     _, peak = tracemalloc.get_traced_memory()
     tracemalloc.stop()
     assert peak < 10_000_000

@@ -22,7 +22,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Cell, SourceColumn, data_of
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.statement import DocumentModel, register
-from zkp_nb.circuits.wording import name_of, quoted, value_text
+from zkp_nb.circuits.wording import first_few, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, to_ints, wide_from_ints
 from zkp_nb.util.arrays import np
@@ -80,10 +80,9 @@ class _Rows(Fact):
                 f"{quoted(name)} = {'null' if value is None else value_text(value)}"
                 for name, value in zip(self.columns, row.values, strict=True)
             )
-            for row in self.rows[:MAX_SHOWN]
+            for row in self.rows
         ]
-        more = len(self.rows) - MAX_SHOWN
-        return "; ".join([*texts, f"{more:,} more"] if more > 0 else texts)
+        return "; ".join(first_few(texts, MAX_SHOWN))
 
 
 @register

@@ -27,7 +27,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.traits import Nulls
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
+from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 
 
@@ -101,9 +101,7 @@ class Confusion(Contingency):
         measures = [self._measured(value) for value in self.classes[:MAX_SHOWN]]
         if len(self.classes) > MAX_SHOWN:
             measures.append(f"{len(self.classes) - MAX_SHOWN:,} more classes")
-        counts = [f"{key_text(each.key)} ({each.rows:,})" for each in self.pairs[:MAX_SHOWN]]
-        if len(self.pairs) > MAX_SHOWN:
-            counts.append(f"{len(self.pairs) - MAX_SHOWN:,} more")
+        counts = first_few([f"{key_text(pair.key)} ({pair.rows:,})" for pair in self.pairs], MAX_SHOWN)
         return (
             f"In {name_of(names, self.inputs[0])}, {predicted} is {label} in {right:,} of the {rows:,} rows"
             f"{' that have both' if missing else ''}: accuracy {percent_of(right, rows)}; "
@@ -163,9 +161,7 @@ class ChiSquared(Contingency):
 
     def sentence(self, names: Mapping[str, str]) -> str:
         first, second = map(quoted, self.columns)
-        counts = [f"{key_text(each.key)} ({each.rows:,})" for each in self.pairs[:MAX_SHOWN]]
-        if len(self.pairs) > MAX_SHOWN:
-            counts.append(f"{len(self.pairs) - MAX_SHOWN:,} more")
+        counts = first_few([f"{key_text(pair.key)} ({pair.rows:,})" for pair in self.pairs], MAX_SHOWN)
         rows = sum(each.rows for each in self.complete)
         return (
             f"Pearson's chi-squared of {first} and {second} in {name_of(names, self.inputs[0])} is "

@@ -187,13 +187,6 @@ class Graph:
             powers.append(powers[-1] * base)
         return powers[:count]
 
-    def product(self, factors: list[Expr]) -> Expr:
-        """The product from left to right; the empty product is 1."""
-        result = self.leaf("c", 1)
-        for factor in factors:
-            result = result * factor
-        return result
-
     def _two(self, kind: Kind, a: Expr, b: Expr) -> Expr:
         key = (kind, a, b)  # expressions are compared by identity
         known = self._binary.get(key)

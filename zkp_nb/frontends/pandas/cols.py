@@ -315,6 +315,19 @@ def case(branches: Sequence[tuple[Col, Col]], otherwise: Col) -> Col:
     return replace(found, expr=call("case", *args, last.expr))
 
 
+def where_present(col: Col, value: Col) -> Col:
+    """A value in the rows where the column has one, and null in the others."""
+    return case([(not_null(col), value)], constant(None))
+
+
+def shifted(col: Col, lag: Callable[[Expr], Expr], fill_value: Any) -> Col:
+    """The values of other rows, which `lag` reads, and `fill_value` where there is no such row."""
+    found, fill = col.moved(lag(col.expr), nullable=True), constant(fill_value)
+    if fill_value is None or not col.nullable:
+        return filled(found, fill)
+    return case([(is_null(Col(lag(constant(1).expr))), fill)], found)
+
+
 def filled(col: Col, value: Col) -> Col:
     """The column with a value in place of its nulls."""
     if not col.nullable or value.expr == NULL:

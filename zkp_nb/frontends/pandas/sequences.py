@@ -25,25 +25,16 @@ def _framed(table: Table, frame: tuple[int | None, int | None]) -> Over:
     return Over(measure, table.rows.order, c.opaque("Labels in a moving window are not supported."), False)
 
 
-def _where_present(col: Col, value: Col) -> Col:
-    return c.case([(c.not_null(col), value)], constant(None))
-
-
 def _cumulative(function: str, table: Table, col: Col) -> Col:
     col = c.number(col) if function == "sum" else col
-    return _where_present(col, _framed(table, (None, 0)).of(function, col, col.kind))
+    return c.where_present(col, _framed(table, (None, 0)).of(function, col, col.kind))
 
 
 def _shift(table: Table, col: Col, periods: int = 1, fill_value: Any = None) -> Col:
     def lag(expr: Expr) -> Expr:
         return table.rows.window("lag", expr, table.partition_keys, order=table.rows.order, offset=periods)
 
-    if not periods:
-        return col
-    found, fill = col.moved(lag(col.expr), nullable=True), constant(fill_value)
-    if fill_value is None or not col.nullable:
-        return c.filled(found, fill)
-    return c.case([(c.is_null(Col(lag(constant(1).expr))), fill)], found)
+    return c.shifted(col, lag, fill_value) if periods else col
 
 
 def _pct_change(
@@ -65,7 +56,7 @@ def _interpolate(table: Table, col: Col, method: str = "linear", limit_direction
         return col
     here = table.places()
     (x0, x1), (y0, y1) = (
-        [_fill(it, table, each) for it in (True, False)] for each in (_where_present(col, here), col)
+        [_fill(it, table, each) for it in (True, False)] for each in (c.where_present(col, here), col)
     )
     between = a.add(y0, a.divide(a.multiply(a.subtract(y1, y0), a.subtract(here, x0)), a.subtract(x1, x0)))
     return reduce(
@@ -95,7 +86,7 @@ def _rank(
     if pct:
         total = "nunique" if method == "dense" else "count" if na_option == "keep" else "size"
         found = a.divide(found, reduced(total, table.over(), col))
-    return _where_present(col, found) if na_option == "keep" else found
+    return c.where_present(col, found) if na_option == "keep" else found
 
 
 SEQUENTIAL: Final[dict[str, Callable[..., Col]]] = {
@@ -126,7 +117,7 @@ def _across(name: str, cols: list[Col], periods: int = 1) -> list[Col]:
             ]
         case "cumsum":
             zeros = [c.filled(c.number(each), constant(0)) for each in cols]
-            return [_where_present(each, reduce(a.add, zeros[: at + 1])) for at, each in enumerate(cols)]
+            return [c.where_present(each, reduce(a.add, zeros[: at + 1])) for at, each in enumerate(cols)]
     return [c.opaque(f"`{name}` across columns is not supported.", "float")] * len(cols)
 
 

@@ -23,10 +23,6 @@ def _integer(expr: Any) -> Col:
     return Col(expr, "int", nullable=False)
 
 
-def _where_present(col: Col, value: Col) -> Col:
-    return c.case([(c.not_null(col), value)], _NULL)
-
-
 # -- aggregates ---------------------------------------------------------------------------------------
 
 
@@ -85,18 +81,12 @@ def _cumulative(name: str, series: Series, *, reverse: bool = False) -> Col:
     if name == "count":
         return _integer(over.measure("count", series.col.expr))
     col = c.number(series.col) if name == "sum" else series.col
-    return _where_present(col, over.of(name, col, col.kind))
+    return c.where_present(col, over.of(name, col, col.kind))
 
 
 def _shift(series: Series, n: int = 1, *, fill_value: Any = None) -> Col:
-    col = series.col
-    if not n:
-        return col
-    found = col.moved(series.window("lag", col.expr, order=series.order, offset=n), nullable=True)
-    if fill_value is None or not col.nullable:
-        return c.filled(found, constant(fill_value))
-    outside = c.is_null(Col(series.window("lag", _ONE.expr, order=series.order, offset=n)))
-    return c.case([(outside, constant(fill_value))], found)
+    lag = partial(series.window, "lag", order=series.order, offset=n)
+    return c.shifted(series.col, lag, fill_value) if n else series.col
 
 
 def _fill(series: Series, limit: int | None = None, *, forward: bool) -> Col:
@@ -134,7 +124,7 @@ def _rank(series: Series, method: str = "average", *, descending: bool = False) 
     if method in ("average", "max"):
         others = a.subtract(_integer(series.window("count", None, [col.expr])), _ONE)
         found = a.add(found, others if method == "max" else a.divide(others, constant(2)))
-    return _where_present(col, found)
+    return c.where_present(col, found)
 
 
 def _rolling(

@@ -9,6 +9,9 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Final, NamedTuple
 
+from zkp_nb.frontends.python.files import statements_of
+from zkp_nb.util.graphs import reachable
+
 _CHANGES_OWNER: Final = re.compile(
     "add|append|clear|discard|drop_in_place|extend|fill|fit|insert.*|partial_fit|set_params|partition|pop.*|put|remove|replace_column"
     "|resize|reverse|scatter|setdefault|sort|subtract|.*update"
@@ -41,17 +44,13 @@ class Statement:
 
 
 @lru_cache(maxsize=4096)
-def statements_of(cell: str) -> tuple[Statement, ...]:
+def analyzed_statements(cell: str) -> tuple[Statement, ...]:
     """The statements of a cell; none if it cannot be parsed."""
-    try:
-        body = ast.parse(cell).body
-    except (SyntaxError, ValueError, RecursionError):
-        return ()
     return tuple(
         Statement(
             each, frozenset(_reads(each)), frozenset(_writes(each)), frozenset(_changed(each)), _defines(each)
         )
-        for each in body
+        for each in statements_of(cell)
     )
 
 
@@ -91,12 +90,7 @@ def _is_lambda(statement: Statement) -> bool:
 
 def _with_bodies(names: Collection[str], bodies: Mapping[str, set[str]]) -> set[str]:
     """The names, and the globals of the functions among them, which are read when these are called."""
-    found, waiting = set[str](), [*names]
-    while waiting:
-        if (name := waiting.pop()) not in found:
-            found.add(name)
-            waiting += bodies.get(name, ())
-    return found
+    return reachable(names, lambda name: bodies.get(name, ()))
 
 
 def _defines(statement: ast.stmt) -> bool:

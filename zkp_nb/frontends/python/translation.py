@@ -14,7 +14,7 @@ from zkp_nb.formats.plan.expressions import Expr, Unsupported
 from zkp_nb.frontends.python.evaluator import Evaluator, Site
 from zkp_nb.frontends.python.interpreter import Interpreter
 from zkp_nb.frontends.python.libraries import stand_in
-from zkp_nb.frontends.python.slicing import Moment, Statement, needed, statements_of
+from zkp_nb.frontends.python.slicing import Moment, Statement, analyzed_statements, needed
 from zkp_nb.frontends.symbolic import CONTEXT, Context, Result, Source, Symbolic
 
 _GUESSES: Final = ((), (False,), (True, False), (False, False))
@@ -106,7 +106,7 @@ class _Run:
         self._history: list[tuple[Moment, Statement]] = [
             (moment, each)
             for number, cell in enumerate(code.cells, 1)
-            for each in statements_of(cell)
+            for each in analyzed_statements(cell)
             if (moment := Moment(number, each.node.lineno)) < code.until
         ]
         self._bound: dict[str, tuple[str, Symbolic, Result | None]] = {}
@@ -118,7 +118,7 @@ class _Run:
         context = Context(labels, add_source, self._real_of, self._variable, guess, self._code.published)
         token = CONTEXT.set(context)
         try:
-            (last,) = statements_of(expression)
+            (last,) = analyzed_statements(expression)
             assert isinstance(last.node, ast.Expr)
             self._follow(last)
             value = self._evaluator.value(last.node.value, self.interpreter.globals)

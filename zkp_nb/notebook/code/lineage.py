@@ -15,6 +15,9 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final, Literal
 
+from zkp_nb.frontends.python.files import statements_of
+from zkp_nb.util.graphs import reachable
+
 Moment = Literal["before", "after"]
 Ref = tuple[str, Moment]
 """A variable's value before or after the cell."""
@@ -88,14 +91,6 @@ def read_statements(
         yield statement, _Walk([statement], globals_of, ()).made()
 
 
-def statements_of(code: str) -> list[ast.stmt]:
-    """The statements of a cell; none if it cannot be parsed."""
-    try:
-        return ast.parse(code).body
-    except (SyntaxError, ValueError, RecursionError):
-        return []
-
-
 class _Walk:
     def __init__(
         self,
@@ -148,13 +143,7 @@ class _Walk:
             for name, line in self._reads.items()
             if any(it.lineno <= line <= (it.end_lineno or 0) for it in calls)
         )
-        seen: set[str] = set()
-        while names:
-            name = names.pop()
-            if name not in seen:
-                seen.add(name)
-                names += self._globals_of(name)
-        return frozenset().union(*map(self._of, seen)) if seen else frozenset()
+        return frozenset().union(*map(self._of, reachable(names, self._globals_of)))
 
     def _write(self, name: str, sources: frozenset[Ref], statement: ast.stmt, *, edit: bool = False) -> None:
         code = ast.unparse(statement)

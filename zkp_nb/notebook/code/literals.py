@@ -20,7 +20,8 @@ from typing import Any, Final
 
 import numpy as np
 
-from zkp_nb.notebook.code.lineage import statements_of, written_by
+from zkp_nb.frontends.python.files import called_name, statements_of
+from zkp_nb.notebook.code.lineage import written_by
 from zkp_nb.notebook.code.module_constants import imported_literals
 from zkp_nb.notebook.code.written_values import date_of, duration_of, plain
 from zkp_nb.proving.disclosure.written import Spread, Written
@@ -226,16 +227,11 @@ def _bound(node: ast.AST) -> set[str]:
     return stored | {each.arg for each in ast.walk(node) if isinstance(each, ast.arg)}
 
 
-def _called(node: ast.AST) -> str:
-    function = node.func if isinstance(node, ast.Call) else None
-    return getattr(function, "attr", None) or getattr(function, "id", "")
-
-
 def _walk(node: ast.AST) -> Iterator[ast.AST]:
     """The tree without the cells that a frame is built from. The names of its columns stay."""
     yield node
     children: Iterable[ast.AST] = ast.iter_child_nodes(node)
-    if isinstance(node, ast.Call) and _called(node) in _CONSTRUCTORS:
+    if isinstance(node, ast.Call) and called_name(node) in _CONSTRUCTORS:
         given = [*node.args[:1], *(each.value for each in node.keywords if each.arg in ("data", "index"))]
         inner = [each for argument in given for each in ast.walk(argument)]
         keys = [key for each in inner if isinstance(each, ast.Dict) for key in each.keys if key is not None]
@@ -249,7 +245,7 @@ def _walk(node: ast.AST) -> Iterator[ast.AST]:
 
 def _reads_frame_columns(node: ast.AST) -> bool:
     """Whether a call in a constructor's argument calculates a column rather than lists its cells."""
-    return _called(node) in _AGGREGATES - {"len"} | _GROUPED | {
+    return called_name(node) in _AGGREGATES - {"len"} | _GROUPED | {
         "where",
         "cut",
         "clip",
@@ -266,7 +262,7 @@ def _is_container(node: ast.expr) -> bool:
         case ast.Constant(value=str(text)):
             return "\n" in text
         case ast.Call():
-            return _called(node) in ("array", "dict", "list", "zip")
+            return called_name(node) in ("array", "dict", "list", "zip")
     return isinstance(node, (ast.Dict, ast.List, ast.Tuple, ast.ListComp, ast.DictComp))
 
 
@@ -276,7 +272,7 @@ def _data_variables(node: ast.stmt) -> frozenset[str]:
     given = [
         argument
         for call in ast.walk(node)
-        if isinstance(call, ast.Call) and _called(call) in _CONSTRUCTORS
+        if isinstance(call, ast.Call) and called_name(call) in _CONSTRUCTORS
         for argument in call.args[:1]
     ]
     columns = [value for each in given if isinstance(each, ast.Dict) for value in each.values]
@@ -337,7 +333,9 @@ class _Reader:
             if (name := getattr(each, key, None))
         }
         used = {each.attr for each in self._nodes if isinstance(each, ast.Attribute)}
-        used |= {*map(_called, self._nodes)} | {each for each in literals if each in _AGGREGATES | _EXTREMES}
+        used |= {*map(called_name, self._nodes)} | {
+            each for each in literals if each in _AGGREGATES | _EXTREMES
+        }
         for text in (each for each in literals if isinstance(each, str) and _QUERY.search(each)):
             used |= {*re.findall(r"\w+(?=\s*\()|\bpivot\b", text.lower())}
         computed = [name for name in self._names - self._pure.keys() if self._may_hold_data(name)]
@@ -365,7 +363,7 @@ class _Reader:
         match node:
             case ast.FormattedValue(value=value) | ast.BinOp(ast.Constant(str()), ast.Mod(), value):
                 values = [value]
-            case ast.Call() if _called(node) in _FORMATTING:
+            case ast.Call() if called_name(node) in _FORMATTING:
                 values = [*node.args, *(keyword.value for keyword in node.keywords)]
             case _:
                 return False
@@ -426,7 +424,7 @@ class _Reader:
 
     def _is_pure(self, tree: ast.AST, own: Collection[str], pure: Collection[str]) -> bool:
         for node in ast.walk(tree):
-            if isinstance(node, ast.Call) and _called(node) not in _PURE:
+            if isinstance(node, ast.Call) and called_name(node) not in _PURE:
                 return False
             name = node.id if isinstance(node, ast.Name) else None
             is_known = name is None or name in pure or name in own or name in _PURE
@@ -449,7 +447,7 @@ class _Reader:
             if any(not self._is_frame(it) for it in each.writes & names):
                 names |= each.reads
                 nodes += ast.walk(each.node)
-        used = {getattr(each, "attr", None) or _called(each) for each in nodes}
+        used = {getattr(each, "attr", None) or called_name(each) for each in nodes}
         return any(map(self._is_frame, names)) and not used & (_AGGREGATES | _EXTREMES)
 
     def _is_one_number(self, node: ast.expr) -> bool:
@@ -461,16 +459,19 @@ class _Reader:
         if not _SCALED_BY_EXTREMES.isdisjoint(used):
             yield ""
         grouped = {
-            id(each) for call in self._nodes if _called(call) in ("agg", "over") for each in ast.walk(call)
+            id(each)
+            for call in self._nodes
+            if called_name(call) in ("agg", "over")
+            for each in ast.walk(call)
         }
         for call in (each for each in self._nodes if isinstance(each, ast.Call) and id(each) not in grouped):
             bins = [*call.args[1:2], *(each.value for each in call.keywords if each.arg == "bins")]
-            if _called(call) == "cut" and bins and self._is_one_number(bins[0]):
+            if called_name(call) == "cut" and bins and self._is_one_number(bins[0]):
                 yield ""  # bins of equal width start at the minimum and end at the maximum
-            if _called(call) not in _EXTREMES or len(call.args) > 1 or call.keywords:
+            if called_name(call) not in _EXTREMES or len(call.args) > 1 or call.keywords:
                 continue
             inner = [*ast.walk(call.args[0] if call.args else call.func)]
-            if _GROUPED.isdisjoint(map(_called, inner)):
+            if _GROUPED.isdisjoint(map(called_name, inner)):
                 said = {getattr(each, "attr", None) or getattr(each, "value", None) for each in inner}
                 yield from {each for each in said if isinstance(each, str)} - _EXTREMES or {""}
 
@@ -503,13 +504,13 @@ def _calculated(node: ast.expr, pure: Mapping[str, list[object]]) -> list[object
                     isinstance(each, (str, bytes)) for each in lefts + rights
                 )
                 found = () if repeats else (_OPERATORS[type(op)](*each) for each in pairs)
-            case ast.Call(args=given) if _called(node) == "range":
+            case ast.Call(args=given) if called_name(node) == "range":
                 found = (
                     value
                     for ends in product(*(_calculated(it, pure) for it in given))
                     for value in range(*ends)  # type: ignore[call-overload]
                 )
-            case ast.Call() if _called(node) in ("timedelta", "Timedelta"):
+            case ast.Call() if called_name(node) in ("timedelta", "Timedelta"):
                 found = [duration_of(node)]
             case ast.Call(args=[_, *_] as given) if all(isinstance(each, ast.Constant) for each in given):
                 found = [date_of(node)]

@@ -8,6 +8,7 @@ from datetime import date, datetime, timedelta
 import numpy as np
 
 from zkp_nb.formats.cells import scalars
+from zkp_nb.frontends.python.files import called_name
 
 
 def plain(value: object) -> object:
@@ -29,7 +30,7 @@ def date_of(call: ast.Call) -> date | datetime:
     Raises:
         ValueError, TypeError: the call is not one of these.
     """
-    name = call.func.attr if isinstance(call.func, ast.Attribute) else getattr(call.func, "id", "")
+    name = called_name(call)
     values = [*map(ast.literal_eval, call.args)]
     if name in ("Timestamp", "to_datetime"):
         return datetime.fromisoformat(*values)

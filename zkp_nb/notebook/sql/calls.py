@@ -15,7 +15,7 @@ from keyword import iskeyword
 from typing import Final
 
 from zkp_nb.errors import StatementError
-from zkp_nb.notebook.code.lineage import statements_of
+from zkp_nb.frontends.python.files import statements_of
 
 _RUNNING: Final = ("sql", "query", "execute")
 _MAY_RUN: Final = re.compile(r"sql|duckdb", re.IGNORECASE)

@@ -5,7 +5,7 @@ Logged steps come from the ledger, and pending ones from tracking.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from graphlib import CycleError, TopologicalSorter
@@ -14,11 +14,12 @@ from typing import TYPE_CHECKING, Final, Literal
 from zkp_nb.circuits.exactness import Chain, opens_rows, picks_rows, weakness_of
 from zkp_nb.circuits.lineage import Step, broken
 from zkp_nb.circuits.statement import Statement, parse
-from zkp_nb.circuits.wording import listed, names_of, quoted
+from zkp_nb.circuits.wording import first_few, listed, names_of, quoted
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, described, listing
 from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
+from zkp_nb.util.graphs import reachable
 from zkp_nb.util.text import printable
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import made_by, sentence_of
@@ -134,7 +135,7 @@ class Graph:
             for node in self.nodes
             if node.state == "pending" or any(each not in children for each in node.parents)
         ]
-        behind, open_ = (_reached(each, children.__getitem__) for each in (asserted, unknown))
+        behind, open_ = (reachable(each, children.__getitem__) for each in (asserted, unknown))
         return {
             node.id: "broken" if node.id in behind else "partial" if node.unlinked else "unbroken"
             for node in self.nodes
@@ -142,21 +143,11 @@ class Graph:
         }
 
 
-def _reached(starts: Iterable[str], onward: Callable[[str], Iterable[str]]) -> set[str]:
-    found, waiting = set[str](), [*starts]
-    while waiting:
-        if (each := waiting.pop()) not in found:
-            found.add(each)
-            waiting += onward(each)
-    return found
-
-
 def unlinked_words(unlinked: Sequence[str], columns: int) -> str:
     """Says which of a table's columns lack an exact chain from the sources."""
     if len(unlinked) == columns:
         return "No column has an exact chain of proofs from the sources."
-    names = [*map(quoted, unlinked[:_MAX_NAMED])]
-    names += [f"{len(unlinked) - _MAX_NAMED:,} more"] if len(unlinked) > _MAX_NAMED else []
+    names = first_few([*map(quoted, unlinked)], _MAX_NAMED)
     return f"Every column has an exact chain of proofs from the sources, except {listed(names)}."
 
 
@@ -351,6 +342,6 @@ def _around(nodes: Sequence[Node], about: str) -> list[Node]:
         for parent in node.parents:
             children.setdefault(parent, []).append(node.id)
 
-    kept = _reached([about], lambda each: by_id[each].parents if each in by_id else ())
-    kept |= _reached([about], lambda each: children.get(each, ()))
+    kept = reachable([about], lambda each: by_id[each].parents if each in by_id else ())
+    kept |= reachable([about], lambda each: children.get(each, ()))
     return [node for node in nodes if node.id in kept]

@@ -2,28 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from pathlib import Path
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any
 
 import anywidget
 import traitlets
 
 from zkp_nb.errors import ZkpError
 
+if TYPE_CHECKING:
+    from zkp_nb.notebook.views.graphview import GraphView
+
 _STATIC = Path(__file__).parent / "static"
-
-
-class GraphSource(Protocol):
-    """The part of `graphview.GraphView` that the widget uses."""
-
-    @property
-    def receipt(self) -> Callable[[int], bytes]: ...
-
-    @property
-    def watch(self) -> Callable[[Callable[[], None]], Callable[[], None]] | None: ...
-
-    def to_json(self) -> dict[str, Any]: ...
 
 
 class GraphWidget(anywidget.AnyWidget):
@@ -33,13 +23,13 @@ class GraphWidget(anywidget.AnyWidget):
     _css = _STATIC / "panel.css"
     graph: Any = traitlets.Dict().tag(sync=True)
 
-    def __init__(self, view: GraphSource) -> None:
+    def __init__(self, view: GraphView) -> None:
         super().__init__()
         self._view = view
         self._redraw()
         self.on_msg(self._asked)
         if view.watch is not None:
-            self._unwatch = view.watch(self._redraw)
+            view.watch(self._redraw)
 
     def _redraw(self) -> None:
         try:

@@ -7,12 +7,13 @@ from the frame itself: a table has the same rows as its sorted copy, but does no
 from __future__ import annotations
 
 import copy
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.ledger import Ledger
 from zkp_nb.proving.project.committed_tables import CommittedTables, VariableAt
+from zkp_nb.util.graphs import reachable
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
@@ -100,10 +101,9 @@ class Parentage:
 
     def _offspring(self, dataset_id: str) -> set[str]:
         """The table and its descendants according to the ledger."""
-        found, waiting = {dataset_id}, [dataset_id]
-        while waiting:
-            for logged in self._ledger.find(waiting.pop(), ("inputs",)):
-                new = {*logged.entry.named().get("outputs", ())} - found
-                found |= new
-                waiting += new
-        return found
+
+        def children(parent: str) -> Iterator[str]:
+            for logged in self._ledger.find(parent, ("inputs",)):
+                yield from logged.entry.named().get("outputs", ())
+
+        return reachable([dataset_id], children)

@@ -6,12 +6,21 @@ from typing import Annotated, Any
 
 from fastapi import APIRouter, Path, Query, Request
 from fastapi.responses import Response
-from pydantic import BaseModel, ConfigDict, Field, ValidationError, field_validator
+from pydantic import BaseModel, ConfigDict, Field, field_validator
 
-from zkp_nb.errors import LedgerError
-from zkp_nb.formats.records import check_time, first_complaint, is_printable
+from zkp_nb.formats.records import check_time, is_printable
 from zkp_nb.server.auth import Role, new_api_key
-from zkp_nb.server.http import FRESH, Admin, Auditor, answer_json, created, node_of, read_body
+from zkp_nb.server.http import (
+    FRESH,
+    Admin,
+    Auditor,
+    answer_json,
+    created,
+    json_body,
+    node_of,
+    parse_body,
+    read_body,
+)
 from zkp_nb.server.problems import Problem, responses
 from zkp_nb.server.state import ApiKey
 
@@ -91,29 +100,15 @@ class AuditPage(BaseModel):
     next: int | None
 
 
-_BODY = {
-    "requestBody": {
-        "required": True,
-        "content": {"application/json": {"schema": {"$ref": "#/components/schemas/KeyRequest"}}},
-    }
-}
-
-
 @router.post(
-    "/keys", status_code=201, response_model=NewKeyDocument, openapi_extra=_BODY,
+    "/keys", status_code=201, response_model=NewKeyDocument, openapi_extra=json_body(KeyRequest),
     responses=responses(400, 408, 413, 415), operation_id="createKey",
 )  # fmt: skip
 async def create_key(request: Request, caller: Admin) -> Response:
     """Make an API key. Its text is in this answer and nowhere else."""
     node = node_of(request)
     body = await read_body(request, _MAX_BODY, ["application/json"])
-    try:
-        wanted = KeyRequest.model_validate_json(body)
-    except ValidationError as error:
-        slug = "malformed" if error.errors()[0]["type"] == "json_invalid" else "invalid"
-        raise Problem(slug, first_complaint(error)) from None
-    except LedgerError as error:
-        raise Problem("invalid", str(error)) from None
+    wanted = parse_body(KeyRequest.model_validate_json, body)
     record, text = new_api_key(wanted.label, wanted.roles, caller.namespace.name, wanted.expires)
     await node.work(node.state.add_key, record)
     await node.work(

@@ -16,14 +16,33 @@ from typing import Annotated, Any, Final
 
 from fastapi import APIRouter, Depends, Header, Path, Request
 from fastapi.responses import Response, StreamingResponse
-from pydantic import BaseModel, TypeAdapter, ValidationError
+from pydantic import BaseModel, TypeAdapter
 
 from zkp_nb.errors import LedgerError, SetupError, StatementError
-from zkp_nb.formats.records import first_complaint, named_datasets
+from zkp_nb.formats.records import named_datasets
 from zkp_nb.server import tus
-from zkp_nb.server.http import FRESH, IdempotencyKey, Prover, answer_json, node_of, once, read_body
+from zkp_nb.server.http import (
+    FRESH,
+    IdempotencyKey,
+    Prover,
+    answer_json,
+    json_body,
+    node_of,
+    once,
+    parse_body,
+    read_body,
+)
 from zkp_nb.server.jobs.memory import memory_of
-from zkp_nb.server.jobs.model import OVER, AnyRequest, CommitRequest, Job, JobRequest, OpenRequest, State
+from zkp_nb.server.jobs.model import (
+    OVER,
+    AnyRequest,
+    CommitRequest,
+    Job,
+    JobRequest,
+    OpenRequest,
+    ProveRequest,
+    State,
+)
 from zkp_nb.server.namespaces import Access
 from zkp_nb.server.node import Node
 from zkp_nb.server.problems import Problem, Responses, responses
@@ -111,22 +130,7 @@ class ProverDocument(BaseModel):
 
 REQUEST: Final[TypeAdapter[AnyRequest]] = TypeAdapter(JobRequest)
 
-_BODY: Final[dict[str, Any]] = {
-    "requestBody": {
-        "required": True,
-        "content": {
-            "application/json": {
-                "schema": {
-                    "oneOf": [
-                        {"$ref": "#/components/schemas/CommitRequest"},
-                        {"$ref": "#/components/schemas/ProveRequest"},
-                        {"$ref": "#/components/schemas/OpenRequest"},
-                    ]
-                }
-            }
-        },
-    }
-}
+_BODY: Final = json_body(CommitRequest, ProveRequest, OpenRequest)
 _PIECE: Final[dict[str, Any]] = {
     "requestBody": {
         "required": True,
@@ -168,7 +172,7 @@ async def create_job(request: Request, caller: Prover, idempotency_key: Idempote
     """Submit a job. It is queued when its tables are uploaded to the addresses under its Location."""
     node = node_of(request)
     body = await read_body(request, node.settings.server.max_body_bytes, ["application/json"])
-    wanted = _parse(body)
+    wanted = parse_body(REQUEST.validate_json, body)
     name = f"{caller.owner}\n{idempotency_key}"
     # The same request under the same key is the same job, also when its first answer was lost.
     job_id = str(uuid.uuid4() if idempotency_key is None else uuid.uuid5(_NAMESPACE, name))
@@ -306,18 +310,6 @@ async def _events(node: Node, job_id: str, after: int) -> AsyncIterator[str]:
                 yield ":\n\n"
                 said = now
         await asyncio.sleep(_POLL_SECONDS)
-
-
-def _parse(body: bytes) -> AnyRequest:
-    try:
-        return REQUEST.validate_json(body)
-    except ValidationError as error:
-        first = error.errors(include_input=False, include_url=False)[0]
-        raise Problem(
-            "malformed" if first["type"] == "json_invalid" else "invalid", first_complaint(error)
-        ) from None
-    except LedgerError as error:
-        raise Problem("invalid", str(error)) from None
 
 
 def _create(node: Node, caller: Access, job_id: str, request: AnyRequest) -> tuple[int, JobDocument, str]:

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import base64
 import re
 from functools import partial
 from typing import Annotated, Final
@@ -15,7 +14,15 @@ from fastapi.responses import Response
 from pydantic import BaseModel
 
 from zkp_nb.ledger import tree
-from zkp_nb.server.http import BRIEF, Reader, answer, answer_for_ever, answer_json, node_of
+from zkp_nb.server.http import (
+    BRIEF,
+    Reader,
+    answer,
+    answer_for_ever,
+    answer_json,
+    base64_texts,
+    node_of,
+)
 from zkp_nb.server.namespaces import Namespace
 from zkp_nb.server.problems import Problem, Responses, responses
 
@@ -154,14 +161,14 @@ def _inclusion(namespace: Namespace, index: int, size: int | None) -> InclusionD
     at = _size_at(namespace, size)
     if index >= at:
         raise Problem("not-found", f"The log of {at:,} entries has no entry {index:,}.")
-    return InclusionDocument(index=index, size=at, hashes=_texts(namespace.ledger.inclusion(index, at)))
+    return InclusionDocument(index=index, size=at, hashes=base64_texts(namespace.ledger.inclusion(index, at)))
 
 
 def _consistency(namespace: Namespace, old: int, new: int | None) -> ConsistencyDocument:
     at = _size_at(namespace, new)
     if old > at:
         raise Problem("not-found", f"A log of {old:,} entries cannot begin one of {at:,}.")
-    return ConsistencyDocument(old=old, new=at, hashes=_texts(namespace.ledger.consistency(old, at)))
+    return ConsistencyDocument(old=old, new=at, hashes=base64_texts(namespace.ledger.consistency(old, at)))
 
 
 def _size_at(namespace: Namespace, size: int | None) -> int:
@@ -169,10 +176,6 @@ def _size_at(namespace: Namespace, size: int | None) -> int:
     if size is not None and size > now:
         raise Problem("not-found", f"The log has {now:,} entries; it has not had that many.")
     return now if size is None else size
-
-
-def _texts(hashes: list[bytes]) -> list[str]:
-    return [base64.b64encode(digest).decode() for digest in hashes]
 
 
 def _parse_place(place: str) -> tuple[int, int]:

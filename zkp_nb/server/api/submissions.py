@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import base64
 from collections.abc import Sequence
 from functools import partial
-from typing import Annotated, Any, Final, TypeVar
+from typing import Annotated, Final, TypeVar
 
 from fastapi import APIRouter, Request
 from fastapi.responses import Response
@@ -16,7 +15,15 @@ from zkp_nb.formats.merkle import leaf_hash
 from zkp_nb.formats.note import NoteError, decode_base64
 from zkp_nb.formats.records import DatasetEntry, Entry, ProofEntry, first_complaint
 from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, UnknownDataset
-from zkp_nb.server.http import IdempotencyKey, Submitter, node_of, once, read_body
+from zkp_nb.server.http import (
+    IdempotencyKey,
+    Submitter,
+    base64_texts,
+    json_body,
+    node_of,
+    once,
+    read_body,
+)
 from zkp_nb.server.namespaces import Access, Namespace
 from zkp_nb.server.node import Node
 from zkp_nb.server.problems import Problem, Responses, responses
@@ -88,17 +95,12 @@ class BatchAccepted(BaseModel):
 Body = TypeVar("Body", bound=_Body)
 
 
-def _body(model: type[BaseModel]) -> dict[str, Any]:
-    schema = {"$ref": f"#/components/schemas/{model.__name__}"}
-    return {"requestBody": {"required": True, "content": {"application/json": {"schema": schema}}}}
-
-
 def _answers(model: type[BaseModel]) -> Responses:
     return responses(400, 408, 413, 415) | {200: {"model": model, "description": "It was logged before"}}
 
 
 @router.post(
-    "/entries", status_code=201, response_model=Accepted, openapi_extra=_body(Submission),
+    "/entries", status_code=201, response_model=Accepted, openapi_extra=json_body(Submission),
     operation_id="submitEntry", responses=_answers(Accepted),
 )  # fmt: skip
 async def submit(request: Request, caller: Submitter, idempotency_key: IdempotencyKey = None) -> Response:
@@ -119,7 +121,7 @@ async def submit(request: Request, caller: Submitter, idempotency_key: Idempoten
 
 
 @router.post(
-    "/batches", status_code=201, response_model=BatchAccepted, openapi_extra=_body(Batch),
+    "/batches", status_code=201, response_model=BatchAccepted, openapi_extra=json_body(Batch),
     operation_id="submitBatch", responses=_answers(BatchAccepted),
 )  # fmt: skip
 async def submit_batch(
@@ -204,9 +206,7 @@ def _verify(node: Node, namespace: Namespace, entries: Sequence[AnyEntry], key: 
 def _evidence(namespace: Namespace, accepted: Sequence[Accepted], known_size: int) -> Evidence:
     note, consistency, inclusions = namespace.ledger.evidence([each.index for each in accepted], known_size)
     return Evidence(
-        checkpoint=note.decode(), consistency=_texts(consistency), inclusions=list(map(_texts, inclusions))
+        checkpoint=note.decode(),
+        consistency=base64_texts(consistency),
+        inclusions=list(map(base64_texts, inclusions)),
     )
-
-
-def _texts(hashes: Sequence[bytes]) -> list[str]:
-    return [base64.b64encode(digest).decode() for digest in hashes]

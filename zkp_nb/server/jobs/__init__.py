@@ -1,9 +1,12 @@
-"""Proving jobs: what a queue must offer (`JobStore`), the one in a database, and the workers of a node."""
+"""Proving jobs: their queue in a database, and the workers of a node."""
 
 from __future__ import annotations
 
-from zkp_nb.server.jobs.model import Job, JobEvent, JobRequest, JobStore, State
+from zkp_nb.server.jobs.model import Job, JobEvent, JobRequest, State
 from zkp_nb.server.jobs.store import SqlJobs
 from zkp_nb.server.jobs.worker import Workers
+
+JobStore = SqlJobs
+"""Its name in earlier releases."""
 
 __all__ = ["Job", "JobEvent", "JobRequest", "JobStore", "SqlJobs", "State", "Workers"]

@@ -1,4 +1,4 @@
-"""The model of a proving job, and the interface of a job store.
+"""The model of a proving job.
 
 A job waits until its tables are uploaded, is queued, runs on a worker, and ends as succeeded, failed or
 cancelled. In every case the tables and the request with its seeds are then deleted; only public results
@@ -8,10 +8,10 @@ remain: commitments or proofs.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from io import BufferedReader
-from typing import Annotated, Any, Final, Literal, Protocol, TypeAlias
+from typing import Annotated, Any, Final, Literal, TypeAlias
 
 from pydantic import BaseModel, ConfigDict, Field, JsonValue, SecretStr, field_serializer, field_validator
 
@@ -181,89 +181,3 @@ class Claimed:
 def node_of_worker(worker: str) -> str:
     """The node of a worker, which is named "node/..."."""
     return worker.partition("/")[0]
-
-
-class JobStore(Protocol):
-    """Keeps jobs durably and hands each to one worker. Every method may raise `LedgerError`.
-
-    A worker's name is for one claim alone: who had a job and lost it can then neither end it nor put it back, even
-    where the same node has it again.
-    """
-
-    def create(self, job_id: str, owner: str, request: AnyRequest, memory: int = 0) -> Job:
-        """Keep a new job; one with this id is left as it is.
-
-        Args:
-            job_id, owner, request: the job.
-            memory: bytes that it may take.
-        """
-
-    def job(self, job_id: str) -> Job | None:
-        """The job, None where there is none."""
-
-    def jobs(self, owner: str, limit: int) -> list[Job]:
-        """The owner's newest jobs, newest first."""
-
-    def unfinished(self, owner: str) -> int:
-        """How many of the owner's jobs are not over."""
-
-    def write(self, job_id: str, number: int, offset: int, data: bytes) -> int:
-        """Add to an upload; the last piece of the last upload queues the job.
-
-        Returns:
-            The upload's new offset.
-
-        Raises:
-            Problem: "conflict" where the offset is not the upload's, or the job is not waiting, as when what was
-                uploaded before is lost, which ends it.
-        """
-
-    def cancel(self, job_id: str) -> Job | None:
-        """End the job: at once, or as soon as its worker notices."""
-
-    def events(self, job_id: str, after: int) -> list[JobEvent]:
-        """What happened after event number `after`."""
-
-    def claim(self, worker: str, free: int = UNLIMITED, most: int = UNLIMITED) -> Claimed | None:
-        """The oldest queued job, now in the hands of this worker; None where there is none, or no room for it.
-
-        Where this raises, the worker may have a job all the same, and must `release` it.
-
-        Args:
-            worker: its name.
-            free: bytes of memory that are free now. A job that needs more is waited for: were younger ones to overtake
-                it, its turn might never come.
-            most: bytes that this node can ever give to a job. One that needs more is left to other nodes.
-        """
-
-    def progress(self, job_id: str, worker: str, done: int, total: int) -> bool:
-        """Note progress. False where the work is to be given up: cancelled, or another worker's now."""
-
-    def finish(self, job_id: str, worker: str, result: Mapping[str, Any] | tuple[str, str]) -> State | None:
-        """End a job with its result, or with its error (slug, sentence). May be repeated.
-
-        Returns:
-            How it ended; None where it is no longer this worker's, and goes on without it.
-        """
-
-    def release(self, worker: str) -> int:
-        """Put what this worker has back into the queue, in good order; how many jobs that were."""
-
-    def recover(self, lost: Callable[[Collection[str]], Collection[str]]) -> int:
-        """Put the jobs of dead workers back into the queue; `MAX_ATTEMPTS` deaths end a job.
-
-        Args:
-            lost: is given the names of all that have a job, and says which of them are dead.
-
-        Returns:
-            How many jobs there were.
-        """
-
-    def tidy(self, hours: float) -> None:
-        """Cancel jobs that have waited so long for their upload, and finish what a crash has left half done."""
-
-    def backlog(self) -> tuple[dict[str, int], float]:
-        """Number of jobs by state, and the seconds for which the oldest queued one has waited."""
-
-    def close(self) -> None:
-        """Release connections."""

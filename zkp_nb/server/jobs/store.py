@@ -71,7 +71,10 @@ Nobody can take it any more, and to its owner it is still running. Whoever finds
 
 
 class SqlJobs:
-    """`JobStore` in a database.
+    """Keeps jobs in a database and hands each to one worker. Every method may raise `LedgerError`.
+
+    A worker's name is for one claim alone: who had a job and lost it can then neither end it nor put it back, even
+    where the same node has it again.
 
     No transaction waits for uploads: they may be large, and where they lie in a database themselves, they need a
     connection of their own.
@@ -87,9 +90,16 @@ class SqlJobs:
         self._clean()
 
     def close(self) -> None:
+        """Release connections."""
         self._database.close()
 
     def create(self, job_id: str, owner: str, request: AnyRequest, memory: int = 0) -> Job:
+        """Keep a new job; one with this id is left as it is.
+
+        Args:
+            job_id, owner, request: the job.
+            memory: bytes that it may take.
+        """
         with self._database.writing() as connection:
             row = connection.execute("SELECT state FROM jobs WHERE id = ?", (job_id,)).fetchone()
             if row is None:
@@ -115,11 +125,13 @@ class SqlJobs:
         return job
 
     def job(self, job_id: str) -> Job | None:
+        """The job, None where there is none."""
         with self._database.reading() as connection:
             row = connection.execute(f"SELECT {_COLUMNS} FROM jobs WHERE id = ?", (job_id,)).fetchone()
             return None if row is None else _job(connection, row)
 
     def jobs(self, owner: str, limit: int) -> list[Job]:
+        """The owner's newest jobs, newest first."""
         with self._database.reading() as connection:
             rows = connection.execute(
                 f"SELECT {_COLUMNS} FROM jobs WHERE owner = ? ORDER BY number DESC LIMIT ?", (owner, limit)
@@ -127,6 +139,7 @@ class SqlJobs:
             return [_job(connection, row) for row in rows]
 
     def unfinished(self, owner: str) -> int:
+        """How many of the owner's jobs are not over."""
         with self._database.reading() as connection:
             (count,) = connection.execute(
                 "SELECT count(*) FROM jobs WHERE owner = ? AND state IN ('waiting', 'queued', 'running')",
@@ -135,6 +148,15 @@ class SqlJobs:
         return int(count)
 
     def write(self, job_id: str, number: int, offset: int, data: bytes) -> int:
+        """Add to an upload; the last piece of the last upload queues the job.
+
+        Returns:
+            The upload's new offset.
+
+        Raises:
+            Problem: "conflict" where the offset is not the upload's, or the job is not waiting, as when what was
+                uploaded before is lost, which ends it.
+        """
         with self._database.reading() as connection:
             length, at = _upload(connection, job_id, number)
         end = offset + len(data)
@@ -158,6 +180,7 @@ class SqlJobs:
         return end
 
     def cancel(self, job_id: str) -> Job | None:
+        """End the job: at once, or as soon as its worker notices."""
         with self._database.writing() as connection:
             row = connection.execute("SELECT state FROM jobs WHERE id = ?", (job_id,)).fetchone()
             state = None if row is None else row[0]
@@ -170,6 +193,7 @@ class SqlJobs:
         return self.job(job_id)
 
     def events(self, job_id: str, after: int) -> list[JobEvent]:
+        """What happened after event number `after`."""
         with self._database.reading() as connection:
             rows = connection.execute(
                 "SELECT number, name, data FROM events WHERE job = ? AND number > ? ORDER BY number",
@@ -178,6 +202,16 @@ class SqlJobs:
         return [JobEvent(number, name, json.loads(data)) for number, name, data in rows]
 
     def claim(self, worker: str, free: int = UNLIMITED, most: int = UNLIMITED) -> Claimed | None:
+        """The oldest queued job, now in the hands of this worker; None where there is none, or no room for it.
+
+        Where this raises, the worker may have a job all the same, and must `release` it.
+
+        Args:
+            worker: its name.
+            free: bytes of memory that are free now. A job that needs more is waited for: were younger ones to overtake
+                it, its turn might never come.
+            most: bytes that this node can ever give to a job. One that needs more is left to other nodes.
+        """
         with self._database.reading() as connection:  # asked for all the time, and mostly there is none
             row = connection.execute(_OLDEST, (most,)).fetchone()
             if row is None or row[2] > free:
@@ -209,6 +243,7 @@ class SqlJobs:
         )
 
     def progress(self, job_id: str, worker: str, done: int, total: int) -> bool:
+        """Note progress. False where the work is to be given up: cancelled, or another worker's now."""
         mine = "id = ? AND worker = ? AND state = 'running'"
         with self._database.reading() as connection:
             row = connection.execute(
@@ -224,6 +259,11 @@ class SqlJobs:
         return True
 
     def finish(self, job_id: str, worker: str, result: Mapping[str, Any] | tuple[str, str]) -> State | None:
+        """End a job with its result, or with its error (slug, sentence). May be repeated.
+
+        Returns:
+            How it ended; None where it is no longer this worker's, and goes on without it.
+        """
         with self._database.writing() as connection:
             row = connection.execute(
                 "SELECT state, cancelled FROM jobs WHERE id = ? AND worker = ?", (job_id, worker)
@@ -235,9 +275,11 @@ class SqlJobs:
         return self._conclude(job_id)
 
     def release(self, worker: str) -> int:
+        """Put what this worker has back into the queue, in good order; how many jobs that were."""
         return self._put_back([worker], died=False)
 
     def backlog(self) -> tuple[dict[str, int], float]:
+        """Number of jobs by state, and the seconds for which the oldest queued one has waited."""
         with self._database.reading() as connection:
             rows = connection.execute("SELECT state, count(*) FROM jobs GROUP BY state").fetchall()
             (since,) = connection.execute("SELECT min(updated) FROM jobs WHERE state = 'queued'").fetchone()
@@ -249,6 +291,14 @@ class SqlJobs:
         return counts, max(waited, 0.0)
 
     def recover(self, lost: Callable[[Collection[str]], Collection[str]]) -> int:
+        """Put the jobs of dead workers back into the queue; `MAX_ATTEMPTS` deaths end a job.
+
+        Args:
+            lost: is given the names of all that have a job, and says which of them are dead.
+
+        Returns:
+            How many jobs there were.
+        """
         # First who works, then who is dead: nobody can have come, and taken a job, in between.
         with self._database.reading() as connection:
             rows = connection.execute("SELECT worker FROM jobs WHERE state = 'running'").fetchall()
@@ -256,6 +306,7 @@ class SqlJobs:
         return self._put_back(dead, died=True) if dead else 0
 
     def tidy(self, hours: float) -> None:
+        """Cancel jobs that have waited so long for their upload, and finish what a crash has left half done."""
         with self._database.reading() as connection:
             before = _text(_now(connection) - timedelta(hours=hours))
             late = connection.execute(

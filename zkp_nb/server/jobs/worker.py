@@ -27,11 +27,11 @@ from zkp_nb.server.jobs.model import (
     UNLIMITED,
     Claimed,
     CommitRequest,
-    JobStore,
     OpenRequest,
     ProveRequest,
     node_of_worker,
 )
+from zkp_nb.server.jobs.store import SqlJobs
 from zkp_nb.server.jobs.uploads import Digested, UploadDamaged, UploadLost
 from zkp_nb.server.logs import describe, log
 from zkp_nb.server.problems import of_error
@@ -92,7 +92,7 @@ class Workers:
 
     def __init__(
         self,
-        jobs: JobStore,
+        jobs: SqlJobs,
         prover: Callable[[], Prover],
         name: str,
         count: int,

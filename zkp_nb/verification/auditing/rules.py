@@ -11,7 +11,7 @@ from typing import Final
 
 from zkp_nb.circuits.freedom import Bound, Cause
 from zkp_nb.circuits.naming import fenced
-from zkp_nb.circuits.wording import count_of, listed, name_of
+from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetEntry
@@ -394,8 +394,7 @@ def _any_of(signers: Sequence[str]) -> str:
 
 
 def _some(names: Sequence[str]) -> str:
-    more = len(names) - _SHOWN
-    return listed([*names[:_SHOWN], f"{more:,} more"] if more > 0 else names)
+    return listed(first_few(names, _SHOWN))
 
 
 def _verb(count: int, one: str, many: str) -> str:

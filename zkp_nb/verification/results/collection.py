@@ -7,7 +7,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb.circuits.statement import Statement, parse
-from zkp_nb.circuits.wording import names_of
+from zkp_nb.circuits.wording import first_few, names_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.records import DatasetRecord, ProofEntry
 from zkp_nb.verification.results.result import Result, Value, json_value
@@ -82,10 +82,8 @@ class Results:
         return hash(self._all)
 
     def __repr__(self) -> str:
-        shown = [f"{each.name}={each.value!r}" for each in self._all[:_SHOWN]]
-        return (
-            f"Results({', '.join([*shown, f'{len(self) - _SHOWN:,} more'] if len(self) > _SHOWN else shown)})"
-        )
+        shown = first_few([f"{result.name}={result.value!r}" for result in self], _SHOWN)
+        return f"Results({', '.join(shown)})"
 
     def __getitem__(self, key: str | tuple[str, ...]) -> Value:
         """Returns a value by its metric, by its metric and columns, or by its full name; see `one`."""
@@ -181,6 +179,4 @@ def _in_group(result: Result, group: Mapping[str, object]) -> bool:
 
 
 def _some(names: Iterable[str]) -> str:
-    distinct = [*dict.fromkeys(names)]
-    more = [f"{len(distinct) - _SHOWN:,} more"] if len(distinct) > _SHOWN else []
-    return ", ".join([*distinct[:_SHOWN], *more])
+    return ", ".join(first_few([*dict.fromkeys(names)], _SHOWN))
