@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from zkp_nb.circuits.decimals import decimal_number, decimal_text
-from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.statement import Records, Statement, parse
 
 
 def is_row_local(statement: Statement) -> bool:
@@ -14,8 +15,26 @@ def is_row_local(statement: Statement) -> bool:
     return all(part.row_local and part.rounding is None for part in statement.parts)
 
 
+def has_row_local_witness(statement: Statement, records: Records) -> bool:
+    """Whether its aux columns can be computed in ranges of rows. A plan commits whatever else it needs."""
+
+    def is_local(part: Statement) -> bool:
+        if not (part.is_plan and part.has_size_classes):
+            return is_row_local(part)
+        # Imported on first use: building the classes of plans takes time.
+        from zkp_nb.circuits.plans.constraints import reads_positions
+        from zkp_nb.circuits.plans.statement import PlanStatement
+
+        assert isinstance(part, PlanStatement)
+        return not reads_positions(part.cached_circuit(Builder(records)).constraints)
+
+    return all(map(is_local, statement.parts))
+
+
 def of_all_rows(statements: Sequence[Statement]) -> Statement | None:
     """What follows for a table from one statement about each of its parts; None if that is not known."""
+    if not all(is_row_local(each) and not each.witnesses for each in statements):
+        return None
     first = statements[0]
     if first.additive and all(each.kind == first.kind for each in statements):
         by_column = zip(*(each.document()["results"]["columns"] for each in statements), strict=True)
@@ -29,7 +48,7 @@ def of_all_rows(statements: Sequence[Statement]) -> Statement | None:
         return parse(document)
     first, *_ = statements = [each.in_common_with(statements) for each in statements]
     same = all(each.canonical() == first.canonical() for each in statements)
-    return first if same and is_row_local(first) and not any(part.additive for part in first.parts) else None
+    return first if same and not any(part.additive for part in first.parts) else None
 
 
 def _total(results: Sequence[Any]) -> int | str:

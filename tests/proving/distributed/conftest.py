@@ -6,6 +6,7 @@ import pytest
 from distributed import Client, LocalCluster
 
 import zkp_nb as zkp
+from zkp_nb.proving.distributed.tables import RemotePart
 
 ROWS = 45_000
 
@@ -41,3 +42,8 @@ def loans():
             "state": random.choice(["CA", "NY", "TX"], ROWS),
         }
     )
+
+
+@pytest.fixture
+def nothing_fetched(monkeypatch):
+    monkeypatch.setattr(RemotePart, "cells", property(lambda part: pytest.fail("a column was fetched")))

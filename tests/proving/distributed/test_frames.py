@@ -8,13 +8,8 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.errors import StatementFalse, TableError
 from zkp_nb.notebook import session
-from zkp_nb.proving.distributed.tables import RemotePart, RemoteTable
+from zkp_nb.proving.distributed.tables import RemoteTable
 from zkp_nb.table.streams import Stream
-
-
-@pytest.fixture
-def nothing_fetched(monkeypatch):
-    monkeypatch.setattr(RemotePart, "cells", property(lambda part: pytest.fail("a column was fetched")))
 
 
 def test_row_local_claims_about_parquet_files_fetch_no_rows(project, loans, tmp_path, nothing_fetched):

@@ -6,7 +6,7 @@ verifier never calls.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from enum import Enum, auto
 from functools import partial
@@ -28,6 +28,9 @@ if TYPE_CHECKING:
     from zkp_nb.table import Table
 
 Version: TypeAlias = Literal[1, 2]
+
+Suitable: TypeAlias = Callable[[], Iterable[int]]
+"""Gives the options of a choice with which the prover's rows can be proven, the best first."""
 
 LATEST: Final = 2
 """The version of the lowering that the prover uses."""
@@ -96,6 +99,8 @@ class Circuit:
         """The prover takes no windows, and the full width of every range check."""
         self.is_part = False
         """Whether it covers one partition. All share choices, so widths are fixed and windows have no unit or slack."""
+        self.held: Mapping[int, int] = {}
+        """If the prover has only a range of some tables' rows: how many, by the row count of the whole table."""
         self.settled_ties: tuple[int, ...] = ()
         """The numbers of the operators whose ties it proves not to matter."""
         self.has_total_order = False
@@ -124,6 +129,11 @@ class Circuit:
         if is_closed or self._is_finished:
             raise StatementError("A gadget of the plan was extended after its constraint was made.")
 
+    def check_whole(self) -> None:
+        """Refuses a gadget whose witness depends on all rows, if the prover has only a range of them."""
+        if self.held:
+            raise Unsupported("The plan cannot be evaluated on a range of rows.")
+
     def add_deferred(self) -> None:
         """Runs the deferred actions."""
         while self._deferred:
@@ -139,7 +149,7 @@ class Circuit:
         ]
         lacking = {each.rows for each in parts}.difference(committed, self.witness_types)
         for rows in sorted(lacking) if parts else [1]:
-            self.space(rows).bit(partial(integers.full, rows, 0))
+            self.space(rows).bit(partial(integers.full, self.space(rows).held, 0))
 
     def space(self, rows: int) -> Space:
         """The columns with that many rows."""
@@ -155,9 +165,14 @@ class Circuit:
             self._column = outer
 
     def choose(
-        self, options: int, pick: Callable[[], int], reveals: Reveals, subject: Subject = Subject.SIZE
-    ) -> int:
-        """A public number below `options`, which the prover picks. Every option must be sound."""
+        self, options: int, pick: Callable[[], int], reveals: Reveals, subject: Subject = Subject.SIZE,
+        suitable: Suitable | None = None,
+    ) -> int:  # fmt: skip
+        """A public number below `options`, which the prover picks. Every option must be sound.
+
+        Args:
+            suitable: for provers of ranges of rows, which must agree; by default the picked option and all greater.
+        """
         at = len(self.choices)
         chosen = pick() if self._given is None else self._given[at] if at < len(self._given) else -1
         if not 0 <= chosen < options:
@@ -172,7 +187,7 @@ class Circuit:
 
     def window_range(self, column: tuple[str, int], cells: Integers) -> tuple[int, int]:
         """The least and the greatest number that the prover's window of a committed column must hold."""
-        return int(cells.min()), int(cells.max())
+        return int(cells.min(initial=0)), int(cells.max(initial=0))
 
     def add(self, constraint: Constraint) -> None:
         """Adds a constraint; a repeated one is added once."""
@@ -225,10 +240,14 @@ class Circuit:
 
 
 class Space:
-    """All columns with one number of rows: those of committed tables, and those of one witness table."""
+    """All columns with one number of rows: those of committed tables, and those of one witness table.
+
+    Attributes:
+        held: the number of rows whose cells the prover has. No constraint depends on it.
+    """
 
     def __init__(self, circuit: Circuit, rows: int) -> None:
-        self.circuit, self.rows = circuit, rows
+        self.circuit, self.rows, self.held = circuit, rows, circuit.held.get(rows, rows)
         self._stored: dict[Term, Term] = {}
 
     def term(self, wire: Wire, low: int, high: int) -> Term:
@@ -248,7 +267,7 @@ class Space:
 
     def values(self, term: Term) -> Integers:
         """A term on every row, for the prover."""
-        return evaluate(term, self.rows, self.circuit.cells)
+        return evaluate(term, self.held, self.circuit.cells)
 
     def comparable(self, term: Term) -> Integers:
         """Like `values`, but only for comparing rows, so a committed uint64 column is not converted."""
@@ -256,7 +275,7 @@ class Space:
 
     def words(self, term: Term) -> Integers:
         """Like `values`, modulo 2^64, as uint64."""
-        return evaluate_words(term, self.rows, self.circuit.cells)
+        return evaluate_words(term, self.held, self.circuit.cells)
 
     def word(self, low: int, high: int, cells: Callable[[], Integers]) -> Term:
         """Like `wire`, for honest cells that fit int64. They are cheaper to commit, but equally unconstrained."""

@@ -157,13 +157,13 @@ class ColumnTypes:
             return None
         number = of_column(column, rows.space).number
 
-        def first_that_fits() -> int:
+        def fitting() -> Iterator[int]:
             if self._circuit.hides_magnitudes:
-                return len(options) - 1
+                return iter([len(options) - 1])
             cells = rows.values(number)
             low, high = self._circuit.window_range(_key(column), cells)
             steps = {it.step for it in options if it and (it.step == 1 or not (cells % it.step).any())}
-            return next(
+            return (
                 at
                 for at, it in enumerate(options)
                 if it is None or (it.step in steps and it.low * it.step <= low and high <= it.high * it.step)
@@ -172,7 +172,9 @@ class ColumnTypes:
         def reveals(at: int) -> Leak | None:
             return None if self._circuit.hides_magnitudes else _leak(column, options, at)
 
-        return options[self._circuit.choose(len(options), first_that_fits, reveals, Subject.WINDOW)]
+        return options[
+            self._circuit.choose(len(options), lambda: next(fitting()), reveals, Subject.WINDOW, fitting)
+        ]
 
 
 def _key(column: SourceColumn) -> tuple[str, int]:

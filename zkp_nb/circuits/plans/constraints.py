@@ -12,6 +12,7 @@ from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.terms import ONE, Form, Term, Wire, evaluate, evaluate_words, lift
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Entry, Expr
+from zkp_nb.circuits.programs.pool import POOLED_ROWS
 from zkp_nb.circuits.programs.sources import Cell, Source
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.formats.cells.encoding import Cells
@@ -173,6 +174,11 @@ def wires_of(constraint: Constraint) -> Iterator[Wire]:
     return (wire for terms in terms_in(constraint) for term in terms for wire in term.wires())
 
 
+def reads_positions(constraints: Iterable[Constraint]) -> bool:
+    """Whether any depends on where a row is."""
+    return any(wire.part in ("index", "first") for constraint in constraints for wire in wires_of(constraint))
+
+
 def rows_of(constraint: Constraint) -> int:
     """The rows of its largest space."""
     return (
@@ -209,7 +215,7 @@ def cells_of(
 
 
 class Compiler:
-    """Adds constraints to a program.
+    """Adds constraints to a program. If none `reads_positions`, its tables may be ranges of rows, for their witness.
 
     Args:
         witnesses: the witness table of each row count.
@@ -249,7 +255,7 @@ class Compiler:
             case Nonnegative(term=term, width=width, exact=exact):
                 builder.certified(weight, lambda: self._values(constraint.weight, rows))
                 arguments = source, self._term(term), width, weight, lambda: self._words(term, rows)
-                if self._plain is not None:
+                if self._plain is not None and rows <= POOLED_ROWS:
                     builder.shared_range(*arguments, exact=exact)
                 else:
                     (builder.range if exact else builder.nonnegative)(*arguments)
@@ -305,10 +311,12 @@ class Compiler:
         return source.columns[wire.column].cell(wire.part)
 
     def _values(self, term: Term, rows: int) -> Integers:
-        return evaluate(term, rows, lambda wire: cells_of(wire, self._table(wire)))
+        return evaluate(term, self._source(rows).extent.rows, lambda wire: cells_of(wire, self._table(wire)))
 
     def _words(self, term: Term, rows: int) -> Integers:
-        return evaluate_words(term, rows, lambda wire: cells_of(wire, self._table(wire), words))
+        return evaluate_words(
+            term, self._source(rows).extent.rows, lambda wire: cells_of(wire, self._table(wire), words)
+        )
 
     def _table(self, wire: Wire) -> Table | None:
         return None if wire.part in ("index", "first") else self._cell(wire).source.table

@@ -165,6 +165,8 @@ def _beyond(sign: int, *sides: tuple[Rows, Key]) -> list[Term]:
     leading, unit = [key.order[0] for _, key in sides], sides[0][0].circuit.space(1)
 
     def cells() -> Integers:
+        if unit.circuit.held:  # All ranges of rows must use the same.
+            return integers.full(1, high if sign > 0 else low)
         numbers = np.concatenate([rows.space.values(key.order[0])[rows.mask] for rows, key in sides])
         return integers.full(
             1, int(numbers.max() if sign > 0 else numbers.min()) + sign if len(numbers) else 0

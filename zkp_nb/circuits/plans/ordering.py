@@ -250,6 +250,7 @@ def require_ascending(rows: Rows, order: Order, site: Site) -> None:
     if space.rows == 1 or all(each.constant is not None for each in terms):
         site.is_open = space.rows > 1
         return
+    rows.circuit.check_whole()
     before_last, after_first = rows.where(space.first(space.rows - 1)), rows.where(1 - space.first(1))
     following = copied(terms, space, space, lambda: np.append(np.arange(1, space.rows), -1))
     rows.circuit.balance(

@@ -148,7 +148,7 @@ def _ranks(rows: Rows, target: Rows, pairs: Sequence[tuple[Term, Term]]) -> list
     """The rank of each live row and of each output row by these terms; for the prover."""
     live = rows.mask
     both = [np.concatenate([rows.values(a)[live], target.values(b)]) for a, b in pairs]
-    return np.split(integers.ranks(both, 2 * target.count), 2)
+    return np.split(integers.ranks(both, 2 * target.space.held), 2)
 
 
 def _places(
@@ -157,7 +157,7 @@ def _places(
     """The live row that each output row is."""
     rows = placement.rows
     live = np.flatnonzero(rows.mask)
-    if len(live) != target.count:
+    if len(live) != target.space.held:
         raise StatementFalse(f"The plan gives {len(live):,} rows, and the table has {target.count:,}.")
     own, given = _ranks(rows, target, pairs)
     if not np.array_equal(np.sort(own), np.sort(given)):

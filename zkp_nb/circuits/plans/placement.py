@@ -46,7 +46,9 @@ class Placement:
             search: the live row that each target row is. It is not called where the order tells that.
         """
         rows, circuit, in_order = self.rows, self.rows.circuit, self.in_order
-        places = cache(lambda: np.resize(np.flatnonzero(rows.mask), target.count)) if in_order else search
+        places = (
+            cache(lambda: np.resize(np.flatnonzero(rows.mask), target.space.held)) if in_order else search
+        )
         if circuit.proving and in_order:
             self._check(target, ours, theirs, places())
         elif circuit.proving:
@@ -95,7 +97,7 @@ class Placement:
         )
 
     def _check(self, target: Rows, ours: Sequence[Term], theirs: Sequence[Term], places: Places) -> None:
-        if (count := int(self.rows.mask.sum())) != target.count:
+        if (count := int(self.rows.mask.sum())) != target.space.held:
             raise StatementFalse(f"The plan gives {count:,} rows, and the table has {target.count:,}.")
         for a, b in zip(ours, theirs, strict=True):
             if not np.array_equal(self.rows.space.values(a)[places], target.space.values(b)):

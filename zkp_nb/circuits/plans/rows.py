@@ -145,7 +145,7 @@ class Rows:
                 return (
                     most
                     if self.circuit.hides_magnitudes
-                    else max(int(values.max()).bit_length() - 1, 0) // bits
+                    else max(int(values.max(initial=0)).bit_length() - 1, 0) // bits
                 )
 
             count = 1 + self.circuit.choose(count, needed, partial(self._width_leak, bits, most))
@@ -167,9 +167,9 @@ class Rows:
         if not self.circuit.proving:
             return None
         values = self.values(term)
-        if values.min() < 0:
+        if values.min(initial=0) < 0:
             raise _false()
-        if int(values.max()) >> width:
+        if int(values.max(initial=0)) >> width:
             raise TooNarrow("The numbers of a comparison are too far apart for a proof.")
         return values
 
@@ -284,7 +284,7 @@ class Rows:
             return found
 
         def gaps() -> Integers:
-            found = integers.full(self.count, 1)
+            found = integers.full(self.space.held, 1)
             for step in map(self.values, reversed(steps)):
                 found = np.where(step != 0, step, found)
             return found - 1

@@ -18,7 +18,7 @@ from zkp_nb.circuits.programs.helpers import (
     together,
 )
 from zkp_nb.circuits.programs.program import MAX_DEGREE, Aux, Extent, Helper, Program, Sum, check_columns
-from zkp_nb.circuits.programs.ranges import of_ranges
+from zkp_nb.circuits.programs.ranges import POOL, of_ranges
 from zkp_nb.srs import BLINDING
 
 
@@ -109,7 +109,7 @@ class Assembly(Draft):
         lookups = [*self._ranges.lookups]
         if pool := self._ranges.pool():
             extent, column = Extent(self.depth, pool.rows), self._graph.leaf("aux", len(self._aux))
-            draft._aux.append(Aux("range/pool", extent))
+            draft._aux.append(Aux(POOL, extent))
             index = draft._publish("index", extent)
             fractions += pool.fractions(draft, self.depth, column, index, self.limb_bits)
             lookups.append((draft.mask(extent), draft.challenge("range/gamma") + column))

@@ -32,6 +32,7 @@ _FEW_LIMB_BITS: Final = (13, 11)
 _LABEL: Final = "range/"
 """How labels of the aux columns begin that ranges take."""
 
+POOL: Final = f"{_LABEL}pool"
 _MULTIPLICITY: Final = f"{_LABEL}multiplicity"
 
 

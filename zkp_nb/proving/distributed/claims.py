@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.distributed.tables import RemoteTable
 from zkp_nb.proving.distributed.worker import with_rows
-from zkp_nb.proving.row_local import of_all_rows
+from zkp_nb.proving.row_local import is_row_local, of_all_rows
 from zkp_nb.table import Table
 
 
@@ -39,10 +40,16 @@ def stated_in_place(claim: Claim, subject: BoundTable) -> Statement | None:
         ]
         # The first partition rules out most choices of a parent.
         statements = table.cluster.each(_stated, partitions[:1], claim, records)
-        if statements and statements[0] is not None:
+        if statements and (first := statements[0]) and (first.is_plan or is_row_local(first)):
             statements += table.cluster.each(_stated, partitions[1:], claim, records)
-            if all(each is not None for each in statements):
+            if any(each is None for each in statements):
+                continue
+            if not first.is_plan:
                 return of_all_rows(statements)
+            # Imported on first use: building the classes of plans takes time.
+            from zkp_nb.proving.distributed.plans import plan_of_all_rows
+
+            return plan_of_all_rows(statements, some[0][0], subject) if some else None
     return None
 
 
@@ -58,6 +65,8 @@ def _stated(
     ):
         return None
     try:
-        return claim.state(replace(subject, parents=tuple(parents)))
+        return claim.state(
+            replace(subject, parents=tuple(parents), commit=partial(uncommitted, like=subject))
+        )
     except StatementError:
         return None

@@ -10,8 +10,9 @@ from typing import Any, Final, TypeVar
 import distributed
 
 from zkp_nb import _core
+from zkp_nb.circuits.programs.pool import POOLED_ROWS
 from zkp_nb.circuits.programs.program import Extent, Program
-from zkp_nb.circuits.programs.ranges import has_multiplicities
+from zkp_nb.circuits.programs.ranges import POOL, has_multiplicities
 from zkp_nb.errors import WorkersError
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.records import Layout
@@ -24,7 +25,7 @@ from zkp_nb.proving.distributed.setup_files import provide_setup
 from zkp_nb.proving.distributed.tables import RemoteTable
 from zkp_nb.proving.local import LocalProver, share_of, translated
 from zkp_nb.proving.protocol import CommittedTable, Task
-from zkp_nb.proving.row_local import is_row_local
+from zkp_nb.proving.row_local import has_row_local_witness
 from zkp_nb.srs import MAX_DEPTH, check_grid, table_depth
 from zkp_nb.table import Table
 
@@ -87,7 +88,9 @@ class Distributed:
             return self._local.prove(task, progress)
         tables = {name: held.table for name, held in task.tables.items()}
         witnesses: Iterator[list[Cells] | None] = (None for _ in programs)
-        if any(program.aux for program in programs) and not is_row_local(task.statement):
+        if any(program.aux for program in programs) and not has_row_local_witness(
+            task.statement, task.records
+        ):
             witnesses = task.statement.witness(task.records, tables, layouts)
         return tuple(
             self._retried(partial(self._prove, task, part, aux, progress))
@@ -251,11 +254,22 @@ class Distributed:
                 )
                 for worker, share in shares.items()
             }
+        # The limbs of all tiny tables share one column, so every worker gets those tables whole.
+        is_pooled = any(each.label == POOL for each in program.aux)
+        tiny = {
+            name: (tuple(range(Extent(held.record.depth, held.record.n_rows).lanes)), held.table)
+            for name, held in task.tables.items()
+            if is_pooled and held.record.n_rows <= POOLED_ROWS
+        }
         own = {
             worker: cluster.on(
-                worker, on_worker.witness_of_rows, task.statement, task.records, layout, rows[worker]
+                worker,
+                on_worker.witness_of_rows,
+                *(task.statement, task.records, layout),
+                {**rows[worker], **{name: self._rows_on(worker, *whole) for name, whole in tiny.items()}},
+                [*tiny] if share.lanes[0] else [],
             )
-            for worker in shares
+            for worker, share in shares.items()
         }
         total = None
         if has_multiplicities(program):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache
 from threading import Event
@@ -14,7 +14,8 @@ import numpy as np
 
 from zkp_nb import _core
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.program import Extent
+from zkp_nb.circuits.programs.program import Extent, elements_of
+from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.formats.cells.columns import Part
 from zkp_nb.formats.cells.encoding import Cells
@@ -135,24 +136,48 @@ def commit_rows(name: str, share: Share, rows: LocalRows, depth: int, seeds: See
     return _core.commit(_setup(share), depth, columns, labels, seed, job.report, share.threads)
 
 
+class _RangeBuilder(Builder):
+    """A worker may have no rows of a table."""
+
+    def table(self, dataset: str, *, may_be_empty: bool = False) -> Source:
+        return super().table(dataset, may_be_empty=True)
+
+
 def witness_of_rows(
     statement: Statement,
     records: Mapping[str, DatasetRecord],
     layout: Layout,
     rows: Mapping[str, LocalRows],
+    uncounted: Collection[str] = (),
 ) -> list[Cells] | None:
-    """The aux columns of a row-local statement's program in the worker's lanes; None if its input has no rows there.
+    """The aux columns of a program with a row-local witness, for these rows; None if there are none.
 
     The multiplicities of range checks, the last column, are whole but count only these rows.
+
+    Args:
+        uncounted: the ids of tables whose rows another worker has too, and counts.
     """
+    tasks = statement.tasks(Builder(records))
+
+    def witness(tables: Mapping[str, Table]) -> list[Cells]:
+        own = {name: with_rows(record, tables[name].n_rows) for name, record in records.items()}
+        builder = _RangeBuilder(own, tables, elements_of(statement.proof_limit)).other(layout.limb_bits)
+        for number in layout.numbers:
+            tasks[number](builder)
+        return builder.witness()
+
     tables = {name: each.table for name, each in rows.items()}
-    if not any(tables[name].n_rows for name in statement.inputs):
+    if not any(table.n_rows for table in tables.values()):
         return None
-    empty = Builder({name: with_rows(each, tables[name].n_rows) for name, each in records.items()}, tables)
-    tasks, builder = statement.tasks(empty), empty.other(layout.limb_bits)
-    for number in layout.numbers:
-        tasks[number](builder)
-    return builder.witness()
+    columns = witness(tables)
+    if uncounted:
+        empty = {name: _without_rows(table) for name, table in tables.items() if name not in uncounted}
+        columns[-1] = columns[-1] - witness(tables | empty)[-1]
+    return columns
+
+
+def _without_rows(table: Table) -> Table:
+    return Table(0, tuple(column.take(np.zeros(0, np.int64)) for column in table.columns))
 
 
 def with_rows(record: DatasetRecord, n_rows: int) -> DatasetRecord:
@@ -168,11 +193,14 @@ def multiplicities_of(witness: Sequence[Cells] | None) -> Cells | int:
 def completed(
     witness: Sequence[Cells] | None, total: Cells | None, lanes: Lanes, extents: Sequence[Extent]
 ) -> list[Cells]:
-    """A worker's aux columns, with its lanes of the multiplicities of all workers if the program has range checks."""
+    """A worker's aux columns, with the multiplicities of all workers. Those that it has whole are cut to its lanes."""
     columns = [np.zeros(0, np.uint64) for _ in extents] if witness is None else [*witness]
     if total is not None:
-        columns[-1] = total[rows_in(lanes, extents[-1])]
-    return columns
+        columns[-1] = total
+    return [
+        cells[rows_in(lanes, extent)] if len(cells) == extent.rows else cells
+        for cells, extent in zip(columns, extents, strict=True)
+    ]
 
 
 def start_shard(

@@ -26,10 +26,15 @@ class _WitnessTable(Table):
             state.update(column.data[0].data)
         return state.digest()
 
+    @cached_property
+    def column_digests(self) -> tuple[bytes, ...]:
+        return tuple(sha256(column.data[0].data).digest() for column in self.columns)
+
 
 def witness_tables_of(circuit: Circuit) -> list[Table]:
     """The witness tables of a circuit that was built with the data."""
-    return [_WitnessTable(rows, columns) for rows, columns in circuit.witness_columns().items()]
+    spaces = circuit.witness_columns().items()
+    return [_WitnessTable(circuit.space(rows).held, columns) for rows, columns in spaces]
 
 
 class WitnessTables:

@@ -40,14 +40,14 @@ def memory_of(request: AnyRequest, uses_dask: bool = False) -> int:
     if not isinstance(request, ProveRequest):
         return alike
     from zkp_nb.circuits.statement import parse
-    from zkp_nb.proving.row_local import is_row_local
+    from zkp_nb.proving.row_local import has_row_local_witness
 
     records = {record.id: record for record in request.records}
     statement = parse(dict(request.statement))
     programs = statement.programs(records, statement.layouts(records))
-    # Unless the statement is row-local, the node computes the witness, which only the bound of the whole proof covers.
+    # Unless the witness is row-local, the node computes it, which only the bound of the whole proof covers.
     on_dask = uses_dask and _is_for_dask(request)
-    if on_dask and (is_row_local(statement) or not any(each.aux for each in programs)):
+    if on_dask and (has_row_local_witness(statement, records) or not any(each.aux for each in programs)):
         return alike
     # Proofs about large tables are made one after the other, and those about small ones at the same time.
     large = max((_work(each) for each in programs if each.depth == MAX_DEPTH), default=0)

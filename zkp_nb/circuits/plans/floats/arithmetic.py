@@ -98,7 +98,9 @@ def sqrt(rows: Rows, value: Value) -> Value:
     regular, unsure = rows.where(all_bits([value.present, 1 - is_infinite(value)])), floor(error / value.unit)
     positive = either("a root has only positive arguments", "a root has an argument near or below 0")
     negatives = either("a root has a negative argument", "a root has no negative argument")
-    if error and flag(rows, lambda: (regular.values(number)[regular.mask] > unsure).all(), positive):
+    if error and flag(
+        rows, lambda: (regular.values(number)[regular.mask] > unsure).all(), positive, of_all=True
+    ):
         least = lower_bound(regular, number, unsure, value.unit) * value.unit
     elif error or about(value).unsigned:
         if not about(value).unsigned:

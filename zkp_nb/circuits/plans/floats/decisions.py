@@ -90,7 +90,7 @@ def signs(
     def decided() -> Integers:
         numbers = regular.values(number)
         found = np.where(np.abs(numbers) > unsure, np.where(numbers > 0, 1, -1), 0)
-        told = np.where(regular.mask, guide(), np.nan) if floating and guide else np.full(rows.count, np.nan)
+        told = np.where(regular.mask, guide(), np.nan) if floating and guide else np.full(len(found), np.nan)
         return np.where(np.isnan(told), found, told).astype(np.int64)
 
     def doubtful() -> Integers:
@@ -158,7 +158,9 @@ def away_from_zero(rows: Rows, value: Value) -> Away:
     regular, number, error = _regular(rows, value), value.number, error_of(value)
     unsure = floor(error / value.unit)
     reveals = either("{subject} has only positive values", "{subject} has a value near or below 0", number)
-    all_positive = flag(rows, lambda: (regular.values(number)[regular.mask] > unsure).all(), reveals)
+    all_positive = flag(
+        rows, lambda: (regular.values(number)[regular.mask] > unsure).all(), reveals, of_all=True
+    )
     found = Signs(regular.live, ZERO) if all_positive else signs(rows, value)
     nonzero = Rows(rows.space, (found.positive + found.negative).within(0, 1))
     size = number if all_positive else (found.positive - found.negative).within(-1, 1) * number

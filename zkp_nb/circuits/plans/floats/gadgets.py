@@ -37,9 +37,10 @@ def pick(rows: Rows, low: int, high: int, wanted: Callable[[], int], reveals: Re
     return low + step * chosen
 
 
-def flag(rows: Rows, wanted: Callable[[], object], reveals: Reveals) -> bool:
-    """A public bit that the prover picks."""
-    return bool(rows.circuit.choose(2, lambda: int(bool(wanted())), reveals, Subject.FLOATS))
+def flag(rows: Rows, wanted: Callable[[], object], reveals: Reveals, *, of_all: bool = False) -> bool:
+    """A public bit that the prover picks. It is set if some row needs that; with `of_all`, if all rows allow it."""
+    suitable = (lambda: (1, 0) if wanted() else (0,)) if of_all else None
+    return bool(rows.circuit.choose(2, lambda: int(bool(wanted())), reveals, Subject.FLOATS, suitable))
 
 
 def big(rows: Rows, term: Term) -> Integers:
@@ -51,7 +52,9 @@ def ranged(rows: Rows, term: Term, bits: int) -> Term:
     """Requires the term to lie in [0, 2^bits)."""
     if max(term.size, 1 << bits) >= LIMIT:
         raise too_large()
-    if rows.circuit.proving and ((values := rows.values(term)).min() < 0 or int(values.max()) >> bits):
+    if rows.circuit.proving and (
+        (values := rows.values(term)).min(initial=0) < 0 or int(values.max(initial=0)) >> bits
+    ):
         raise StatementFalse("The table is not the result of the plan.")
     if term.constant is not None:
         rows.zero(lift(int(term.constant >> bits != 0)))
@@ -153,4 +156,5 @@ def others(rows: Rows, some: Rows) -> Rows:
 
 def only(rows: Rows, row: int) -> Mask:
     """The mask of one row."""
+    rows.circuit.check_whole()
     return np.asarray(np.arange(rows.count) == row)

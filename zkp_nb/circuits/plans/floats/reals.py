@@ -172,7 +172,9 @@ def _rescaled(rows: Rows, a: Term, b: Term, bits: int, unit: Fraction) -> tuple[
         a = tightened(rows, a, unit)
     a, b = a * (1 << max(-shift, 0)), b * (1 << max(shift, 0))
     remainders = either("a division is exact in binary on every row", "a division is not exact in binary")
-    if not flag(rows, lambda: not (big(rows, a) % np.maximum(rows.values(b), 1)).any(), remainders):
+    if not flag(
+        rows, lambda: not (big(rows, a) % np.maximum(rows.values(b), 1)).any(), remainders, of_all=True
+    ):
         return quotient(rows, a, b, bits), shift, False
     found = integer(rows, bits, lambda: big(rows, a) // np.maximum(rows.values(b), 1))
     rows.zero(a - found * b)

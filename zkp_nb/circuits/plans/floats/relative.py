@@ -124,7 +124,7 @@ def refine_rounded(rows: Rows, column: SourceColumn, reach: Fraction, deviation:
 
     loosest, error = RELATIVE[-1], error_of(deviation.excess)
     reveals = either("rounding changes no value of {subject} by more than 1e-5 of it", "")
-    if flag(rows, holds, lambda bit: reveals(bit) if bit else None):
+    if flag(rows, holds, lambda bit: reveals(bit) if bit else None, of_all=True):
         deviation.require(rows, loosest, Fraction(0))
         leeway_of(rows.circuit).relative[column.name] = loosest, decade(reach) + 1
 

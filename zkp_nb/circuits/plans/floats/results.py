@@ -113,7 +113,7 @@ def require_near(
         reach = rounding_reach(target, committed.unit)
         _within_last_digit(target, excess, reach, column)
         refine_rounded(target, column, reach, Deviation(excess, shown))
-    elif flag(target, lambda: _is_exact(target, excess, shown), exact):
+    elif flag(target, lambda: _is_exact(target, excess, shown), exact, of_all=True):
         target.zero((shown.present - reals.is_infinite(shown)) if error else excess.number)
     else:
         if target.circuit.proving:
@@ -122,7 +122,7 @@ def require_near(
         def absolute(at_most: Callable[[], int] | None = None) -> int:
             own, more = [reals.as_addend(target, shown, target)], [*addends]
             zeros = either("{subject} has only zeros", "{subject} has a nonzero value", committed.number)
-            if flag(target, lambda: not target.values(shown.number).any(), zeros):
+            if flag(target, lambda: not target.values(shown.number).any(), zeros, of_all=True):
                 # A column of zeros has no magnitude of its own.
                 target.zero(shown.number)
                 more.append(reals.as_addend(target, reals.constant(1), target))

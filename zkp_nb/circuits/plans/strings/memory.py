@@ -62,6 +62,7 @@ class Memory(ABC):
     """Addresses that are skipped after each string."""
 
     def __init__(self, circuit: Circuit) -> None:
+        circuit.check_whole()
         self.circuit = circuit
         self.walks: list[Query] = []
         self._addresses: dict[bytes, int] = {}

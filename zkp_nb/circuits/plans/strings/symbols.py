@@ -81,6 +81,7 @@ class Symbols:
     def __init__(
         self, rows: Rows, value: Value, width: int, texts: Texts, places: Callable[[], Places]
     ) -> None:
+        rows.circuit.check_whole()
         self._rows, self._value, self.places = rows, value, places
         sizes = [*(each for each in _SIZES if each < rows.count), rows.count]
         sizes = [each for each in sizes if each * width <= MAX_SYMBOLS]

@@ -18,7 +18,7 @@ from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, PartitionLowering, 
 from zkp_nb.circuits.partitions.parts import Part, check_exact, check_width
 from zkp_nb.circuits.partitions.splitting import EXTREMES
 from zkp_nb.circuits.plans import column_types, integers
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, Subject, TooNarrow
+from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, Subject, Suitable, TooNarrow
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.joins import Strategy
 from zkp_nb.circuits.plans.leaks import Reveals
@@ -101,8 +101,9 @@ class _Circuit(Circuit):
         return self._ranges.get(column) or super().window_range(column, cells)
 
     def choose(
-        self, options: int, pick: Callable[[], int], reveals: Reveals, subject: Subject = Subject.SIZE
-    ) -> int:
+        self, options: int, pick: Callable[[], int], reveals: Reveals, subject: Subject = Subject.SIZE,
+        suitable: Suitable | None = None,
+    ) -> int:  # fmt: skip
         if subject is Subject.FLOATS:  # No value suits all partitions.
             raise Unsupported(
                 "Arithmetic on floats cannot be proven on the rows of a partitioned dataset.",

@@ -13,6 +13,7 @@ from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.statement import PlanStatement, rounded_columns, stated_of_tables
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
+from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan.operators import Plan, tables_of
 from zkp_nb.proving.bound_table import BoundTable, records_of
@@ -82,6 +83,18 @@ class Evaluation(NamedTuple):
     witnesses: list[Table]
     fields: dict[str, Any]
 
+    @classmethod
+    def of(cls, circuit: Circuit, ordered_by: int, output: Source, max_proof: int) -> Evaluation:
+        """That of a circuit that was built with the data."""
+        fields = {
+            "max_proof": max_proof if circuit.version > 1 else MAX_LARGE_PROOF,
+            "version": circuit.version, "width": circuit.width, "narrow": (),
+            "choices": tuple(circuit.choices), "ordered_by": ordered_by, "floats": leeway_of(circuit).terms(),
+            "ties": circuit.settled_ties, "total_order": circuit.has_total_order,
+            "hides_magnitudes": circuit.hides_magnitudes, "rounded": rounded_columns(output, circuit.copied),
+        }  # fmt: skip
+        return cls(witness_tables_of(circuit), fields)
+
 
 _EVALUATED: Final[WeakKeyDictionary[Table, tuple[object, Evaluation]]] = WeakKeyDictionary()
 """The latest evaluation of each output, with its arguments. A plan is tried before its output is committed, and the
@@ -97,21 +110,20 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
     known = _EVALUATED.get(output.table)
     if known is None or known[0] != asked:
         circuit, ordered_by = evaluated(plan, tables, output)
-        fields = {
-            "max_proof": settings.max_proof() if circuit.version > 1 else MAX_LARGE_PROOF,
-            "version": circuit.version, "width": circuit.width, "narrow": (),
-            "choices": tuple(circuit.choices), "ordered_by": ordered_by, "floats": leeway_of(circuit).terms(),
-            "ties": circuit.settled_ties, "total_order": circuit.has_total_order,
-            "hides_magnitudes": circuit.hides_magnitudes, "rounded": rounded_columns(output.source, circuit.copied),
-        }  # fmt: skip
-        found = Evaluation(witness_tables_of(circuit), fields)
+        found = Evaluation.of(circuit, ordered_by, output.source, settings.max_proof())
         known = _EVALUATED[output.table] = asked, found
     return known[1]
 
 
-def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> PlanStatement:
-    """States that the output is the result of the plan, and commits the witness tables. Raises as `evaluated`."""
-    found, witnesses = evaluation_of(plan, tables, output), WitnessTables(output)
+def state_plan(
+    plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable, found: Evaluation | None = None
+) -> PlanStatement:
+    """States that the output is the result of the plan, and commits the witness tables. Raises as `evaluated`.
+
+    Args:
+        found: its evaluation, if that was made elsewhere.
+    """
+    found, witnesses = found or evaluation_of(plan, tables, output), WitnessTables(output)
     for number, table in enumerate(found.witnesses, 1):
         witnesses.add(table, f"{output.name[:150]}: witness {number}")
     statement = PlanStatement(
