@@ -55,7 +55,7 @@ OF_ONE: list[tuple[str, pd.DataFrame, Callable[[], Claim], int]] = [
     ("append", pd.concat([LOANS, LOANS.head(9)]), claims.append, 1),
     ("drop nulls", LOANS.dropna(), claims.drop_nulls, 1),
     ("fill nulls", LOANS.fillna({"amount": 0.5}), lambda: claims.fill_nulls(amount=0.5), 1),
-    ("drop duplicates", LOANS.drop_duplicates("user"), lambda: claims.drop_duplicates("user"), 2),
+    ("drop duplicates", LOANS.drop_duplicates("user"), lambda: claims.drop_duplicates("user"), 1),
     ("clip", LOANS.assign(amount=LOANS.amount.clip(5, 80)), lambda: claims.clip("amount", 5, 80), 1),
     (
         "replace",
@@ -186,7 +186,7 @@ def test_semi_joins(project: Project, anti: bool) -> None:
     loans, users = project.commit(LOANS, "loans"), project.commit(USERS, "users")
     frame = LOANS[LOANS.user.isin(USERS.user) != anti]
     claim = (claims.anti_join if anti else claims.semi_join)(users, "user")
-    assert_proven(project.prove(frame, [claim], name="some", parents=[loans]), 2)
+    assert_proven(project.prove(frame, [claim], name="some", parents=[loans]), 1)
 
 
 @pytest.mark.parametrize("anti", [False, True])
@@ -194,7 +194,7 @@ def test_flags_of_known_keys(project: Project, anti: bool) -> None:
     loans, users = project.commit(LOANS, "loans"), project.commit(USERS, "users")
     frame = LOANS.assign(known=LOANS.user.isin(USERS.user) != anti)
     claim = claims.flag_known("known", users, "user", anti=anti)
-    assert_proven(project.prove(frame, [claim], name="told", parents=[loans]), 2)
+    assert_proven(project.prove(frame, [claim], name="told", parents=[loans]), 1)
 
 
 def test_gaps_filled_within_keys_and_keys_numbered(project: Project) -> None:

@@ -4,6 +4,7 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.statements.forging import forged
 from tests.statements.frames import Case, committed
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
@@ -130,6 +131,16 @@ def test_a_many_to_many_join(how, kind):
     case = stated(lambda right: claim(right, "k"), pairs(how, kind), kind)
     assert case.statement.kind == "many-to-many-join"
     assert_exact(case)
+
+
+@pytest.mark.parametrize("how", ["inner", "left"])
+def test_rounded_columns_are_joined_exactly(how):
+    left, right = committed(frames()[0], "left"), committed(frames()[1], "right", scales={"y": 2})
+    out = committed(pairs(how), "out", [left, right], scales={"y": 2})
+    assert out.source.column("y").type.rounded
+    case = Case((zkp.left_join if how == "left" else zkp.inner_join)(right, "k"), out, right)
+    assert_exact(case)
+    assert forged(case, (out, "y", "value", 0, 34))
 
 
 def test_columns_of_the_same_name_are_told_apart():

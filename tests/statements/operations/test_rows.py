@@ -83,6 +83,14 @@ def test_other_rows_are_false(subset, child):
         step(zkp.drop_duplicates(*subset), child)
 
 
+@pytest.mark.parametrize(("subset", "rows"), [((), [0, 1]), (("k",), [0]), (("k",), [1])])
+def test_rounded_columns_of_duplicates_are_exact(subset, rows):
+    table = pd.DataFrame({"k": [1, 1, 1], "x": [1 / 3, 1 / 7, 1 / 3]})
+    case = step(zkp.drop_duplicates(*subset), table.iloc[rows], table, scales={"x": 2})
+    assert case.holds()
+    assert not case.statement.bounds(case.records)
+
+
 def test_duplicates_keep_all_columns():
     with pytest.raises(StatementError, match="does not have all columns"):
         step(zkp.drop_duplicates("row"), TABLE[["row"]].drop_duplicates())

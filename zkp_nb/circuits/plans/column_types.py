@@ -68,9 +68,12 @@ class ColumnTypes:
         self._operands = {_key(sources[table].column(name)) for table, name in uses.operands}
         read = self._operands | {_key(sources[table].column(name)) for table, name in uses.null_tested}
         moved = set[tuple[str, int]]()
+        self.copies = set[int]()
+        """The numbers of the output columns that hold cells of an input column of the same type."""
         for origin, shown in zip(uses.copies, output.columns if output else (), strict=False):
             if origin:
                 own = sources[origin[0]].column(origin[1])
+                self.copies |= {shown.number} if own.type == shown.type else set()
                 # A rounded output is only near its value, which would turn a fraction into a cell of the type.
                 is_equal = own.type == shown.type and not shown.type.rounded
                 is_plain = is_equal and not (own.nullable and uses.has_outer_join)

@@ -88,8 +88,10 @@ class Guide:
 
     def _compared(self, name: str, column: SourceColumn, count: int) -> list[tuple[Term, Term]]:
         value, shown = self._columns.get(name), of_column(column, self._rows.circuit.space(count))
-        if not value or value.kind != shown.kind or value.divisor != ONE or column.type.rounded:
+        if not value or value.kind != shown.kind or value.divisor != ONE:
             return []
+        if column.type.rounded and (value.unit / shown.unit).denominator != 1:
+            return []  # Rounding changes it.
         try:
             scaled, shown = unified(value, shown)
         except Unsupported:

@@ -92,10 +92,11 @@ class Lowering:
         copies = self._copies(values)
         computed = [None if at in copies else value for at, value in enumerate(values)]
         placement = Placement(relation.rows, order, [*copies.values()])
+        if self._types:
+            self._circuit.copied = frozenset({*copies, *self._types.copies})
         require_output(placement, computed, self._output)
         if self._types:
             self._circuit.untyped |= {(self._output.dataset, at) for at in copies}
-            self._circuit.copied = frozenset(copies)
             self._circuit.add_deferred()
             self._types.close()
             self._circuit.has_total_order = bool(order.values) and not placement.site.is_open

@@ -133,7 +133,7 @@ def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn, *, in_pl
         rows.zero(value.present)
         value, shown = unified(Value("null", ZERO, ONE), shown)
     value = value.cleaned()
-    if column.type.rounded or value.divisor != ONE:
+    if (column.type.rounded and column.number not in rows.circuit.copied) or value.divisor != ONE:
         return _Tied(column, [value.null], [shown.null], shown, value)
     if max(value.number.size, shown.number.size) >= LIMIT:
         raise too_large()
