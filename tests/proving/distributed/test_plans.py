@@ -41,6 +41,10 @@ STEPS = {
     ),
     "floats": (lambda df: df.assign(part=df.weight * 0.3), zkp.derive(part="weight * 0.3")),
     "calendar": (lambda df: df.assign(month=df.when.dt.month), zkp.time_part("when", "month", into="month")),
+    "one_hot": (
+        lambda df: df.assign(**{f"word_{word}": df.word == word for word in WORDS}).drop(columns="word"),
+        zkp.one_hot("word", {word: f"word_{word}" for word in WORDS}),
+    ),
     "drop_nulls": (lambda df: df.dropna(), zkp.drop_nulls()),
 }
 
@@ -50,6 +54,14 @@ def test_no_rows_are_fetched(project, readings, name, nothing_fetched):
     step, claim = STEPS[name]
     frame = dd.from_pandas(readings, npartitions=3)
     assert project.prove(step(frame), [claim], parents=frame).verify().ok
+
+
+def test_a_filter_as_a_plan_may_leave_a_partition_without_rows(project, readings, nothing_fetched):
+    whole = pd.concat([readings[["level"]]] * 2, ignore_index=True)
+    frame = dd.from_pandas(whole, npartitions=6)
+    parent = project.commit(frame, "readings")
+    claim = zkp.query("SELECT level FROM readings WHERE level >= 10")
+    assert project.prove(frame[frame.level >= 10], [claim], parents=parent).verify().ok
 
 
 def test_the_choices_are_those_of_the_whole_table(project, readings, tmp_path):

@@ -61,7 +61,7 @@ def _stated(
         for (dataset, record), table in zip(records, partitions, strict=True)
     )
     if not (parents or [subject])[0].table.n_rows or not (
-        subject.table.n_rows or claim.predicate is not None
+        subject.table.n_rows or claim.predicate is not None or claim.sql
     ):
         return None
     try:
