@@ -110,7 +110,7 @@ SPLIT: Final = {
     "statements": (
         "circuits.statement", "circuits.programs.program", "proving.bound_table", "proving.claim",
         "circuits.arguments", "proving.statements.conjunctions", "proving.inference.direct",
-        "proving.inference.origin", "proving.inference.paths",
+        "proving.inference.origin",
     ),
     "statements.statement": ("circuits.statement", "circuits.decimals", "circuits.wording"),
     "statements.claims.auditing": ("proving.claims.auditing", *_CLAIMS),

@@ -24,6 +24,7 @@ sys.path.append(str(Path(__file__).parents[2]))  # Last, so that it never hides 
 from tests.compatibility import fixtures
 from tests.compatibility.examples import EXAMPLES
 from tests.server.conftest import bearer, token
+from tests.two_steps import in_two_steps
 from zkp_nb import _core, ceremony, srs
 from zkp_nb.circuits.kinds import MODULE_OF
 from zkp_nb.cli.cases import CASES, numbers
@@ -99,10 +100,8 @@ def write_project(stored: Path) -> dict[str, Any]:
         mean.save(stored / "loans.zkp")
         project.opening(loans).save(stored / "loans.opening")
         adults = loans[(loans.age >= 18).fillna(False)]
-        hints = [zkp.filter("age >= 18"), zkp.derive(months="age * 12")]
-        steps = project.prove(
-            adults.assign(months=adults.age * 12), name="adults", parents=loans, hints=hints
-        )
+        claim = in_two_steps(zkp.filter("age >= 18"), zkp.derive(months="age * 12"))
+        steps = project.prove(adults.assign(months=adults.age * 12), [claim], name="adults", parents=loans)
         asserted = project.prove(
             loans.assign(ratio=loans.ratio**0.3), name="damped", parents=loans, code="loans.ratio ** 0.3"
         )

@@ -10,7 +10,7 @@ from pathlib import Path
 
 RELEASED = Path(__file__).with_name("modules.txt").read_text("utf-8").split()
 
-# Internals of the first front end, which were deleted before 68f67a4.
+# Internals of the first front end and of the multi-step search.
 DELETED = {
     f"zkp_nb.{package}.{name}"
     for package, names in {
@@ -20,7 +20,8 @@ DELETED = {
             rowhints sidebyside spelling suggested texttests timehints totalhints valuehints
         """,
         "notebook.sql": "queries ranges relations selecting values",
-        "statements.inference": "nearest remaking",
+        "statements.inference": "columnsteps nearest paths precision remaking",
+        "disclosure": "witnesses",
     }.items()
     for name in names.split()
 }

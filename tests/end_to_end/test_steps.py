@@ -11,6 +11,7 @@ import pandas as pd
 import pytest
 
 from tests.ledger.test_receipt import resealed
+from tests.two_steps import in_two_steps
 from zkp_nb.notebook.views.receiptview import receipt_view
 from zkp_nb.proving import claims
 from zkp_nb.proving.project import Project
@@ -21,7 +22,7 @@ ORDERS = pd.DataFrame(
     {"id": range(60), "shop": [*"abcd"] * 15, "price": [10 + 7 * at % 90 for at in range(60)]}
 )
 DEAR = ORDERS[ORDERS.price > 20].assign(twice=lambda frame: frame.price * 2)
-HINTS = [claims.filter("price > 20"), claims.derive("twice", "price * 2")]
+CLAIM = in_two_steps(claims.filter("price > 20"), claims.derive("twice", "price * 2"))
 SENTENCE = (
     "`dear, step 1` is exactly the rows of `orders` with price > 20, in any order.\n`dear` has the rows of "
     "`dear, step 1` in the same order, with the columns id, shop, price and twice = price * 2."
@@ -30,7 +31,7 @@ SENTENCE = (
 
 def in_steps(project: Project) -> Receipt:
     project.commit(ORDERS, "orders")
-    return project.prove(DEAR, name="dear", hints=HINTS)
+    return project.prove(DEAR, [CLAIM], name="dear")
 
 
 def test_the_whole_way_is_in_the_receipt(project: Project, tmp_path: Path) -> None:

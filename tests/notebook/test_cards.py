@@ -9,9 +9,11 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.two_steps import in_two_steps
 from zkp_nb.cli import run
 from zkp_nb.notebook.views.cards import RECEIPT_TYPE, receipt_bundle
 from zkp_nb.notebook.views.words import SHAPES, origin_words, seconds
+from zkp_nb.proving import claims
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
@@ -82,10 +84,8 @@ def test_each_step_has_a_line(
 ) -> None:
     notebook.set(loans=loans)
     notebook.run("%zkp_commit loans\nout = loans[loans.age >= 18].assign(twice=loans.income * 2)")
-    notebook.run("import zkp_nb as zkp\nhints = [zkp.filter('age >= 18'), zkp.derive(twice='income * 2')]")
-    receipt = notebook.run(
-        "zkp.notebook.session.project().prove(out, name='out', parents=loans, hints=hints)"
-    )
+    notebook.set(claim=in_two_steps(claims.filter("age >= 18"), claims.derive(twice="income * 2")))
+    receipt = notebook.run("out.zkp.prove(claim, parents=loans)")
     receipt.save("out.zkp")
     first, second = receipt.sentence.split("\n")
     assert first.startswith("`out, step 1` is exactly the rows of `loans` with age >= 18")

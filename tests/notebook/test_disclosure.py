@@ -31,7 +31,7 @@ src = pd.DataFrame({
 
 NAMES = "names = src.name[src.positive].tolist()\n"
 POLARS = "pol = pl.from_pandas(src)\n"
-HIDDEN = ("rows-of", "semi-join")
+WEAK = ("rows-of",)
 PLAN = ("plan",)
 ALWAYS_PRIVATE = r"Person-|987,?654|rare-disease|30,?011|PEPPER"
 
@@ -51,7 +51,7 @@ PRIVATE = {
     "polars": (POLARS + NAMES + "out = pol.filter(pl.col('name').is_in(names))", PLAN),
     "polars maximum": (POLARS + "out = pol.filter(pl.col('income') == pl.col('income').max())", PLAN),
     "SQL f-string": (NAMES + "out = zkp.sql(f\"SELECT * FROM src WHERE name = '{names[0]}'\")", None),
-    "SQL variable": ("top = int(src.income.max())\nout = zkp.sql(f'SELECT * FROM src WHERE income = {top}')", HIDDEN),
+    "SQL variable": ("top = int(src.income.max())\nout = zkp.sql(f'SELECT * FROM src WHERE income = {top}')", WEAK),
     "SQL subquery": ("out = zkp.sql('SELECT * FROM src WHERE income = (SELECT MAX(income) FROM src)')", None),
     "dictionary": (
         "few = src[['name']].head(5)\n%zkp_commit few\npay = src.head(5).set_index('name').income.to_dict()\n"
@@ -78,10 +78,8 @@ PRIVATE = {
         "top = cut.band.iloc[3]\nout = cut[cut.band == top]",
         PLAN,
     ),
-    "unseen list": ("names = eval('src.name[src.positive].tolist()')\nout = src[src.name.isin(names)]", HIDDEN),
-    "dummies": (
-        "out = pd.get_dummies(src, columns=['dx'])", ("flagged", "flagged", "rows-of", "key-flagged", "derive"),
-    ),
+    "unseen list": ("names = eval('src.name[src.positive].tolist()')\nout = src[src.name.isin(names)]", WEAK),
+    "dummies": ("out = pd.get_dummies(src, columns=['dx'])", PLAN),
     "dummies of numbers": ("out = pd.get_dummies(src[['income']].head(5), columns=['income'])", None),
     "dummies of changed values": ("out = pd.get_dummies(src.dx.str.upper()).assign(n=1)", None),
     "dummies in between": ("out = pd.get_dummies(src, columns=['dx'])[['income', 'dx_flu']]", None),
@@ -96,7 +94,7 @@ PRIVATE = {
     "data in a variable": (
         "data = {'x': [987654, 5, 6]}\nfew = pd.DataFrame(data)\n%zkp_commit few\n"
         "top = max(data['x'])\nout = few[few.x == top]",
-        HIDDEN,
+        WEAK,
     ),
     "secret in the environment": (
         "key = os.environ.get('NO_SUCH_VARIABLE') or 'PEPPER'.join('ab')\nout = src[(src.name != key) & src.positive]",
@@ -173,7 +171,8 @@ def test_real_receipts(patients, case):
     planned = dry_run(patients, PRIVATE[case][0])
     receipt = patients.run("%zkp_prove out")
     assert receipt.verify()
-    assert receipt.exact == (case in ("list", "quartiles"))
+    assert receipt.exact == (case != "unseen list")
+    assert "order is not proven" not in receipt.sentence
     assert receipt.disclosed == planned
     assert not re.search(ALWAYS_PRIVATE, whole_log())
 
@@ -241,6 +240,24 @@ out = pd.DataFrame(OneHotEncoder().fit_transform(src[['ward']]).toarray(), colum
     assert "out: constants" in scaled.withheld[0]
 
 
+@pytest.mark.parametrize(
+    "code",
+    [
+        "out = pd.get_dummies(src.dx, prefix='dx')",
+        "out = pd.get_dummies(src, columns=['dx', 'ward'], drop_first=True, dtype=int)",
+        "out = pd.get_dummies(src[['name', 'age']].head(4), columns=['name'])",
+        "out = pd.get_dummies(src[['age']], columns=['age'])",
+        POLARS + "out = pol.to_dummies('dx')",
+    ],
+)
+def test_flags_of_private_values_need_no_further_source(patients, code):
+    disclosed = dry_run(patients, code)
+    assert disclosed.steps == PLAN
+    assert not re.search(ALWAYS_PRIVATE + r"|\b10[1-8]\b|out: constants|not proven", str(disclosed)), (
+        disclosed
+    )
+
+
 def test_pivoted_labels_are_sorted(patients):
     code = POLARS + "out = pol.pivot('ward', index='positive', values='income', aggregate_function='sum')"
     (table,) = [each for each in dry_run(patients, code).tables if each.name == "out"]
@@ -295,7 +312,7 @@ def test_settings(patients):
     assert dry_run(patients, PRIVATE["unseen list"][0]).constants[0].basis == "setting"
     assert dry_run(patients, PRIVATE["dummies"][0]).steps == PLAN
     patients.run("zkp.set_disclosure(label_rows=21)")
-    assert dry_run(patients, PUBLIC["label"][0]).steps == HIDDEN
+    assert dry_run(patients, PUBLIC["label"][0]).steps == WEAK
     patients.run("zkp.set_disclosure(label_rows=1)")
     assert dry_run(patients, PRIVATE["unseen list"][0]).steps == ("filter",)
     with pytest.raises(ZkpError, match='"code", "values" or both'):

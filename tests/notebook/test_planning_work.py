@@ -1,4 +1,4 @@
-"""How often a step evaluates its plan, and when it searches the catalogue."""
+"""How often a step evaluates its plan, and when it searches for an operator."""
 
 import pandas as pd
 import pytest
@@ -6,8 +6,7 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.notebook.tracking import current
 from zkp_nb.proving.disclosure.gate import Gate
-from zkp_nb.proving.project import derivations
-from zkp_nb.proving.project.step import Step
+from zkp_nb.proving.planner import selection
 from zkp_nb.proving.statements.plans import statement
 
 SALES = pd.DataFrame({"shop": [1, 2, 1, 3, 2, 1], "units": [310, 415, 520, 625, 730, 835]})
@@ -78,8 +77,8 @@ def test_another_order_of_ties_costs_one_evaluation(notebook, evaluations):
 def test_only_a_single_operation_on_a_large_table_is_looked_up(
     notebook, evaluations, monkeypatch, cell, is_searched
 ):
-    monkeypatch.setattr(derivations, "LARGE", len(SALES))
-    searches = counted(monkeypatch, Step, "_is_one_exact_step")
+    monkeypatch.setattr(selection, "LARGE", len(SALES))
+    searches = counted(monkeypatch, Gate, "find_origin")
     notebook.run(f"out = {cell}")
     assert notebook.proven("%zkp_prove out")
     assert bool(searches) == is_searched

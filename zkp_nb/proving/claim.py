@@ -72,16 +72,6 @@ class Claim:
         return self.text
 
 
-def one_by_one(column: str, steps: Sequence[Claim]) -> Claim:
-    """Successive changes of one column. Only the first is stated: the others often change nothing, as when a product
-    of whole numbers is rounded.
-    """
-    steps = [step for each in steps for step in (each.steps or (each,))]
-    first = steps[0]
-    text = ", then ".join(map(repr, steps))
-    return Claim(text, first.state, formulas=first.formulas, changes=(column,), steps=tuple(steps))
-
-
 def found_in(text: str, found: Callable[[BoundTable, BoundTable], Sequence[Claim]]) -> Claim:
     """Row-wise changes that can be found only by comparing a parent with the frame; stated if there is exactly one."""
 

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
-from zkp_nb.proving.inference.paths import path
+from zkp_nb.proving.inference.origin import strongest
 
 from ..forging import forged, witness_of
 from ..frames import Case, committed, edited
@@ -85,7 +85,7 @@ def test_what_has_no_numbers() -> None:
 def test_nothing_is_found_where_every_key_is_null() -> None:
     frame = pd.DataFrame({"k": [None, None], "x": [1, 2]})
     child = committed(frame.assign(c=[-1, -1]), "child", [committed(frame, "parent")])
-    assert path(child, [claims.codes("k", into="c")]) == ()
+    assert strongest(child, [claims.codes("k", into="c")]) is None
 
 
 # -- cheating ---------------------------------------------------------------------------------------

@@ -12,7 +12,7 @@ import zkp_nb as zkp
 from tests.statements.frames import Case, committed
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.claim import Claim
-from zkp_nb.proving.inference.paths import path
+from zkp_nb.proving.inference.origin import strongest
 
 FRAME = pd.DataFrame({"shop": ["a", "b", "a"], "price": [1.5, 2.5, 9.0]})
 
@@ -88,4 +88,4 @@ def test_claims_beyond_a_limit_name_it_and_no_value(claim: Claim, frame: pd.Data
 
 def test_an_inferred_statement_beyond_a_limit_does_not_count() -> None:
     child = committed(WIDE.round(1), "child", [committed(WIDE, "parent")])
-    assert path(child, [zkp.rounded(digits=1)]) == ()
+    assert strongest(child, [zkp.rounded(digits=1)]) is None

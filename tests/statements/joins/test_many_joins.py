@@ -12,7 +12,7 @@ import pytest
 from tests.legacy import claims
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable
-from zkp_nb.proving.inference.paths import path
+from zkp_nb.proving.inference.origin import strongest
 
 from ..forging import claimed, forged
 from ..frames import Case, committed
@@ -157,5 +157,5 @@ def test_found_from_the_data(how: str) -> None:
     left, right = committed(LEFT, "left"), committed(RIGHT, "right")
     result = LEFT.merge(RIGHT, on="id", how=how).convert_dtypes()  # type: ignore[call-overload]
     out = committed(result, "out", [left, right])
-    (found,) = path(replace(out, commit=committed))
+    found = strongest(replace(out, commit=committed))
     assert found.kind == "many-to-many-join"

@@ -11,6 +11,7 @@ from dataclasses import asdict
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb.circuits.exactness import parts_of
+from zkp_nb.circuits.lineage import strings_in
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.circuits.wording import count_of
@@ -24,8 +25,8 @@ from zkp_nb.proving.disclosure import counting
 from zkp_nb.proving.disclosure.names import Naming, may_be_spread_from, naming
 from zkp_nb.proving.disclosure.plans import PlanConstants, private_argument
 from zkp_nb.proving.disclosure.policy import Policy
-from zkp_nb.proving.disclosure.screen import Screen, claim_key
-from zkp_nb.proving.disclosure.search import Found, Judged, Search, proven_labels, strings_in
+from zkp_nb.proving.disclosure.screen import Judged, Screen, claim_key
+from zkp_nb.proving.disclosure.search import HIDDEN_COLUMNS, Found, public_origin
 from zkp_nb.proving.disclosure.source import (
     SALT_SIZE,
     RevealedSource,
@@ -77,13 +78,7 @@ class Gate:
 
     # -- names --------------------------------------------------------------------------------
 
-    def name_columns(
-        self,
-        table: Table,
-        written: Written,
-        parents: Sequence[BoundTable],
-        hints: Sequence[Claim],
-    ) -> Naming:
+    def name_columns(self, table: Table, written: Written, parents: Sequence[BoundTable]) -> Naming:
         """Which column names of a new table are private.
 
         Args:
@@ -92,8 +87,7 @@ class Gate:
         if not parents and not written.known:
             parents = [each for each in self._at_hand() if may_be_spread_from(table, each.table)]
         inherited = [self.naming_of(each.dataset_id) for each in parents]
-        screen = self.screen(written, parents)
-        return naming(table, screen, inherited, lambda: proven_labels(table, parents, hints, screen))
+        return naming(table, self.screen(written, parents), inherited)
 
     def release_claimed(
         self, chosen: Naming, table: Table, state: Callable[[Table], Sequence[Statement]]
@@ -107,7 +101,7 @@ class Gate:
             state(chosen.apply(table))
             return chosen
         with suppress(StatementError, TableError):
-            named = strings_in([each.document() for each in state(table)])
+            named = {*strings_in([statement.document() for statement in state(table)])}
             hidden = {real: alias for real, alias in chosen.hidden.items() if real not in named}
             return Naming(hidden, [*chosen.labels, *(each for each in chosen.hidden if each in named)])
         return chosen
@@ -141,10 +135,12 @@ class Gate:
         *,
         made_from: bool,
     ) -> Found:
-        """Searches for how a table came to be, and lets the statements through that may be public."""
+        """Searches for how a table was derived, and lets the statement through if it may be public."""
         screen = self.screen(written, subject.parents, subject.dataset_id)
+        found = public_origin(subject, screen, tables, hints, chosen, made_from=made_from)
         hidden = self.naming_of(subject.dataset_id).hidden.values()
-        found = Search(subject, screen, tables, hidden).run(hints, chosen, made_from=made_from)
+        if not (found.statement or found.withheld or screen.public.issuperset(hidden)):
+            found.why = HIDDEN_COLUMNS
         for statement, judged in found.judged:
             self._clear(statement, judged, found.withheld)
         return found

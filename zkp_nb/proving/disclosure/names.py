@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import calendar
 import re
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import count
 from typing import Final
@@ -13,7 +14,7 @@ import numpy as np
 
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.proving.disclosure import counting
-from zkp_nb.proving.disclosure.screen import Screen, sort_key
+from zkp_nb.proving.disclosure.screen import Screen
 from zkp_nb.table import Table
 from zkp_nb.table.hidden_names import hidden_name, renamed
 
@@ -56,21 +57,19 @@ class Naming:
 
 
 def _label_order(name: str) -> list[tuple[int, float, str]]:
-    return [sort_key(part) for part in name.split("_")]
+    return [_sort_key(part) for part in name.split("_")]
 
 
-def naming(
-    table: Table,
-    screen: Screen,
-    inherited: Sequence[Naming],
-    proven_labels: Callable[[], Mapping[str, bool]],
-) -> Naming:
-    """Decides on the column names of a new table.
+def _sort_key(text: str) -> tuple[int, float, str]:
+    """Orders numbers by size, and after them all other strings."""
+    with suppress(ValueError):
+        if (number := float(text)) == number:
+            return 0, number, text
+    return 1, 0, text
 
-    Args:
-        inherited: the naming of its parents.
-        proven_labels: for the columns that a statement would show to be named after a value, whether that is public.
-    """
+
+def naming(table: Table, screen: Screen, inherited: Sequence[Naming]) -> Naming:
+    """Decides on the column names of a new table, given the naming of its parents."""
     names = {*table.names}
     hidden: dict[str, str] = {}
     for real, alias in (pair for each in inherited for pair in each.hidden.items()):
@@ -81,12 +80,6 @@ def naming(
     if "values" in screen.policy.publish:
         new = []  # Those of a parent stay hidden: a step is proven between columns of the same name.
     verdicts = {each.name: _verdict(each, table, screen) for each in new}
-    if screen.written.spreads and "unknown" in verdicts.values():
-        shown = proven_labels()
-        for column in new:
-            if verdicts[column.name] == "unknown":
-                public = shown.get(column.name, _has_support(column, screen))
-                verdicts[column.name] = "label" if public else "private"
     taken = {*names, *(alias for each in inherited for alias in each.hidden.values())}
     free = (name for name in map(hidden_name, count(1)) if name not in taken)
     hidden |= {name: next(free) for name, verdict in verdicts.items() if verdict == "private"}
@@ -104,7 +97,7 @@ def _in_order(table: Table, labels: Sequence[str], screen: Screen) -> bool:
 
 
 def _verdict(column: Column, table: Table, screen: Screen) -> str:
-    """ "private", "label", "plain" for a name that has no value in it, or "unknown"."""
+    """Returns "private", "label", or "plain" for a name that has no value in it."""
     name, written = column.name, screen.written
     if screen.holds_private(name, table.names):
         return "private"
@@ -126,7 +119,8 @@ def _verdict(column: Column, table: Table, screen: Screen) -> str:
             if not written.words.isdisjoint(word)
             for each in form.finditer(name)
         ]
-        return "label" if _covered(name, [*chosen, *labels, *coarse]) else "unknown"
+        is_label = _covered(name, [*chosen, *labels, *coarse]) or _has_support(column, screen)
+        return "label" if is_label else "private"
     return "private" if rows and all(map(screen.is_rare, rows)) else "plain"
 
 

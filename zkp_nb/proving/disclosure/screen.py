@@ -36,9 +36,10 @@ LIBRARY_WORDS: Final = frozenset(
 _COMPUTED_BIN: Final = re.compile(r"\((-?\d+\.\d+), (-?\d+\.\d+)\]")
 _FORMATTED: Final = re.compile(r"(?:\d{1,3}(?:[,_]\d{3})+(?!\d)|\d+)(?:\.\d+)?(?:e[-+]\d{1,3}|%)?", re.ASCII)
 """A number as Python's format specifications write it, without its sign."""
-_COUNTING: Final = ("codes", "rank", "time-part")
-_FORMULAS: Final = ("choice", "derive", "scaled")
 _NULL_MARKERS: Final = ("", "na", "n/a", "nan", "null", "none", "nil", "unknown", "missing")
+
+Judged = Sequence[tuple[Use, Basis | None]]
+"""Each constant of a statement, with why it may be public; None if it is private."""
 
 
 class Screen:
@@ -65,7 +66,6 @@ class Screen:
         self.hidden = {*hidden}
         self.public = {name for table in parents for name in table.names}
         self._at_hand, self._claimed = at_hand, claimed
-        self._counted = set[str]()  # columns that earlier steps filled with positions or parts of dates
         self._strings: dict[Column, counting.Strings] = {}
 
     @cached_property
@@ -83,26 +83,12 @@ class Screen:
 
     # -- constants ----------------------------------------------------------------------------
 
-    def judge(
-        self, statement: Statement, inputs: Sequence[Table], outputs: Sequence[Table]
-    ) -> list[tuple[Use, Basis | None]]:
-        """Each constant of a statement that was found, with why it may be public; None if it is private.
+    def judge(self, statement: Statement, inputs: Sequence[Table], outputs: Sequence[Table]) -> Judged:
+        """Judges the constants of a statement that the search found."""
+        fallback: Basis | None = "setting" if "values" in self.policy.publish else None
+        return [(use, self._basis(use, inputs, outputs) or fallback) for use in constants_of(statement)]
 
-        Args:
-            inputs: its first input, and then its others and the intermediate tables that lead to them.
-        """
-        found = [(use, self._basis(use, statement, inputs, outputs)) for use in constants_of(statement)]
-        if statement.kind in _COUNTING or getattr(statement.claimed, "function", "") == "running-count":
-            self._counted.add(getattr(statement.claimed, "into", ""))
-        if statement.kind == "replace" and self._numbers_by_appearance(statement, inputs[0]):
-            found = [(use, None if use.role is Role.OUTPUT else basis) for use, basis in found]
-        if "values" in self.policy.publish:
-            return [(use, basis or "setting") for use, basis in found]
-        return found
-
-    def _basis(
-        self, use: Use, statement: Statement, inputs: Sequence[Table], outputs: Sequence[Table]
-    ) -> Basis | None:
+    def _basis(self, use: Use, inputs: Sequence[Table], outputs: Sequence[Table]) -> Basis | None:
         value = use.value
         related = [
             each for table in (*inputs, *self.parents) for each in table.columns if each.name in use.columns
@@ -110,47 +96,22 @@ class Screen:
         if claim_key(use) in self._claimed:
             return "claim"
         if use.role is Role.ARGUMENT:
-            return self._argument(use, inputs)
+            is_written = self.written.closed or arguments.is_written(use, self.written, [inputs[0].n_rows])
+            return "literal" if is_written else None
         if self._is_written(value, related):
             return "literal"
         if use.role is Role.PARAMETER:
             return "aggregate"
         if isinstance(value, bool):
             return "label"
-        if type(value) is int and not self.written.picks:
-            # What the reading of code adds by itself: a row's place, a month's number, a term of 0 or 1.
-            counted = (
-                bool(use.columns) and use.role is not Role.OUTPUT and self._counted.issuperset(use.columns)
-            )
-            # A window of "6 PRECEDING" has 7 rows, and a duplicate has a count above 1.
-            is_new = bool(use.columns) and self.public.isdisjoint(use.columns)
-            counted |= is_new and (value == 1 or value - 1 in self.written)
-            if counted or (use.role is Role.NUMBER and abs(value) <= 1 and statement.kind in _FORMULAS):
-                return "literal" if self.written.closed else "aggregate"
         if use.role is Role.LABEL:
             marker = (
-                statement.kind == "parsed" and value.strip(" \t" + punctuation).casefold() in _NULL_MARKERS
+                use.key == "Parsed.missing" and value.strip(" \t" + punctuation).casefold() in _NULL_MARKERS
             )
             return "label" if marker or self._is_label(value, related) else None
         if (isinstance(value, str) and len(keys_of(value)) == 1) or _only_strings(value, outputs):
-            return self._string(value, statement, related, outputs)
-        return self._number(use, statement, related, inputs)
-
-    def _argument(self, use: Use, inputs: Sequence[Table]) -> Basis | None:
-        """A quantile, shift, window, limit or offset that the search found."""
-        written, rows = self.written, [inputs[0].n_rows]
-        if written.closed or arguments.is_written(use, written, rows):
-            return "literal"
-        # Without any code, the tables alone determine it.
-        if not (written.known or written.values) or arguments.is_from_row_count(use, written):
-            return "aggregate"
-        numbers = (abs(number) for number in arguments.passed_as(use, rows))
-        texts = (str(Decimal(number.numerator) / number.denominator) for number in numbers)
-        return (
-            None
-            if written.picks or written.extremes or any(map(self._is_rare_number, texts))
-            else "aggregate"
-        )
+            return self._string(value, related, outputs)
+        return self._number(use, related, inputs)
 
     def _is_written(self, value: object, related: Sequence[Column]) -> bool:
         if value in self.written:
@@ -178,9 +139,7 @@ class Screen:
         others = (each for table in tables for each in table.columns if each.name == column.name)
         return max([rows, *(self._count(each, value) for each in others)])
 
-    def _string(
-        self, value: str, statement: Statement, related: Sequence[Column], outputs: Sequence[Table]
-    ) -> Basis | None:
+    def _string(self, value: str, related: Sequence[Column], outputs: Sequence[Table]) -> Basis | None:
         """A string that is written into the output. Many rows hold it there, wherever it came from."""
         if value in self.public or self._is_label(value, related):
             return "label"
@@ -188,21 +147,19 @@ class Screen:
             return None
         if self.written.closed:
             return "literal"
-        if statement.kind == "cut":
-            return "aggregate"  # it is made of the edges, which are judged themselves
         columns = (each for table in outputs for each in table.columns if each.type.kind == "text")
         return "label" if any(not self.is_rare(self._count(each, value) or 1) for each in columns) else None
 
-    def _number(
-        self, use: Use, statement: Statement, related: Sequence[Column], inputs: Sequence[Table]
-    ) -> Basis | None:
+    def _number(self, use: Use, related: Sequence[Column], inputs: Sequence[Table]) -> Basis | None:
         """A number or a time that the code calculates."""
         written, value = self.written, use.value
         if written.closed:
             return "literal"
+        if use.key == "Replacement.new":
+            return None  # a dictionary may number labels in the order of the rows
         if self._is_label(value, related):
             return "label"
-        if use.role is Role.OUTPUT and _is_code(value, statement):
+        if use.role is Role.OUTPUT and _is_code(use):
             return "aggregate"
         # It may come from any column that the code names; without code, or without a column, from any at all.
         every = [
@@ -210,7 +167,7 @@ class Screen:
         ]
         named = [each for each in every if each.name in written.words or each.name in written.values]
         columns = [*dict.fromkeys([*related, *named] if related else every)]
-        signed = [value, *_negated(value)] if statement.kind in ("scaled", "derive") else [value]
+        signed = [value] if use.key == "Compare.value" else [value, *_negated(value)]
         cells = [
             (column, each)
             for column in columns
@@ -232,19 +189,6 @@ class Screen:
             if any(self.is_rare(counting.rows_at_extremes(each) or 0) for each in extremes)
             else "aggregate"
         )
-
-    def _numbers_by_appearance(self, statement: Statement, table: Table) -> bool:
-        """Whether a computed dictionary numbers labels in the order of the rows, which would tell the first row's."""
-        replacing = dict(statement.claimed)
-        pairs = [each for each in replacing["pairs"] if type(each.new) is int]
-        if len(pairs) < 2 or self.written.closed or all(each.old in self.written for each in pairs):
-            return False
-        column = table.column(replacing["column"])
-        numbered = sorted(pairs, key=lambda each: each.new)
-        first_rows = [int(counting.holding(column, each.old).argmax()) for each in numbered]
-        consecutive = [each.new - numbered[0].new for each in numbered] == [*range(len(pairs))]
-        labels = [each.old for each in numbered]
-        return consecutive and first_rows == sorted(first_rows) and labels != sorted(labels, key=sort_key)
 
     # -- strings and names --------------------------------------------------------------------
 
@@ -348,14 +292,6 @@ def claim_key(use: Use) -> str:
     return repr((use.columns, use.value))
 
 
-def sort_key(value: object) -> tuple[int, float, str]:
-    """Orders the constants of one column: numbers by size, all others as strings."""
-    with suppress(ValueError, TypeError, OverflowError):
-        if (number := float(value)) == number:  # type: ignore[arg-type]
-            return 0, number, str(value)
-    return 1, 0, str(value)
-
-
 def _is_numbering(number: re.Match[str], names: Collection[str]) -> bool:
     """Whether a number in a name only counts a family of columns from 0 or 1, as in `pc1`, `pc2`, `pc3`."""
     if not number[0].isdecimal() or len(number[0]) > 6 or int(number[0]) > len(names):
@@ -373,10 +309,10 @@ def _only_strings(value: object, outputs: Sequence[Table]) -> bool:
     return isinstance(value, str) and any(counting.rows_with(each, value) for each in columns)
 
 
-def _is_code(value: object, statement: Statement) -> bool:
-    """Whether it only numbers the bins or the labels of a statement."""
-    numbered = getattr(statement.claimed, "pairs", None) or getattr(statement.claimed, "labels", ())
-    return type(value) is int and bool(numbered) and -1 <= value <= len(numbered)
+def _is_code(use: Use) -> bool:
+    """Whether it only numbers the bins or the inputs of a statement."""
+    labels = getattr(use.holder, "labels", ())
+    return type(use.value) is int and bool(labels) and -1 <= use.value <= len(labels)
 
 
 def _negated(value: object) -> list[object]:

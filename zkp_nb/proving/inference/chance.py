@@ -1,52 +1,55 @@
-"""Whether a table may have rows or totals of another one by chance.
+"""Rejects statements that the search found, but that may hold by coincidence.
 
-The predictions of a model are rows of every table with the column that is predicted. That is true, but who reads it
-takes them for a part of that table. So where nobody says that rows were chosen from a table, the rows have to tell it.
-The same goes for tables that seem to be put together from others, and for totals that nobody named.
+A column of predicted classes consists of rows of every table with the true classes. That is true, but a reader would
+take it for a part of that table. So unless the parent is named, the data must make a coincidence unlikely.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Collection, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from math import log2
-from typing import Final
+from typing import Any, Final
 
 import numpy as np
 
 from zkp_nb.circuits.expressions.formula import Reference
 from zkp_nb.circuits.groups.aggregates import Aggregate
-from zkp_nb.circuits.groups.pivoting import Pivot
-from zkp_nb.circuits.groups.tables import GroupTable
-from zkp_nb.circuits.groups.unstacking import Unstack
-from zkp_nb.circuits.joins.left import JoinColumns
 from zkp_nb.circuits.programs.compare import hash_rows
-from zkp_nb.circuits.rows.anti_join_rows import RowsWithout
-from zkp_nb.circuits.rows.concat import Together
-from zkp_nb.circuits.rows.hconcat import SideBySide
-from zkp_nb.circuits.rows.melting import Melt
-from zkp_nb.circuits.rows.subsets import RowsOf, RowsStatement, SameRows
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import StatementError
+from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse, TableError
 from zkp_nb.formats.cells import vectors
-from zkp_nb.proving.bound_table import BoundTable, source_of, uncommitted
+from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
-from zkp_nb.proving.inference.paths import NO_STATEMENT, TOTALS_OF_ALL, path, why_none
+from zkp_nb.proving.inference.origin import strongest
 
-_TELLING: Final = 6
-"""Bits: one in 64 tables put together from the same values would be taken for a part of the other."""
+NO_STATEMENT: Final = "No statement of the catalogue was found to hold between the frames."
+_TOTALS_OF_ALL: Final = (
+    " If its one row holds totals, prove them as facts of the frame that they are of, as in "
+    'df.zkp.prove(zkp.sum("price")).'
+)
 
-_TELLING_TOTALS: Final = 12
-"""The same of totals, as several of each column are tried."""
+_AGGREGATIONS: Final = ("group-table", "pivot", "unstack")
+_COMBINATIONS: Final = ("append", "concat", "labelled-concat", "side-by-side", "slice")
+_JOINS: Final = ("asof-join", "inner-join", "left-join", "many-to-many-join", "outer-join", "right-join")
+_RESHAPINGS: Final = ("melt", "one-hot")
+_SELECTIONS: Final = (
+    "cast", "drop-duplicates", "drop-nulls", "filter", "folds", "rows-of", "rows-without", "same-rows", "sample",
+    "semi-join", "split", "stratified-split",
+)  # fmt: skip
 
-_NUMBERS: Final = {"n", "count", "counts", "len", "number", "rows", "size"}
-"""What columns are called that hold numbers of rows."""
+_EVIDENCE: Final = 6
+"""Bits of evidence that a match needs: one in 64 tables made of the same values would pass."""
+
+_AGGREGATE_EVIDENCE: Final = 12
+"""The same for aggregates, of which several are tried for each column."""
+
+_COUNT_NAMES: Final = {"n", "count", "counts", "len", "number", "rows", "size"}
 
 _SAMPLED: Final = 2**16
-"""Rows of a parent in which its different values are counted."""
+"""Rows of a parent in which its distinct values are counted."""
 
 
 def origin(
@@ -55,82 +58,56 @@ def origin(
     chosen: Collection[str] | None = None,
     *,
     made_from: bool = False,
-) -> tuple[Sequence[Statement], str]:
-    """The statements of `path`, but none that may hold by chance; where there are none, why.
+) -> tuple[Statement | None, str]:
+    """The strongest statement that is unlikely to hold by coincidence; or None, and why.
 
     Args:
-        chosen: ids of the parents that rows and columns are known to be chosen from; None where nobody knows the code
-            that made the table. Whole columns in the same order are taken for what they seem then.
-        made_from: the table is known to be made from its parents, however that was.
+        chosen: ids of the parents that rows and columns are known to be selected from; None if the code is unknown.
+            Whole columns in the same order are then accepted.
+        made_from: the table is known to be derived from its parents.
     """
 
     def is_sure(parent: BoundTable) -> bool:
-        return parent.dataset_id in (chosen or ()) or _are_telling(parent, subject)
+        return parent.dataset_id in (chosen or ()) or _has_rare_rows(parent, subject)
 
-    def doubt(found: Sequence[Statement]) -> str:
-        """Why they may hold by chance; empty where they hardly do."""
-        last, inputs = _deciding(found), {name for each in found for name in each.inputs}
-        parents = [each for each in subject.parents if each.dataset_id in inputs]
-        if any(isinstance(each, (GroupTable, Pivot, Unstack)) for each in found):
-            telling = _are_telling_totals(found, parents[0], subject, named=made_from)
-            return "" if telling else _totals_of(parents, subject)
-        if isinstance(last.claimed, (Together, SideBySide, JoinColumns, Melt)) or last.kind == "one-hot":
-            return "" if made_from or _is_told(last, parents, subject) else _made_of(parents)
-        if len(found) > 1 and isinstance(found[0], RowsOf):
-            # Of columns that were changed then, their rows say nothing.
-            (parent,) = (each for each in subject.parents if each.dataset_id == found[0].inputs[0])
-            return (
-                ""
-                if is_sure(parent) or _are_telling(parent, _unchanged(parent, subject))
-                else _rows_of(parent)
-            )
-        if not _is_choice(last):
+    def doubt(statement: Statement) -> str:
+        """Why it may hold by coincidence; empty if that is unlikely."""
+        kind = statement.kind
+        parents = [parent for parent in subject.parents if parent.dataset_id in statement.inputs]
+        if kind in _AGGREGATIONS:
+            is_clear = _has_rare_aggregates(statement, parents[0], subject, named=made_from)
+            return "" if is_clear else _totals_of(parents, subject)
+        if kind in (*_COMBINATIONS, *_JOINS, *_RESHAPINGS):
+            return "" if made_from or _is_rare_combination(statement, parents, subject) else _made_of(parents)
+        if kind not in _SELECTIONS and not _only_copies(statement):
             return ""
-        if last.kind in ("derive", "cast") and (chosen is None or _are_telling(subject, subject)):
+        if kind in ("derive", "cast") and (chosen is None or _has_rare_rows(subject, subject)):
             return ""
-        if made_from and not (isinstance(last, (RowsOf, SameRows)) or all(map(_is_choice, found))):
-            return ""  # they are all rows of some kind of what the code calculates
-        # The first steps may have made a table whose keys chose the rows.
-        first = (
-            last
-            if last.kind == "semi-join" and last.inputs[0] in {each.dataset_id for each in parents}
-            else found[0]
-        )
-        parent = next(each for each in subject.parents if each.dataset_id == first.inputs[0])
+        parent = next(parent for parent in parents if parent.dataset_id == statement.inputs[0])
         return "" if is_sure(parent) else _rows_of(parent)
 
-    found = path(subject, hints)
-    if not found:
-        return (), why_none(subject, hints)
-    why = doubt(found)
-    if why:
+    found = strongest(subject, hints)
+    if found is None:
+        return None, _why_none(subject, hints)
+    if why := doubt(found):
         others = tuple(filter(is_sure, subject.parents))
-        found = path(replace(subject, parents=others), hints) if others else ()
+        found = strongest(replace(subject, parents=others), hints) if others else None
         if found and doubt(found):
-            found = ()
+            found = None
     return found, why
 
 
-def _deciding(found: Sequence[Statement]) -> Statement:
-    """The last statement; where that only chooses columns of a join, or those that others made, as flags are, the one
-    before.
-    """
-    *before, last = found
-    joins = [each for each in before if isinstance(each.claimed, JoinColumns)]
-    if isinstance(last, SameRows) and joins:
-        return joins[-1]
-    made = set[str]()
-    for each in before:
-        match each:
-            case Statement(kind="one-hot"):
-                made |= {flag["into"] for flag in each.parameters()["flags"]}
-            case _:
-                made.add(getattr(each.claimed, "into", ""))
-    if last.kind == "derive" and {each.name for each in dict(last.claimed)["columns"]} <= made:
-        return before[-1]
-    if isinstance(last, SameRows) and made and (last.columns is None or not made.isdisjoint(last.columns)):
-        return before[-1]  # the rows hold what was made of them
-    return last
+def _why_none(subject: BoundTable, hints: Sequence[Claim]) -> str:
+    """The reason for an asserted step: why its only hint cannot be stated, or else general advice."""
+    if len(hints) == 1 and hints[0].changes:
+        try:
+            hints[0].state(subject)
+        except (StatementFalse, ColumnMissing):
+            pass  # The message would count the wrong rows, or be about another table.
+        except (StatementError, TableError) as error:
+            return f"{error.what} {error.todo}".strip()
+    is_summary = subject.table.n_rows == 1 and any(parent.table.n_rows > 1 for parent in subject.parents)
+    return NO_STATEMENT + (_TOTALS_OF_ALL if is_summary else "")
 
 
 def _rows_of(parent: BoundTable) -> str:
@@ -141,7 +118,7 @@ def _rows_of(parent: BoundTable) -> str:
 
 
 def _made_of(parents: Sequence[BoundTable]) -> str:
-    names = listed(f"`{each.name}`" for each in parents)
+    names = listed(f"`{parent.name}`" for parent in parents)
     return (
         f"It could be made of {names}, but perhaps by chance: rows are few, or repeat the same values. If it was, name "
         "the parents: prove(parents=...)."
@@ -150,83 +127,61 @@ def _made_of(parents: Sequence[BoundTable]) -> str:
 
 def _totals_of(parents: Sequence[BoundTable], child: BoundTable) -> str:
     if child.table.n_rows == 1:
-        return NO_STATEMENT + TOTALS_OF_ALL
-    names = listed(f"`{each.name}`" for each in parents)
+        return NO_STATEMENT + _TOTALS_OF_ALL
+    names = listed(f"`{parent.name}`" for parent in parents)
     return (
         f"It agrees with totals of {names}, but perhaps by chance: its values are few, or its columns are called "
         "otherwise. If it has such totals, say which: prove(zkp.grouped(...))."
     )
 
 
-def _unchanged(parent: BoundTable, child: BoundTable) -> BoundTable:
-    """The columns of a table that have values of its parent's alone."""
-    source, output = source_of(parent), source_of(child)
-    names = []
-    for name in output.names:
-        with suppress(StatementError):
-            theirs, ours = hash_rows([[each.column(name)] for each in (source, output)])
-            if vectors.known(theirs, ours).all():
-                names.append(name)
-    return uncommitted(child.table.select(names), child.name, child) if names else child
+def _parameter(statement: Statement, name: str) -> Any:
+    return getattr(statement.claimed, name)
 
 
-def _is_choice(statement: Statement) -> bool:
-    """Whether a statement says only that rows or columns of one table were chosen for another."""
-    if statement.kind == "derive":
-        return all(isinstance(each.formula, Reference) for each in dict(statement.claimed)["columns"])
-    return statement.kind in ("cast", "drop-duplicates", "semi-join") or isinstance(
-        statement, (RowsStatement, RowsWithout)
-    )
+def _only_copies(statement: Statement) -> bool:
+    """Whether it only selects or renames columns."""
+    columns = _parameter(statement, "columns") if statement.kind == "derive" else ()
+    return bool(columns) and all(isinstance(column.formula, Reference) for column in columns)
 
 
-def _is_told(statement: Statement, parents: Sequence[BoundTable], child: BoundTable) -> bool:
-    """Whether a table that seems to be made of others hardly agrees with them by chance."""
-    telling = (_are_telling(each, child) for each in parents)
-    if isinstance(statement, (Together, SideBySide)):
-        return all(telling)
-    if isinstance(statement.claimed, JoinColumns):
-        return any(telling)
-    # Names of columns are in it, too, or the other way round.
-    output = source_of(child)
-    columns = [output.column(statement.value)] if isinstance(statement, Melt) else list(output.columns)
-    return child.table.n_rows * _bits(hash_rows([columns])[0]) >= _TELLING
+def _is_rare_combination(statement: Statement, parents: Sequence[BoundTable], child: BoundTable) -> bool:
+    """Whether a table that seems to be made of others is unlikely to agree with them by coincidence."""
+    if statement.kind not in _RESHAPINGS:
+        return (any if statement.kind in _JOINS else all)(_has_rare_rows(parent, child) for parent in parents)
+    names = [_parameter(statement, "value")] if statement.kind == "melt" else child.table.names
+    (rows,) = hash_rows([[child.source.column(name) for name in names]])
+    return child.table.n_rows * _bits(rows) >= _EVIDENCE
 
 
-def _are_telling_totals(
-    found: Sequence[Statement], parent: BoundTable, child: BoundTable, *, named: bool
-) -> bool:
-    """Whether totals that nobody said anything of are hardly others: they are called so, and their different values are
-    many, or have many digits.
+def _has_rare_aggregates(statement: Statement, parent: BoundTable, child: BoundTable, *, named: bool) -> bool:
+    """Whether aggregates are named as such, and have many distinct values or many digits.
 
     Args:
-        named: the table is known to be made from that parent, so that columns may be called otherwise.
+        named: the table is known to be derived from that parent, so its columns may have any name.
     """
-    bits = 0.0
-    match next(each for each in found if isinstance(each, (GroupTable, Pivot, Unstack))):
-        case GroupTable(aggregates=aggregates) as table:
-            # A share of all rows is what every number between 0 and 1 may be.
-            if not named and not (table is found[-1] and all(map(_says_itself, aggregates))):
-                return False
-            for each in aggregates:
-                values = np.unique(child.table.column(each.name).data[0])
-                if each.column is None or each.function not in ("min", "max"):
-                    bits += _digits(values)
-                elif len(values) > 1:
-                    bits += len(values) * _bits(hash_rows([[source_of(parent).column(each.column)]])[0])
-        case Pivot(cells=cells) | Unstack(cells=cells):
-            bits = _digits(np.unique([child.table.column(each.into).data[0] for each in cells]))
-    return bits >= _TELLING_TOTALS
+    if statement.kind != "group-table":
+        cells = [child.table.column(cell.into).data[0] for cell in _parameter(statement, "cells")]
+        return _digits(np.unique(cells)) >= _AGGREGATE_EVIDENCE
+    aggregates, bits = _parameter(statement, "aggregates"), 0.0
+    for aggregate in aggregates:
+        values = np.unique(child.table.column(aggregate.name).data[0])
+        if aggregate.column is None or aggregate.function not in ("min", "max"):
+            bits += _digits(values)
+        elif len(values) > 1:
+            bits += len(values) * _bits(hash_rows([[parent.source.column(aggregate.column)]])[0])
+    return bits >= _AGGREGATE_EVIDENCE and (named or all(map(_has_fitting_name, aggregates)))
 
 
-def _digits(different: vectors.Words) -> float:
-    """Bits in which some numbers are written, where there are several."""
-    return float(np.log2(1.0 + np.abs(different.astype(np.float64))).sum()) if len(different) > 1 else 0.0
+def _digits(distinct: vectors.Words) -> float:
+    """The bits in which some numbers are written, if there are several."""
+    return float(np.log2(1.0 + np.abs(distinct.astype(np.float64))).sum()) if len(distinct) > 1 else 0.0
 
 
-def _says_itself(aggregate: Aggregate) -> bool:
-    """Whether a total is called as its column, or as a number of rows: `price_max`, `count`."""
+def _has_fitting_name(aggregate: Aggregate) -> bool:
+    """Whether an aggregate is named after its column, or as a count: `price_max`, `n`."""
     words = _words(aggregate.name)
-    if aggregate.function in ("size", "count") and words & _NUMBERS:
+    if aggregate.function in ("size", "count") and words & _COUNT_NAMES:
         return True
     return aggregate.column is not None and _words(aggregate.column) <= words
 
@@ -235,24 +190,22 @@ def _words(name: str) -> set[str]:
     return {*re.split(r"[\W_]+", name.lower())}
 
 
-def _are_telling(parent: BoundTable, child: BoundTable) -> bool:
-    """Whether the rows that a child has of a parent are hardly there by chance: each is there once, and many others
-    could be put together from the values of their columns.
-    """
-    source, output = source_of(parent), source_of(child)
+def _has_rare_rows(parent: BoundTable, child: BoundTable) -> bool:
+    """Whether the child has rows that the parent has once, out of many that its columns' values could form."""
+    source, output = parent.source, child.source
     names = [name for name in output.names if name in source.names]
     if not names:
         return False
     try:
-        theirs, ours = hash_rows([[each.column(name) for name in names] for each in (source, output)])
+        theirs, ours = hash_rows([[table.column(name) for name in names] for table in (source, output)])
     except StatementError:
         return False
     columns = (hash_rows([[source.column(name)]])[0] for name in names)
     once = np.count_nonzero(vectors.occurrences(ours, theirs) == 1)
-    return bool(once and once * (sum(map(_bits, columns)) - _bits(theirs)) >= _TELLING)
+    return bool(once and once * (sum(map(_bits, columns)) - _bits(theirs)) >= _EVIDENCE)
 
 
 def _bits(rows: vectors.Words) -> float:
-    """The logarithm of the number of different ones."""
+    """The logarithm of the number of distinct rows."""
     seen = rows[:_SAMPLED]
     return log2(len(seen) - vectors.repeated(seen))

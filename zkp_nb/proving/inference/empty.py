@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import suppress
+from functools import partial
 from typing import Final
 
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.inference.direct import tried
 
 _NO_FILTER: Final = (
     "It has no rows, and no filter of its parent was found that leaves none. "
@@ -41,12 +42,11 @@ def with_rows(other: BoundTable) -> BoundTable:
     return other
 
 
-def empty_origin(subject: BoundTable, hints: Sequence[Claim]) -> tuple[Sequence[Statement], str]:
+def empty_origin(subject: BoundTable, hints: Sequence[Claim]) -> tuple[Statement | None, str]:
     """As `origin`, where the table or all its parents are empty: the filter among the hints that leaves no row."""
     if subject.table.n_rows:
-        return (), "The tables that it was made from have no rows."
+        return None, "The tables that it was made from have no rows."
     for hint in hints:
-        if hint.predicate is not None:
-            with suppress(StatementError):
-                return (hint.state(subject),), ""
-    return (), _NO_FILTER
+        if hint.predicate is not None and (statement := tried(partial(hint.state, subject))):
+            return statement, ""
+    return None, _NO_FILTER

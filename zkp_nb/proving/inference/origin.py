@@ -23,7 +23,7 @@ from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.direct import infer, tried
 from zkp_nb.proving.inference.readtexts import PARSED
 from zkp_nb.proving.inference.totals import state_totals
-from zkp_nb.proving.statements.columns.flags import FLAGS
+from zkp_nb.proving.statements.columns.flags import one_hot_claims
 from zkp_nb.proving.statements.joins.left import repeats, state_join, taken_from
 from zkp_nb.proving.statements.joins.outer import state_keeping_join
 from zkp_nb.proving.statements.rows.anti_join_rows import state_without
@@ -99,7 +99,8 @@ def _changed(parent: BoundTable, child: BoundTable, *, totals: bool) -> Statemen
             from zkp_nb.proving.statements.computing import state_cast
 
             return tried(lambda: state_cast(parent, child, ())) or tried(partial(PARSED.state, alone))
-        return tried(partial(FLAGS.state, alone))
+        claims = one_hot_claims(parent, child)
+        return tried(partial(claims[0].state, alone)) if len(claims) == 1 else None
     from zkp_nb.proving.statements.selecting import state_drop_duplicates
 
     changed = tried(lambda: state_drop_duplicates(parent, child, ())) if ours == theirs else None

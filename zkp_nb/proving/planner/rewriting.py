@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
-from typing import Any
+from functools import partial
+from typing import Any, cast
 
+from zkp_nb.circuits.operations.building import unused
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Node, columns_of, walk
+from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, Node, call, columns_of, walk
 from zkp_nb.formats.plan.operators import Named, Plan, Schemas, expressions_of, inputs_of, names_of
 
 
@@ -44,36 +46,76 @@ def with_constants_from(plan: Plan, table: str, columns: Mapping[Literal, str], 
     inputs = [with_constants_from(each, table, columns, schemas) for each in inputs_of(plan)]
     if not any(part in columns for expr in expressions_of(plan) for part in walk(expr)):
         return _with_inputs(plan, inputs)
-    inputs[0] = op.Join(how="inner", left=inputs[0], right=op.Scan(table=table))
+    join = partial(_joined, table=table)
+    inputs[0] = _before_sort(inputs[0], join) if isinstance(plan, op.Project) else join(inputs[0])
+    read = {literal: Column(name=name) for literal, name in columns.items()}
+    return _only(_with_inputs(_with_expressions(plan, partial(_replaced, new=read)), inputs), names, schemas)
 
-    def replaced(expr: Expr) -> Expr:
-        if isinstance(expr, Call):
-            return Call(function=expr.function, args=tuple(map(replaced, expr.args)))
-        return Column(name=columns[expr]) if isinstance(expr, Literal) and expr in columns else expr
 
-    return _only(_with_inputs(_with_expressions(plan, replaced), inputs), names, schemas)
+def with_ranked_flags(plan: Plan, private: Collection[Literal], schemas: Schemas) -> Plan:
+    """The plan with each output `x = private value` tested by that value's rank among the other values of x.
+
+    The result is the same if all values of x but the smallest have a flag, as one-hot encoding gives. Values with a
+    public flag are not ranked, so that the plan does not show where a private one sorts among them.
+    """
+    if not isinstance(plan, op.Project):
+        return plan
+    tested: dict[Expr, dict[Literal, Expr]] = {}
+    for part in (part for column in plan.columns for part in walk(column.expr)):
+        match part:
+            case Call(function="=", args=(operand, Literal() as value)):
+                tested.setdefault(operand, {})[value] = part
+    ranks, tests = list[op.Measure](), dict[Expr, Expr]()
+    for operand, flags in tested.items():
+        public = [value for value in flags if value not in private]
+        hidden = sorted(flags.keys() - public, key=lambda value: cast(Any, value.as_python()), reverse=True)
+        if hidden:
+            key = call("case", call("in", operand, *public), NULL, operand) if public else operand
+            name = unused(f"rank#{len(ranks) + 1}", names_of(plan.input, schemas))
+            ranks.append(
+                op.Measure(name=name, function="dense_rank", order=(op.SortKey(expr=key, descending=True),))
+            )
+            for rank, value in enumerate(hidden, 1):
+                tests[flags[value]] = call("=", Column(name=name), Literal(type="number", value=str(rank)))
+    if not ranks:
+        return plan
+    rows = _before_sort(plan.input, lambda rows: op.Window(input=rows, measures=tuple(ranks)))
+    return _with_inputs(_with_expressions(plan, partial(_replaced, new=tests)), [rows])
+
+
+def _joined(rows: Plan, table: str) -> Plan:
+    return op.Join(how="inner", left=rows, right=op.Scan(table=table))
+
+
+def _before_sort(rows: Plan, extend: Callable[[Plan], Plan]) -> Plan:
+    """Adds columns to the rows. Only a final sort proves their order, so it stays last."""
+    return _with_inputs(rows, [extend(rows.input)]) if isinstance(rows, op.Sort) else extend(rows)
+
+
+def _replaced(expr: Expr, new: Mapping[Any, Expr]) -> Expr:
+    if expr in new or not isinstance(expr, Call):
+        return new.get(expr, expr)
+    return Call(function=expr.function, args=tuple(_replaced(arg, new) for arg in expr.args))
 
 
 def with_sorted_lists(plan: Plan, is_written: Callable[[str], bool]) -> Plan:
-    """The plan with the constants of each `in` and `map` sorted, unless all were written: they may be in row order."""
+    """The plan with `sorted_lists` applied to each expression."""
+    inputs = [with_sorted_lists(source, is_written) for source in inputs_of(plan)]
+    return _with_inputs(_with_expressions(plan, lambda expr: sorted_lists(expr, is_written)), inputs)
 
-    def in_order(expr: Expr) -> Expr:
-        if not isinstance(expr, Call):
-            return expr
-        args = [*map(in_order, expr.args)]
-        step, end = (2, len(args) - 1) if expr.function == "map" else (1, len(args))
-        items = [args[at : at + step] for at in range(1, end, step)] if expr.function in ("in", "map") else []
-        keys = [each[0].value for each in items if isinstance(each[0], Literal)]
-        if len(keys) == len(items) and not all(map(is_written, keys)):
-            args[1:end] = [
-                part
-                for _, each in sorted(zip(keys, items, strict=True), key=lambda it: it[0])
-                for part in each
-            ]
-        return Call(function=expr.function, args=tuple(args))
 
-    inputs = [with_sorted_lists(each, is_written) for each in inputs_of(plan)]
-    return _with_inputs(_with_expressions(plan, in_order), inputs)
+def sorted_lists(expr: Expr, is_written: Callable[[str], bool]) -> Expr:
+    """Sorts the constants of each `in` and `map` unless the user wrote them all, as they may be in row order."""
+    if not isinstance(expr, Call):
+        return expr
+    args = [sorted_lists(arg, is_written) for arg in expr.args]
+    step, end = (2, len(args) - 1) if expr.function == "map" else (1, len(args))
+    items = [args[at : at + step] for at in range(1, end, step)] if expr.function in ("in", "map") else []
+    keys = [item[0].value for item in items if isinstance(item[0], Literal)]
+    if len(keys) == len(items) and not all(map(is_written, keys)):
+        pairs = sorted(zip(keys, items, strict=True), key=lambda pair: pair[0])
+        args[1:end] = [part for _, item in pairs for part in item]
+    return Call(function=expr.function, args=tuple(args))
 
 
 def _only(plan: Plan, names: Iterable[str], schemas: Schemas) -> Plan:

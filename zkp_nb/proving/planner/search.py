@@ -40,6 +40,7 @@ class Search:
 
     Args:
         partial: columns may be left unproven.
+        names: maps the columns of the frame, in its order, to those of the table, which may hide or reorder them.
         fitted: evaluates a candidate, and returns the plan to prove in its place. Raises as `Planned.fitted`.
             It may be asked for a candidate twice.
     """
@@ -51,10 +52,11 @@ class Search:
         table: Table,
         *,
         partial: bool,
+        names: Mapping[str, str] | None = None,
         fitted: Callable[[Planned, Table], Planned] = Planned.fitted,
     ) -> None:
         self._result, self._tables, self._table, self._partial = result, tables, table, partial
-        self._fitted = fitted
+        self._names, self._fitted = names or {name: name for name in table.names}, fitted
         self._schemas = {name: each.table.names for name, each in tables.items()}
 
     def run(self) -> Fit:
@@ -95,13 +97,12 @@ class Search:
 
     def _matched(self) -> dict[str, Expr]:
         """The expression for each column of the table: by name, or else by position."""
-        given, names = {each.name: each.expr for each in self._result.columns}, self._table.names
-        if len(self._result.columns) == len(names) and given.keys() != {*names}:
-            return dict(zip(names, (each.expr for each in self._result.columns), strict=True))
-        return {
-            name: given.get(name, Opaque(reason="The code that was followed does not make it."))
-            for name in names
-        }
+        given = {column.name: column.expr for column in self._result.columns}
+        if len(self._result.columns) == len(self._names) and given.keys() != self._names.keys():
+            given = dict(zip(self._names, (column.expr for column in self._result.columns), strict=True))
+        exprs = {committed: given.get(name) for name, committed in self._names.items()}
+        missing = Opaque(reason="The code that was followed does not make it.")
+        return {name: exprs.get(name) or missing for name in self._table.names}
 
     def _without_misfits(self, columns: Mapping[str, Expr], error: StatementError) -> dict[str, Expr]:
         """The columns, with `Opaque` for those that do not fit. Most errors name the column."""

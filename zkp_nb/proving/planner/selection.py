@@ -1,15 +1,19 @@
-"""Physical operators: claims of the catalogue that prove a plan of a simple shape with one small proof."""
+"""The cost rule, which chooses between a plan and a physical operator.
+
+The physical operators `filter`, `left-join`, `inner-join`, `group-table` and `concat` have circuits of their own. These
+are cheaper than a plan, but prove one operation, and not always the order of its rows.
+"""
 
 from __future__ import annotations
 
 import operator
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import reduce
 from typing import Any, Final
 
 from zkp_nb.circuits.expressions.formula import Col, Predicate, col
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Opaque, Unsupported, walk
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Opaque, Unsupported, columns_of, walk
 from zkp_nb.formats.plan.operators import (
     Aggregate,
     Filter,
@@ -22,8 +26,13 @@ from zkp_nb.formats.plan.operators import (
     operators_of,
     tables_of,
 )
+from zkp_nb.frontends.symbolic import Result
 from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.planner.rewriting import sorted_lists
+
+LARGE: Final = 2**16
+"""Rows of an input from which on the cost of a proof counts."""
 
 _OPERATORS: Final[dict[str, Callable[..., Any]]] = {
     "=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge,
@@ -31,37 +40,64 @@ _OPERATORS: Final[dict[str, Callable[..., Any]]] = {
 }  # fmt: skip
 
 
-def selected(plan: Plan, columns: tuple[Named, ...] = ()) -> list[Claim]:
-    """The claim `filter`, if the plan only filters a table. It is a hint: it treats nulls in its own way.
+def prefers_operator(readings: Sequence[Result | Plan], rows: int, *, is_filter: bool) -> bool:
+    """The cost rule: a filter at any size, and any other single operation on a large table unless it sorts.
+
+    The search then finds the operator from the data. If it finds no exact one, the plan is proven.
 
     Args:
-        columns: what is taken of the plan's rows, if not its own columns.
+        rows: of the largest input.
     """
-    predicates: list[Expr] = []
-    while all(each.expr == Column(name=each.name) or isinstance(each.expr, Opaque) for each in columns):
-        match plan:
+    is_unsorted = all(isinstance(reading, Result) and not _is_sorted(reading) for reading in readings)
+    return is_filter or (rows >= LARGE and is_unsorted and not all(map(is_composite, readings)))
+
+
+def filter_of(reading: Result | Plan, is_written: Callable[[str], bool]) -> Claim | None:
+    """The claim `filter`, if the reading only filters a table. It is a hint: it treats nulls in its own way.
+
+    Args:
+        is_written: as in `sorted_lists`.
+    """
+    columns: tuple[Named, ...] = ()
+    if isinstance(reading, Result):
+        if _is_sorted(reading):
+            return None
+        reading, columns = reading.plan, reading.columns
+    filters: list[Filter] = []
+    while all(
+        isinstance(column.expr, Opaque) or column.expr == Column(name=column.name) for column in columns
+    ):
+        match reading:
             case Project():
-                columns, plan = plan.columns, plan.input
+                columns, reading = reading.columns, reading.input
             case Filter():
-                predicates, plan = [plan.predicate, *predicates], plan.input
-            case Scan() if predicates:
+                filters, reading = [reading, *filters], reading.input
+            case Scan() if filters:
+                terms = (sorted_lists(step.predicate, is_written) for step in filters)
                 try:
-                    return [claims.filter(reduce(operator.and_, map(_predicate, predicates)))]
+                    return claims.filter(reduce(operator.and_, map(_predicate, terms)))
                 except (StatementError, TypeError):
-                    return []
+                    break
             case _:
                 break
-    return []
+    return None
 
 
-def is_composite(plan: Plan) -> bool:
-    """Whether it aggregates a join or a filter, or joins a filter to another table. The catalogue needs several
-    statements for that, and the data alone do not show them.
-    """
+def _is_sorted(result: Result) -> bool:
+    """Whether the code orders the rows by values, other than by the keys of groups."""
+    operators = [*operators_of(result.plan)]
+    natural = {scan.position for scan in operators if isinstance(scan, Scan)}
+    natural |= {key.name for step in operators if isinstance(step, Aggregate) for key in step.keys}
+    return any(key.descending or not columns_of(key.expr) <= natural for key in result.order)
+
+
+def is_composite(reading: Result | Plan) -> bool:
+    """Whether it aggregates a join or a filter, or joins a filter to another table. No one operator does that."""
+    plan = reading.plan if isinstance(reading, Result) else reading
     while isinstance(plan, (Project, Filter, Sort)):
         plan = plan.input
     below = [*operators_of(plan)]
-    is_join = len(tables_of(plan)) > 1 and any(isinstance(operator_, Join) for operator_ in below)
+    is_join = len(tables_of(plan)) > 1 and any(isinstance(step, Join) for step in below)
     is_filtered = any(map(_selects_by_constant, below))
     return (is_join or is_filtered) if isinstance(plan, Aggregate) else (is_join and is_filtered)
 
@@ -99,7 +135,7 @@ def _predicate(expr: Expr) -> Predicate:
         case Column(name=name):
             found = _OPERATORS["="](col(name), True)
         case _:
-            raise Unsupported("The catalogue has no such predicate.")
+            raise Unsupported("`filter` has no such predicate.")
     return found
 
 
@@ -113,4 +149,4 @@ def _operand(expr: Expr) -> Any:
             sides = _operand(left), _operand(right)
             if any(isinstance(each, Col) for each in sides):
                 return _OPERATORS[name](*sides)
-    raise Unsupported("The catalogue has no such formula.")
+    raise Unsupported("`filter` has no such formula.")

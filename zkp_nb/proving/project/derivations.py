@@ -1,8 +1,9 @@
-"""Turns what a front end has read in code into a plan that may be public."""
+"""Turns code or hints into a plan that fits a table and may be public."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from decimal import Decimal
 from functools import cached_property
@@ -13,17 +14,18 @@ import pyarrow as pa
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError, StatementFalse, TableError
-from zkp_nb.formats.plan.expressions import Expr, Literal, columns_of
-from zkp_nb.formats.plan.operators import Aggregate, Plan, Scan, names_of, operators_of, tables_of
+from zkp_nb.formats.plan.expressions import Expr, Literal
+from zkp_nb.formats.plan.operators import Plan, names_of, tables_of
 from zkp_nb.frontends.symbolic import Result
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
-from zkp_nb.proving.planner.rewriting import with_constants_from, with_sorted_lists
+from zkp_nb.proving.planner.hints import composed
+from zkp_nb.proving.planner.rewriting import with_constants_from, with_ranked_flags, with_sorted_lists
 from zkp_nb.proving.planner.search import Fit, Search
-from zkp_nb.proving.planner.selection import is_composite, selected
+from zkp_nb.proving.planner.selection import filter_of, is_composite, prefers_operator
 from zkp_nb.table import Table, from_frame
 
 MAX_CONSTANTS: Final = 64
@@ -31,8 +33,8 @@ MAX_CONSTANTS: Final = 64
 
 _CONSTANTS: Final = ": constants"
 
-LARGE: Final = 2**16
-"""Rows of an input from which on the cost of a proof counts."""
+_MAX_PARENTS: Final = 4
+"""Parents to which hints are applied."""
 
 
 @dataclass(frozen=True)
@@ -110,6 +112,30 @@ class Derivation(Protocol):
         """
 
 
+@dataclass(frozen=True)
+class FromHints:
+    """The derivation that hints describe together.
+
+    Attributes:
+        names: the columns of the frame.
+        computed: as in `Reading`.
+    """
+
+    hints: Sequence[Claim]
+    subject: BoundTable
+    names: Sequence[str]
+    computed: bool
+
+    def readings(self, inputs: Inputs) -> list[Reading]:
+        """See `Derivation`."""
+        parents = sorted(self.subject.parents, key=lambda parent: len({*self.names} - {*parent.table.names}))
+        return [
+            Reading(result, self.computed)
+            for name, parent in (inputs.committed(parent.dataset_id) for parent in parents[:_MAX_PARENTS])
+            for result in composed(self.hints, name, parent.table.names, self.names)
+        ]
+
+
 class Planning:
     """The search for a plan of one step.
 
@@ -133,46 +159,37 @@ class Planning:
             return ()
 
     @cached_property
-    def hints(self) -> list[Claim]:
-        """Claims of the catalogue that may prove the step on their own."""
-        found = []
-        for result in (each.result for each in self.readings):
-            if not isinstance(result, Result):
-                found += selected(result)
-            elif not self._sorts(result):
-                found += selected(result.plan, result.columns)
-        return found
+    def filters(self) -> list[Claim]:
+        """The readings that only filter a table, as hints for the search."""
+        claims = (filter_of(reading.result, self._written.__contains__) for reading in self.readings)
+        return [claim for claim in claims if claim]
 
     @property
     def is_composite(self) -> bool:
-        """Whether each reading has more operations than the search of the catalogue can find."""
-        results = (reading.result for reading in self.readings)
-        return all(is_composite(it.plan if isinstance(it, Result) else it) for it in results)
+        """Whether each reading has more operations than the search can find."""
+        return all(is_composite(reading.result) for reading in self.readings)
 
-    @property
-    def is_large(self) -> bool:
-        """Whether a statement of the catalogue is worth a search: it is faster, but does not prove the row order."""
-        unsorted = (isinstance(it.result, Result) and not self._sorts(it.result) for it in self.readings)
-        is_large = any(each.table.n_rows >= LARGE for each in self._inputs.tables.values())
-        return is_large and all(unsorted) and not self.is_composite
+    def prefers_operator(self, *, hinted: bool) -> bool:
+        """Whether the search goes before the plan: for a hint, or by the cost rule."""
+        if not self.readings:
+            return False
+        rows = max((bound.table.n_rows for bound in self._inputs.tables.values()), default=0)
+        results = [reading.result for reading in self.readings]
+        return hinted or prefers_operator(results, rows, is_filter=bool(self.filters))
 
-    def _sorts(self, result: Result) -> bool:
-        """Whether the code orders the rows by values, other than by the keys of groups."""
-        operators = [*operators_of(result.plan)]
-        natural = {each.position for each in operators if isinstance(each, Scan)}
-        natural |= {key.name for each in operators if isinstance(each, Aggregate) for key in each.keys}
-        return any(key.descending or not columns_of(key.expr) <= natural for key in result.order)
-
-    def fit(self, table: Table, name: str = "", *, partial: bool = False) -> Fit | None:
+    def fit(
+        self, table: Table, name: str = "", names: Mapping[str, str] | None = None, *, partial: bool = False
+    ) -> Fit | None:
         """A plan whose result the table is.
 
         Args:
             name: of the table. If it is given, private constants may become a table that is named after it.
+            names: as in `Search`.
             partial: columns may be left unproven.
         """
         for reading in self.readings:
             try:
-                return self._search(reading, table, name, partial)
+                return self._search(reading, table, name, names, partial)
             except _Private as error:
                 self.why = str(error)
             except StatementFalse:
@@ -213,13 +230,15 @@ class Planning:
             self.why = error.what
             return None
 
-    def _search(self, reading: Reading, table: Table, name: str, partial: bool) -> Fit:
+    def _search(
+        self, reading: Reading, table: Table, name: str, names: Mapping[str, str] | None, partial: bool
+    ) -> Fit:
         def fitted(planned: Planned, table: Table) -> Planned:
             """Evaluates only the public form of a candidate, and only once for a step."""
             key = id(reading), table, planned.plan
             if key not in self._outcomes:
                 try:
-                    self._outcomes[key] = self._public(planned, reading, name).fitted(table)
+                    self._outcomes[key] = self._public(planned, reading, table, name).fitted(table)
                 except StatementError as error:
                     self._outcomes[key] = _detached(error)
             if isinstance(outcome := self._outcomes[key], StatementError):
@@ -228,11 +247,11 @@ class Planning:
 
         result, tables = reading.result, self._inputs.tables
         if isinstance(result, Result):
-            return Search(result, tables, table, partial=partial, fitted=fitted).run()
+            return Search(result, tables, table, partial=partial, names=names, fitted=fitted).run()
         return Fit(fitted(Planned(result, {it: tables[it] for it in tables_of(result)}), table))
 
-    def _public(self, planned: Planned, reading: Reading, name: str) -> Planned:
-        """The plan, with its private constants in a table of their own.
+    def _public(self, planned: Planned, reading: Reading, table: Table, name: str) -> Planned:
+        """The plan, with ranks in place of its private constants, or else with these in a table of their own.
 
         Raises:
             StatementError: as `Gate.check_arguments`.
@@ -252,6 +271,12 @@ class Planning:
             planned = replace(planned, plan=with_sorted_lists(planned.plan, self._written.__contains__))
         if not private:
             return planned
+        if "flags" in self._written.spreads:
+            schemas = {name: bound.table.names for name, bound in planned.tables.items()}
+            ranked = replace(planned, plan=with_ranked_flags(planned.plan, private, schemas))
+            with suppress(StatementError):
+                if {*private}.isdisjoint(ranked.literals):
+                    return ranked.fitted(table)
         if not name or len(private) > MAX_CONSTANTS:
             self.needs_constants = True
             raise _Private("The statement that proves this step would publish a private cell value.")

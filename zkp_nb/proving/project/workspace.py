@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.statement import Statement
@@ -16,11 +17,12 @@ from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.inference.empty import with_rows
-from zkp_nb.proving.inference.paths import path
+from zkp_nb.proving.inference.origin import strongest
 from zkp_nb.proving.project.committed_tables import CommittedTables, Content, VariableAt
 from zkp_nb.proving.project.parent_resolution import Parentage
 from zkp_nb.proving.project.partitions.routing import Streams, file_name
 from zkp_nb.proving.project.recorder import Recorder
+from zkp_nb.proving.project.rounding import rounded_for
 from zkp_nb.receipt import Dataset
 from zkp_nb.table import ColumnType, Table
 
@@ -93,23 +95,28 @@ class Workspace:
         """The literals in the code that produced a variable."""
         return Written() if variable is None else self.written_of(variable)
 
+    def rounded(
+        self, content: Content, sources: Sequence[str], claims: Sequence[Claim], hints: Sequence[Claim]
+    ) -> Content:
+        """The content, with its new floats rounded if a claim or hint holds only then."""
+        table, parents = content.table, [*map(self.tables.bound, sources)]
+        if table.is_remote or not (parents and table.n_rows and (claims or hints)):
+            return content
+        state = partial(self._tried, parents=parents, claims=claims, hints=hints)
+        return replace(content, table=rounded_for(state, table, parents))
+
     def screened(
-        self,
-        content: Content,
-        sources: Sequence[str],
-        written: Written,
-        claims: Sequence[Claim] = (),
-        hints: Sequence[Claim] = (),
+        self, content: Content, sources: Sequence[str], written: Written, claims: Sequence[Claim] = ()
     ) -> Content:
         """The content under column names that may be public, and the datasets that have it under these."""
         table, parents = content.table, [*map(self.tables.bound, sources)]
         if content.known and "values" not in self.gate.policy.publish:
             naming = self.gate.naming_of(content.known[0].record.id)
         else:
-            naming = self.gate.name_columns(table, written, parents, hints)
+            naming = self.gate.name_columns(table, written, parents)
         if claims and naming.hidden and (others := parents or self.tables.all_bound()):
             naming = self.gate.release_claimed(
-                naming, table, lambda it: tried(it, others, claims, (), self.subject_of)
+                naming, table, partial(self._tried, parents=others, claims=claims)
             )
         public = self.gate.clear_columns(table, naming)
         known = [
@@ -154,21 +161,20 @@ class Workspace:
             return frame.id
         return self.commit(frame)[0].id
 
-
-def tried(
-    table: Table,
-    parents: Sequence[BoundTable],
-    claims: Sequence[Claim],
-    hints: Sequence[Claim],
-    resolve: Callable[[object], BoundTable],
-) -> Sequence[Statement]:
-    """The claims about a table that is not committed, or else the steps that lead to it."""
-    alone = uncommitted(table, "tried", parents[0])
-    subject = replace(
-        alone,
-        parents=tuple(parents),
-        resolve=resolve,
-        commit=lambda table, name: uncommitted(table, name, alone),
-    )
-    found = [claim.state(subject) for claim in claims] or path(subject, hints)
-    return [part for each in found for part in each.parts]
+    def _tried(
+        self,
+        table: Table,
+        parents: Sequence[BoundTable],
+        claims: Sequence[Claim],
+        hints: Sequence[Claim] = (),
+    ) -> Sequence[Statement]:
+        """The claims about a table, or else what the search finds with the hints. Nothing is committed."""
+        alone = uncommitted(table, "tried", parents[0])
+        subject = replace(
+            alone,
+            parents=tuple(parents),
+            resolve=self.subject_of,
+            commit=lambda table, name: uncommitted(table, name, alone),
+        )
+        found = [claim.state(subject) for claim in claims] or [strongest(subject, hints)]
+        return [part for statement in found if statement for part in statement.parts]

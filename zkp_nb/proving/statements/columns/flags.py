@@ -3,64 +3,42 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.expressions.values import cells_of
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.claim import Claim, call, found_in, of_a_parent
-from zkp_nb.proving.statements.expressions.values import COMMON, read_names, value_at
+from zkp_nb.errors import StatementError, TableError
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim, call, of_a_parent
+from zkp_nb.proving.statements.expressions.values import read_names
 
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.expressions import Expr
 
 
-def flags(prefixes: Mapping[str, str], *, first_dropped: bool) -> Claim:
-    """One claim for each column of a parent of which the frame has flags.
-
-    Args:
-        prefixes: of the names of flags, by column; by default the column's name. Where it is empty, flags are called as
-            the values.
-        first_dropped: one value of each column has no flag, and may be named.
-    """
-
-    def found(parent: BoundTable, child: BoundTable) -> Sequence[Claim]:
-        source, output = source_of(parent), source_of(child)
-        before = {name: f"{prefix}_" if (prefix := prefixes.get(name, name)) else "" for name in source.names}
-        claims = []
-        for name, prefix in before.items():
-            column = source.column(name)
-            # `state_code_7` is a flag of `state_code`, where there is such a column, and not of `state`.
-            longer = tuple(each for each in before.values() if each.startswith(prefix) and each != prefix)
-            pairs = {
+def one_hot_claims(parent: BoundTable, child: BoundTable) -> list[Claim]:
+    """One claim for each column of the parent of which the child has flags. Their names already show the values."""
+    source, output = parent.source, child.source
+    claims = []
+    for name in source.names if parent.table.n_rows == child.table.n_rows else ():
+        # `state_code_7` is a flag of `state_code`, if there is such a column, and not of `state`.
+        longer = tuple(f"{other}_" for other in source.names if other.startswith(f"{name}_"))
+        with suppress(StatementError, TableError):
+            flags = {
                 value: into
-                for value, into in read_names(column, output, prefix, source.names)
+                for value, into in read_names(source.column(name), output, f"{name}_", source.names)
                 if not into.startswith(longer) and _is_flag(output.column(into))
             }
-            if pairs:
-                columns = [output.column(into) for into in pairs.values()]
-                others = _without_flag(column, columns) if first_dropped else []
-                claims.append(one_hot(name, pairs, others=others))
-        return claims
-
-    return found_in("one_hot()", found)
+            claims += [one_hot(name, flags)] if flags else []
+    return claims
 
 
 def _is_flag(column: SourceColumn) -> bool:
     return column.type.kind in ("bool", "int") and bool(np.isin(cells_of(column), (0, 1)).all())
-
-
-def _without_flag(column: SourceColumn, flags: Sequence[SourceColumn]) -> list[object]:
-    """The value of a column in rows without a flag, where it is common enough to be named."""
-    rows = present_of(column) & ~np.logical_or.reduce([cells_of(each).astype(np.bool_) for each in flags])
-    return [value_at(column, int(rows.argmax()))] if np.count_nonzero(rows) >= COMMON else []
-
-
-FLAGS: Final = flags({}, first_dropped=False)
-"""Needs no hint: nothing is told that the names of the columns do not tell."""
 
 
 def one_hot(column: str, flags: Mapping[Any, str] | None = None, *, others: Sequence[object] = ()) -> Claim:
@@ -93,4 +71,4 @@ def one_hot(column: str, flags: Mapping[Any, str] | None = None, *, others: Sequ
     text = call("one_hot", column, *([] if known is None else [known]), others=list(without))
     if not known:
         return Claim(text, of_a_parent(state))
-    return Claim(text, of_a_parent(state), changes=tuple(known.values()), sets=sets, drops=(column,))
+    return Claim(text, of_a_parent(state), changes=tuple(known.values()), sets=sets)
