@@ -13,12 +13,12 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from tests.legacy import claims
 from zkp_nb.circuits.expressions.literals import literal, value_of
 from zkp_nb.circuits.statement import kinds, parse
 from zkp_nb.circuits.wording import name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.records import canonical_json
+from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.direct import infer
 from zkp_nb.proving.statements.conjunctions import conjunction
