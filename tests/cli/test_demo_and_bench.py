@@ -64,7 +64,7 @@ def test_the_bench_has_a_line_for_every_kind_of_statement(lines: dict[str, Line]
         0,
         0,
         1,
-        3,
+        0,
     ]
 
 

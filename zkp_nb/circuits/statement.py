@@ -137,6 +137,8 @@ class Statement(DocumentModel):
     """
 
     kind: ClassVar[str]
+    may_round: ClassVar[bool] = True
+    """Whether the prover may round a frame's new floats so that it holds, in the columns of `rounds`."""
     is_plan: ClassVar[bool] = False
     """Whether it has a field `plan`, from which its lineage and exactness follow. Operations have one too."""
     result_fields: ClassVar[frozenset[str]] = frozenset()

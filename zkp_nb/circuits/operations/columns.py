@@ -76,6 +76,12 @@ def _is_ascending(documents: Sequence[object], columns: Sequence[SourceColumn]) 
     return False
 
 
+class _Unrounded(RowWise):
+    """An operation that takes floats as they are, so rounding them could only hide a wrong value."""
+
+    may_round = False
+
+
 class Derived(DocumentModel):
     """A column of the output: its name, and the formula that gives it."""
 
@@ -92,7 +98,7 @@ class Derived(DocumentModel):
 
 
 @register
-class Derive(RowWise):
+class Derive(_Unrounded):
     """Columns selected, renamed and calculated. A calculated value is null where one of the columns in its formula is.
 
     Attributes:
@@ -138,7 +144,7 @@ class Chosen(DocumentModel):
 
 
 @register
-class Choice(RowWise):
+class Choice(_Unrounded):
     """A column that has the value of the first predicate that holds.
 
     Attributes:
@@ -172,7 +178,7 @@ class Choice(RowWise):
 
 
 @register
-class Flagged(RowWise):
+class Flagged(_Unrounded):
     """A column that is true, or 1, where a predicate holds.
 
     Attributes:
@@ -204,7 +210,7 @@ class Flagged(RowWise):
 
 
 @register
-class Abs(RowWise):
+class Abs(_Unrounded):
     """The absolute value of a number or a duration."""
 
     kind: ClassVar[str] = "magnitude"
@@ -259,7 +265,7 @@ class Clipped(DocumentModel):
 
 
 @register
-class Clip(RowWise):
+class Clip(_Unrounded):
     """Values beyond a bound are replaced by the bound; nulls stay null."""
 
     kind: ClassVar[str] = "clip"
@@ -283,7 +289,7 @@ class Replacement(DocumentModel):
 
 
 @register
-class Replace(RowWise):
+class Replace(_Unrounded):
     """Values are replaced according to a public mapping.
 
     Attributes:
@@ -322,7 +328,7 @@ _CASTS: Final = {
 
 
 @register
-class Cast(RowWise):
+class Cast(_Unrounded):
     """Columns hold the same values in other types.
 
     Attributes:
@@ -369,7 +375,7 @@ def _cast(before: SourceColumn, after: SourceColumn) -> Expr:
 
 
 @register
-class Cut(RowWise):
+class Cut(_Unrounded):
     """A column holds the label of each value's bin. Every value lies within the outermost edges; a null stays null.
 
     Attributes:
@@ -443,7 +449,7 @@ class Filled(DocumentModel):
 
 
 @register
-class FillNulls(RowWise):
+class FillNulls(_Unrounded):
     """Constants take the place of the nulls of some columns."""
 
     kind: ClassVar[str] = "fill-nulls"

@@ -76,6 +76,10 @@ class OperationStatement(PlanStatement):
         return self.operation.row_order
 
     @property
+    def may_round(self) -> bool:  # type: ignore[override]
+        return self.operation.may_round
+
+    @property
     def null_rule(self) -> Nulls | None:  # type: ignore[override]
         return self.operation.null_rule
 

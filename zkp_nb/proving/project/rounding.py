@@ -39,12 +39,14 @@ def rounded_for(
     with suppress(StatementError, TableError):
         if not floats or state(table):
             return table
+    inherited = {column.name for column in inputs if column.type.rounded}
     scales = sorted({column.type.scale or 0 for column in inputs if column.type.rounded}, reverse=True)
     for digits in (MAX_SCALE, *(scale - _UNRELIABLE for scale in scales if scale > _UNRELIABLE)):
         with suppress(StatementError, TableError):
             rounded = table.rounded(floats, digits)
             steps = [statement for statement in state(rounded) if statement.outputs]
-            unstated = floats.difference(*(step.rounds for step in steps))
+            stated = (step.rounds if step.may_round else step.rounds & inherited for step in steps)
+            unstated = floats.difference(*stated)
             if steps and not any(lost(rounded.column(name)).any() for name in unstated):
                 return rounded
     return table

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from zkp_nb.circuits.expressions.formula import Reference
+import numpy as np
+
+from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.rows.hconcat import SideBySide, Taken
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.columns.derive import differing
 from zkp_nb.proving.statements.rows.concat import check_number
 
 
@@ -32,9 +33,8 @@ def state_side_by_side(parents: Sequence[BoundTable], child: BoundTable) -> Side
         )
         found = min(same, key=lambda each: each.column != each.into, default=None)
         # Numbers may have been rounded otherwise before they were committed.
-        if (
-            found is None
-            or differing(sources[found.input], column, Reference(op="column", name=found.column)).any()
+        if found is None or not np.array_equal(
+            *hash_rows([[sources[found.input].column(found.column)], [column]])
         ):
             raise StatementFalse(
                 f"Column {column.name!r} of `{child.name}` is no column of "
