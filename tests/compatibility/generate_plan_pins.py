@@ -101,6 +101,7 @@ def cells(rows: Any, value: Any) -> pd.Series:
 
 def result_of(case: Case, inputs: dict[str, BoundTable], width: int) -> pd.DataFrame:
     """The result as the lowering computes it. A pin needs a true statement; other tests check the semantics."""
+    case = replace(case, plan=case.like or case.plan)
     circuit = Circuit(
         width, tables={table.dataset_id: table.table for table in inputs.values()}, version=LATEST
     )

@@ -33,6 +33,7 @@ class Case:
         packed: the names of the string columns that are packed, in inputs and output.
         scale: the output column `out` is rounded to that many digits.
         floating: the result is that of floating-point arithmetic.
+        like: a plan with the same result, where the lowering only checks the output and computes none.
     """
 
     plan: op.Plan
@@ -41,6 +42,7 @@ class Case:
     packed: tuple[str, ...] = ()
     scale: int | None = None
     floating: bool = False
+    like: op.Plan | None = None
     right: Mapping[str, list] = field(default_factory=dict)
 
     def frames(self) -> dict[str, pd.DataFrame]:
@@ -172,6 +174,15 @@ FLOATING = split("""
     (>= (* f 3) 1)
 """)
 
+QUANTIZED = {
+    "(quantize_div x y 0 'nearest')": "(round (/ x y) 0)",
+    "(quantize_div price 7 2 'half_up')": "(round (/ price 7) 2)",
+    "(quantize_div x 4 0 'down')": "(floor (/ x 4))",
+    "(quantize_div x 1 -1 'up')": "(* 10 (ceil (/ x 10)))",
+    "(quantize_sqrt y 2 'half_up')": "(round (sqrt y) 2)",
+    "(quantize_sqrt (* y 0.25) 0 'nearest')": "(ceil (- (/ (floor (sqrt y)) 2) 0.25))",
+}
+
 TIMES = [
     *(
         f"({part} time)"
@@ -248,6 +259,8 @@ def _scalars() -> Iterator[tuple[str, Case]]:
     for group, texts in {"exact": EXACT, "float": FLOATS, "floating": FLOATING, "time": TIMES}.items():
         for text in texts:
             yield f"{group} {text}", Case(select(sort(T, "p"), out=text), floating=group == "floating")
+    for text, like in QUANTIZED.items():
+        yield f"exact {text}", Case(select(sort(T, "p"), out=text), like=select(sort(T, "p"), out=like))
     for text, (encoding, packed) in product(STRINGS, ENCODINGS.items()):
         yield f"{encoding} {text}", Case(select(sort(T, "p"), out=text), packed=packed)
     for text in ("(= s r)", "(concat s r)", "s"):

@@ -9,7 +9,7 @@ from itertools import product
 from typing import get_args
 from unittest.mock import patch
 
-from zkp_nb.circuits.plans import calls, functions, joins, times
+from zkp_nb.circuits.plans import calls, functions, joins, quantizing, times
 from zkp_nb.circuits.plans.aggregates import RANKS
 from zkp_nb.circuits.plans.circuit import WIDTHS
 from zkp_nb.circuits.plans.floats import functions as floats
@@ -22,6 +22,7 @@ from zkp_nb.formats.plan import operators as op
 _DISPATCH = (
     ("function", calls.FUNCTIONS),
     ("function", functions.FUNCTIONS),
+    ("function", quantizing.FUNCTIONS),
     ("float overload", floats._OVERLOADS),
 )
 
@@ -54,6 +55,7 @@ def required(version: int) -> set[str]:
     } - {
         "function to_string with PackedMemory",  # It reads no string.
         "open output order" if version == 1 else "narrow",  # Only the other version has it.
+        *(f"function {name}" for name in quantizing.FUNCTIONS if version == 1),
     }
 
 

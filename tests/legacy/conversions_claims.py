@@ -1,7 +1,11 @@
 """Claims that state the retired circuits of conversions."""
 
+from zkp_nb.circuits.expressions.rounding import scaled_column
 from zkp_nb.proving.claim import Claim, call, of_a_parent
 from zkp_nb.proving.statements.columns.one_hot import state_one_hot
+from zkp_nb.proving.statements.columns.quotients import state_quotient
+from zkp_nb.proving.statements.columns.roots import state_root
+from zkp_nb.proving.statements.columns.scaling import state_rounded, state_scaled
 from zkp_nb.proving.statements.columns.time_floor import state_time_floor
 from zkp_nb.proving.statements.columns.time_part import state_time_part
 
@@ -21,3 +25,34 @@ def time_part(column, part, *, into=None):
 def one_hot(column, flags=None, *, others=()):
     state = of_a_parent(lambda parent, child: state_one_hot(parent, child, column, flags, tuple(others)))
     return Claim(call("one_hot", column, *([] if flags is None else [flags]), others=list(others)), state)
+
+
+def rounded(*columns, digits=0, rule="nearest"):
+    state = of_a_parent(lambda parent, child: state_rounded(parent, child, columns, digits, rule))
+    return Claim(call("rounded", *columns, digits=digits, rule=rule), state)
+
+
+def scaled(column, *, multiply=1, add=0, divide=1, digits=0, rule="nearest", into=None):
+    part = scaled_column(column, into, multiply, add, divide, digits=digits, rule=rule)
+    state = of_a_parent(lambda parent, child: state_scaled(parent, child, [part]))
+    words = {"multiply": multiply, "add": add, "divide": divide, "digits": digits, "rule": rule}
+    return Claim(call("scaled", column, **words, into=part.into), state)
+
+
+def remainder(column, divide, *, into=None):
+    part = scaled_column(column, into, divide=divide, rule="remainder")
+    state = of_a_parent(lambda parent, child: state_scaled(parent, child, [part]))
+    return Claim(call("remainder", column, divide, into=part.into), state)
+
+
+def quotient(left, right, *, into, multiply=1, digits):
+    state = of_a_parent(
+        lambda parent, child: state_quotient(parent, child, left, right, into, multiply, digits)
+    )
+    return Claim(call("quotient", left, right, into=into, multiply=multiply, digits=digits), state)
+
+
+def root(column, *, into=None, digits):
+    target = into or column
+    state = of_a_parent(lambda parent, child: state_root(parent, child, column, target, digits))
+    return Claim(call("root", column, into=target, digits=digits), state)

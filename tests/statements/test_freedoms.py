@@ -14,8 +14,8 @@ import pytest
 
 import zkp_nb as zkp
 from tests.legacy import claims as retired
-from zkp_nb.circuits.columns.scaling import can_tie
 from zkp_nb.circuits.exactness import Chain
+from zkp_nb.circuits.expressions.rounding import can_tie
 from zkp_nb.circuits.freedom import Bound, Cause
 from zkp_nb.circuits.statement import Statement, kinds
 from zkp_nb.notebook.views.graph import graph_of

@@ -98,7 +98,7 @@ _OPERATIONS: Final[Mapping[str, tuple[str, ...]]] = {
     "columns": ("derive", "choice", "flagged", "magnitude", "clip", "replace", "cast", "cut", "fill-nulls"),
 
     # Conversions
-    "conversions": ("time-floor", "time-part", "one-hot"),
+    "conversions": ("scaled", "quotient", "root", "time-floor", "time-part", "one-hot"),
 
     # Windows and reshaping
     "windows": (

@@ -10,9 +10,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.legacy import claims
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import to_ints
-from zkp_nb.proving import claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

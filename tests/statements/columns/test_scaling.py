@@ -13,8 +13,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.legacy import claims
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
 
 from ..forging import claimed, forged

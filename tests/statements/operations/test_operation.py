@@ -41,6 +41,8 @@ def test_an_operation_states_what_its_retired_circuit_did(name, variant):
     }
     if statement.kind == "drop-duplicates" and stated["subset"] is None:
         del stated["key"]  # By it the retired circuit proved whole rows distinct.
+    if statement.kind == "quotient":
+        del stated["narrow"]  # It chose the width of the retired circuit's range checks.
     assert stated.items() <= statement.parameters().items()
     tables = {dataset: subject.table for dataset, subject in new.subjects.items()}
     for program, aux in zip(

@@ -15,11 +15,11 @@ from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
 
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.columns.scaling import MAX_DIGITS, check_exact, half_unit, rounding
 from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.literals import exact_number
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, in_range, ranged
 from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, Rounding, check_exact, half_unit, rounding
 from zkp_nb.circuits.expressions.values import cells_of
 from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.gadgets.bits import any_null
@@ -34,34 +34,9 @@ from zkp_nb.circuits.statement import Records, Statement, register
 from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 
 NARROW: Final = 32
 HALF: Final = 1 << NARROW - 1
-
-
-class Rounding(NamedTuple):
-    """What cells are multiplied by where a quotient is rounded: `-over y <= front x - back z y <= over y`."""
-
-    front: int
-    back: int
-    over: int
-
-    @classmethod
-    def of(cls, factor: Fraction, digits: int, ours: SourceColumn) -> Rounding:
-        """For `factor` times `x / y` in units of so many digits.
-
-        Raises:
-            StatementError: the column has more digits, or the constants are too large.
-        """
-        multiple = Fraction(10) ** digits / ours.unit
-        if multiple.denominator != 1:
-            raise StatementError(f"Column {ours.name!r} has more digits than are claimed.")
-        front, over = 2 * factor.numerator, factor.denominator
-        back = 2 * over * multiple.numerator
-        if max(abs(front), back) << 2 * MAX_WIDTH > FIELD_MODULUS >> 8:
-            raise StatementError(f"The constants for {quoted(ours.name)} are too large for a proof.")
-        return cls(front, back, over)
 
 
 class Ratio(NamedTuple):

@@ -13,15 +13,13 @@ from fractions import Fraction
 from functools import partial
 from math import lcm
 from typing import Annotated, Any, ClassVar, Final, TypeAlias
-from typing import Literal as OneOf
 
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.literals import exact_number
-from zkp_nb.circuits.expressions.number_format import unit_text
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
 from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.rounding import Rule, Scaled, can_tie, check_exact, half_unit
 from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.gadgets.equations import Equations
@@ -32,90 +30,18 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.witness import Words
-from zkp_nb.circuits.statement import DocumentModel, Records, Statement, register
+from zkp_nb.circuits.statement import Records, Statement, register
 from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
 from zkp_nb.util.arrays import np, npt
 
-Rule = OneOf["nearest", "down", "up", "remainder"]
-
-MAX_DIGITS: Final = 18
-
-WORDS: Final[Mapping[Rule, str]] = {
-    "nearest": "rounded to the nearest multiple of {} (ties either way)",
-    "down": "rounded down to a multiple of {}",
-    "up": "rounded up to a multiple of {}",
-}
 _EXACT_BITS: Final = 61
 """Below so many bits 64-bit arithmetic is exact."""
 
 Numbers: TypeAlias = "npt.NDArray[Any]"
 """Integers of one row each, int64 or, where these could overflow, Python's own."""
-
-
-class Scaled(DocumentModel):
-    """A column of the output that follows from one of the input.
-
-    Attributes:
-        column: of the input, of numbers.
-        into: of the output: `column * multiply + add`, divided by `divide`, then rounded.
-        digits: to which it is rounded, after the point; -2 are hundreds.
-        rule: how it is rounded. `nearest` leaves open which way a value just between two goes, so it covers what
-            pandas, numpy and polars do with such ties. `remainder` is what a division rounded down to a whole
-            number leaves; it has no `multiply`, no `add` and no digits.
-    """
-
-    column: Name
-    into: Name
-    multiply: Any
-    add: Any
-    divide: Any
-    digits: Annotated[int, Field(ge=-MAX_DIGITS, le=MAX_DIGITS)]
-    rule: Rule
-
-    @model_validator(mode="after")
-    def _divides(self) -> Scaled:
-        multiply, add, divide = (exact_number(each) for each in (self.multiply, self.add, self.divide))
-        if divide <= 0 or multiply == 0:
-            raise StatementError("The factor is 0, or the divisor is not positive.")
-        if self.rule == "remainder" and not (multiply == 1 and add == 0 == self.digits):
-            raise StatementError("A remainder cannot be combined with a factor, an offset or digits.")
-        return self
-
-    @property
-    def is_nearest(self) -> bool:
-        """Whether it rounds to the nearest, with ties either way or, by adding half a unit, up."""
-        offset = exact_number(self.add) * Fraction(10) ** self.digits / exact_number(self.divide)
-        return self.rule == "nearest" or (self.rule == "down" and offset == Fraction(1, 2))
-
-    def __str__(self) -> str:
-        text, into = quoted(self.column), quoted(self.into)
-        if self.rule == "remainder":
-            return f"{into} = the remainder of {text} / {self.divide}"
-        if self.multiply != 1:
-            text = f"{text} * {self.multiply}"
-        if self.add != 0:
-            text = f"{text} - {str(self.add)[1:]}" if str(self.add)[0] == "-" else f"{text} + {self.add}"
-        if self.divide != 1:
-            text = f"({text}) / {self.divide}" if " " in text else f"{text} / {self.divide}"
-        return f"{into} = {text} {rounding(self.rule, self.digits)}"
-
-
-def rounding(rule: Rule, digits: int) -> str:
-    """How a sentence says that something is rounded."""
-    return WORDS[rule].format(unit_text(digits))
-
-
-def half_unit(digits: int) -> Bound:
-    """The bound of a rounding to the nearest in which a tie may go either way."""
-    return Bound(float(f"5e{-digits - 1}"))
-
-
-def can_tie(factor: Fraction, offset: Fraction = Fraction(0)) -> bool:
-    """Whether `factor * x + offset` lies halfway between two integers for some integer `x`."""
-    return ((offset - Fraction(1, 2)) * factor.denominator).denominator == 1
 
 
 @dataclass(frozen=True)
@@ -334,22 +260,6 @@ class Scaling(Statement):
                 todo="Round them, or declare a smaller width for the column.",
             )
         return division
-
-
-def check_exact(column: SourceColumn, digits: int | None = None) -> None:
-    """Refuses to calculate with what is no exact number; floats are to be rounded to so many digits."""
-    name = column.name
-    if column.type.kind == "float64":
-        raise StatementError(
-            f"Column {name!r} of `{column.source.record.name}` holds floats that are not exact decimals "
-            "and cannot be scaled, divided or rounded exactly.",
-            todo=column.how_exact(digits),
-        )
-    if column.type.kind not in ("int", "decimal"):
-        raise StatementError(
-            f"Column {name!r} is {column.type.describe()}, and cannot be scaled, divided or rounded.",
-            todo="Name a column of numbers.",
-        )
 
 
 def _quotient(builder: Builder, division: Division, y: Expr) -> Expr:

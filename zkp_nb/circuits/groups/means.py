@@ -12,9 +12,8 @@ from collections.abc import Sequence
 from fractions import Fraction
 from functools import cache, partial
 
-from zkp_nb.circuits.columns.quotients import Rounding
-from zkp_nb.circuits.columns.scaling import MAX_DIGITS
 from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, Rounding
 from zkp_nb.circuits.expressions.values import cells_of
 from zkp_nb.circuits.gadgets.matching import active, present
 from zkp_nb.circuits.groups.published import Partition

@@ -1,13 +1,17 @@
-"""Operations that truncate times, take their parts, or turn a column into flags."""
+"""Operations that round numbers, truncate times, take their parts, or turn a column into flags."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from decimal import Decimal
+from fractions import Fraction
 from typing import Annotated, Any, ClassVar, Final, Literal, Self
 
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name
+from zkp_nb.circuits.expressions.literals import exact_number
+from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, Scaled, can_tie, check_exact, rounding
 from zkp_nb.circuits.expressions.time_units import TimePart, TimeUnit
 from zkp_nb.circuits.expressions.values import member_of
 from zkp_nb.circuits.operations.formulas import constant, constant_of
@@ -24,6 +28,111 @@ MAX_FLAGS: Final = 120
 MAX_OTHERS: Final = 12
 
 _CLOCK: Final = ("hour", "minute", "second")
+
+
+def number_of(literal: object) -> Expr:
+    """An exact number of a statement."""
+    exact_number(literal)
+    return constant(Decimal(str(literal)))
+
+
+def _exact(table: Source, name: str, digits: int | None = None) -> Expr:
+    check_exact(table.column(name), digits)
+    return Column(name=name)
+
+
+def _quantized(function: str, *operands: Expr, digits: int, rule: str) -> Expr:
+    return call(function, *operands, constant(digits), constant(rule))
+
+
+def _scaled(scaled: Scaled, source: Source, output: Source) -> Expr:
+    value, divisor = _exact(source, scaled.column), number_of(scaled.divide)
+    column, digits = source.column(scaled.column), scaled.digits
+    _exact(output, scaled.into, None if scaled.rule == "remainder" else digits)
+    if scaled.rule == "remainder":
+        # At these digits nothing is rounded, and even a column of a rounded type is compared exactly.
+        digits = max(column.type.scale or 0, len(str(scaled.divide).partition(".")[2]))
+        rest = call("-", value, call("*", call("floor", call("/", value, divisor)), divisor))
+        return _quantized("quantize_div", rest, constant(1), digits=digits, rule="down")
+    units = Fraction(10) ** digits / exact_number(scaled.divide)
+    has_ties = can_tie(exact_number(scaled.multiply) * units / column.unit, exact_number(scaled.add) * units)
+    rule = "half_up" if scaled.rule == "nearest" and not has_ties else scaled.rule
+    value = call("+", call("*", value, number_of(scaled.multiply)), number_of(scaled.add))
+    return _quantized("quantize_div", value, divisor, digits=digits, rule=rule)
+
+
+@register
+class Scaling(RowWise):
+    """Columns that are scaled by constants and rounded, or remainders."""
+
+    kind: ClassVar[str] = "scaled"
+
+    columns: Annotated[tuple[Scaled, ...], Field(min_length=1, max_length=64)]
+
+    @model_validator(mode="after")
+    def _each_once(self) -> Self:
+        if len({scaled.into for scaled in self.columns}) != len(self.columns):
+            raise StatementError("A column is calculated twice.")
+        return self
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        return {scaled.into: _scaled(scaled, source, output) for scaled in self.columns}
+
+    def changes(self) -> str:
+        return listed(map(str, self.columns))
+
+
+@register
+class Quotient(RowWise):
+    """`left / right * multiply`, rounded to the nearest. The divisor is positive where neither column is null."""
+
+    kind: ClassVar[str] = "quotient"
+
+    left: Name
+    right: Name
+    into: Name
+    multiply: Any
+    digits: Annotated[int, Field(ge=0, le=MAX_DIGITS)]
+
+    @model_validator(mode="after")
+    def _has_exact_factor(self) -> Self:
+        exact_number(self.multiply)
+        return self
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        left, right = (
+            call("*", _exact(source, self.left), number_of(self.multiply)),
+            _exact(source, self.right),
+        )
+        _exact(output, self.into, self.digits)
+        return {self.into: _quantized("quantize_div", left, right, digits=self.digits, rule="nearest")}
+
+    def changes(self) -> str:
+        times = "" if self.multiply == 1 else f" * {self.multiply}"
+        ratio = f"{quoted(self.left)} / {quoted(self.right)}{times}"
+        return f"{quoted(self.into)} = {ratio} {rounding('nearest', self.digits)}"
+
+
+@register
+class Root(RowWise):
+    """The square root of a number that is not negative, rounded to the nearest."""
+
+    kind: ClassVar[str] = "root"
+
+    column: Name
+    into: Name
+    digits: Annotated[int, Field(ge=0, le=MAX_DIGITS)]
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        value = _exact(source, self.column)
+        _exact(output, self.into, self.digits)
+        # The square of a tie is an odd number of quarters.
+        has_ties = Fraction(100**self.digits, source.column(self.column).unit).denominator % 4 == 0
+        rule = "nearest" if has_ties else "half_up"
+        return {self.into: _quantized("quantize_sqrt", value, digits=self.digits, rule=rule)}
+
+    def changes(self) -> str:
+        return f"{quoted(self.into)} = the square root of {quoted(self.column)} {rounding('nearest', self.digits)}"
 
 
 def _check_times(column: SourceColumn, part: str, *, allows_dates: bool) -> None:

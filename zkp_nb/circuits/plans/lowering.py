@@ -16,8 +16,9 @@ from zkp_nb.circuits.plans.floats.measures import Measures
 from zkp_nb.circuits.plans.guide import Guide
 from zkp_nb.circuits.plans.joins import inner_join, outer_join
 from zkp_nb.circuits.plans.ordering import Order, sliced
-from zkp_nb.circuits.plans.output import require_output
+from zkp_nb.circuits.plans.output import about_column, require_output
 from zkp_nb.circuits.plans.placement import Placement
+from zkp_nb.circuits.plans.quantizing import quantized, require_quantized
 from zkp_nb.circuits.plans.relation import Relation, union
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.encodings import choose_label_encoding
@@ -85,16 +86,21 @@ class Lowering:
         Budget.of(self._circuit).reach_output()
         order = Order.by(relation, keys)
         names = chain(self._output.names, repeat(""))
+        roundings = dict(quantized(exprs))
         values = [
-            None if isinstance(expr, Opaque) else self._value(relation, name, expr)
-            for name, expr in zip(names, exprs, strict=False)
+            None if isinstance(expr, Opaque) or at in roundings else self._value(relation, name, expr)
+            for at, (name, expr) in enumerate(zip(names, exprs, strict=False))
         ]
         copies = self._copies(values)
         computed = [None if at in copies else value for at, value in enumerate(values)]
         placement = Placement(relation.rows, order, [*copies.values()])
         if self._types:
-            self._circuit.copied = frozenset({*copies, *self._types.copies})
+            self._circuit.copied = frozenset({*copies, *self._types.copies, *roundings})
         require_output(placement, computed, self._output)
+        for at, rounding in roundings.items():
+            column = self._output.columns[at]
+            with about_column(column.name), self._circuit.computing(column.name):
+                require_quantized(relation, placement, rounding, column)
         if self._types:
             self._circuit.untyped |= {(self._output.dataset, at) for at in copies}
             self._circuit.add_deferred()

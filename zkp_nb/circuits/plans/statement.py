@@ -12,6 +12,7 @@ from pydantic import Field, model_validator
 
 from zkp_nb.circuits.compilation import Source as StatementSource
 from zkp_nb.circuits.decimals import ROUNDING_REACH, reach_text
+from zkp_nb.circuits.expressions.rounding import half_unit
 from zkp_nb.circuits.freedom import Bound, Cause, Freedom
 from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Version
 from zkp_nb.circuits.plans.constraints import (
@@ -24,6 +25,7 @@ from zkp_nb.circuits.plans.constraints import (
 from zkp_nb.circuits.plans.floats.leeway import FloatTerms, cast_notes, leeway_of
 from zkp_nb.circuits.plans.freedoms import margin_freedoms, tie_freedoms
 from zkp_nb.circuits.plans.lowering import Lowering
+from zkp_nb.circuits.plans.quantizing import quantized, settings_of
 from zkp_nb.circuits.plans.terms import Wire
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
@@ -123,6 +125,7 @@ class PlanStatement(Lowered):
             raise StatementError(
                 "A statement of kind 'plan' names the wrong number of datasets, or a wrong width."
             )
+        self._quantized()  # refuses malformed digits and rules
         return self
 
     @property
@@ -131,7 +134,14 @@ class PlanStatement(Lowered):
 
     @property
     def rounds(self) -> frozenset[str]:
-        return frozenset(name for name, _ in self.rounded)
+        return frozenset([*dict(self.rounded), *self._quantized("nearest", "half_up")])
+
+    def _quantized(self, *rules: str) -> dict[str, int]:
+        """The digits of the output columns that are quantized by one of these rules."""
+        columns = self.plan.columns if isinstance(self.plan, Project) else ()
+        names = dict(enumerate(self.renamed or [column.name for column in columns]))
+        settings = {at: settings_of(expr) for at, expr in quantized([column.expr for column in columns])}
+        return {names[at]: digits for at, (digits, rule) in settings.items() if rule in rules and at in names}
 
     @property
     def unproven(self) -> tuple[str, ...]:
@@ -148,6 +158,7 @@ class PlanStatement(Lowered):
 
     def bounds(self, records: Records) -> Mapping[str, Bound]:
         found = self.floats.bounds() if self.floats else {}
+        found |= {name: half_unit(digits) for name, digits in self._quantized("nearest").items()}
         for name, scale in self.rounded:
             reach = float(ROUNDING_REACH[self.version] / 10**scale)
             found[name] = replace(found[name], worst=reach) if name in found else Bound(reach)
@@ -195,7 +206,8 @@ class PlanStatement(Lowered):
             notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
         inexact = self._float_notes()
         notes += [*self._rounding_notes(), *inexact]
-        result = "a possible result" if has_ties else "the result" if inexact else "exactly the result"
+        is_open = has_ties or self._quantized("nearest")
+        result = "a possible result" if is_open else "the result" if inexact else "exactly the result"
         remark = f" ({'; '.join(notes)})" if notes else ""
         query = describe(self.plan, tables, has_rowid=self.has_rowid)
         return f"{name_of(names, self.outputs[0])} is {result}{remark} of {query}."

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Literal
 
-from zkp_nb.circuits.columns import scaling
+from zkp_nb.circuits.expressions.rounding import Rule, Scaled, scaled_column
 from zkp_nb.circuits.expressions.time_units import TimePart, TimeUnit
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
@@ -17,9 +17,6 @@ from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.proving.statements.columns.codes import state_codes
 from zkp_nb.proving.statements.columns.parsing import Asked, became_values, state_parsed
-from zkp_nb.proving.statements.columns.quotients import state_quotient
-from zkp_nb.proving.statements.columns.roots import state_root
-from zkp_nb.proving.statements.columns.scaling import scaled_column, state_rounded, state_scaled
 
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.expressions import Expr
@@ -78,7 +75,7 @@ def parsed(
     return Claim(call("parsed", *columns, **given), of_a_parent(state), changes=(into,) if into else columns)
 
 
-def rounded(*columns: str, digits: int = 0, rule: scaling.Rule = "nearest") -> Claim:
+def rounded(*columns: str, digits: int = 0, rule: Rule = "nearest") -> Claim:
     """Claims that the frame is its parent, row by row, with numbers rounded.
 
     Args:
@@ -92,13 +89,17 @@ def rounded(*columns: str, digits: int = 0, rule: scaling.Rule = "nearest") -> C
         >>> out.zkp.prove(zkp.rounded("price", digits=1), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: state_rounded(parent, child, columns, digits, rule))
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        from zkp_nb.proving.statements.converting import state_rounded
+
+        return state_rounded(parent, child, columns, digits, rule)
 
     def sets() -> Mapping[str, Expr]:
         return _scaled(*(scaled_column(column, None, digits=digits, rule=rule) for column in columns))
 
     text = call("rounded", *columns, digits=digits, rule=rule)
-    return Claim(text, state, changes=columns, sets=sets if columns else None)
+    return Claim(text, of_a_parent(state), changes=columns, sets=sets if columns else None)
 
 
 def scaled(
@@ -108,7 +109,7 @@ def scaled(
     add: object = 0,
     divide: object = 1,
     digits: int = 0,
-    rule: scaling.Rule = "nearest",
+    rule: Rule = "nearest",
     into: str | None = None,
 ) -> Claim:
     """Claims that a column is `(column * multiply + add) / divide`, rounded.
@@ -127,7 +128,7 @@ def scaled(
         'proven'
     """
     part = scaled_column(column, into, multiply, add, divide, digits=digits, rule=rule)
-    state = of_a_parent(lambda parent, child: state_scaled(parent, child, [part]))
+    state = of_a_parent(partial(_state_scaled, part))
     words = {"multiply": multiply, "add": add, "divide": divide, "digits": digits, "rule": rule}
     return Claim(
         call("scaled", column, **words, into=part.into),
@@ -152,9 +153,11 @@ def quotient(left: str, right: str, *, into: str, multiply: object = 1, digits: 
         >>> out.zkp.prove(zkp.quotient("km", "hours", into="speed", digits=1), parents=df).status
         'proven'
     """
-    state = of_a_parent(
-        lambda parent, child: state_quotient(parent, child, left, right, into, multiply, digits)
-    )
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        from zkp_nb.proving.statements.converting import state_quotient
+
+        return state_quotient(parent, child, left, right, into, multiply, digits)
 
     def sets() -> Mapping[str, Expr]:
         from zkp_nb.proving.statements.converting import quotient_of
@@ -164,7 +167,7 @@ def quotient(left: str, right: str, *, into: str, multiply: object = 1, digits: 
     words = {"into": into, "multiply": multiply, "digits": digits}
     return Claim(
         call("quotient", left, right, **words),
-        state,
+        of_a_parent(state),
         changes=(into,),
         sets=sets,
     )
@@ -185,7 +188,11 @@ def root(column: str, *, into: str | None = None, digits: int) -> Claim:
         'proven'
     """
     target = into or column
-    state = of_a_parent(lambda parent, child: state_root(parent, child, column, target, digits))
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        from zkp_nb.proving.statements.converting import state_root
+
+        return state_root(parent, child, column, target, digits)
 
     def sets() -> Mapping[str, Expr]:
         from zkp_nb.proving.statements.converting import root_of
@@ -194,7 +201,7 @@ def root(column: str, *, into: str | None = None, digits: int) -> Claim:
 
     return Claim(
         call("root", column, into=target, digits=digits),
-        state,
+        of_a_parent(state),
         changes=(target,),
         sets=sets,
     )
@@ -214,7 +221,7 @@ def remainder(column: str, divide: object, *, into: str | None = None) -> Claim:
         'proven'
     """
     part = scaled_column(column, into, divide=divide, rule="remainder")
-    state = of_a_parent(lambda parent, child: state_scaled(parent, child, [part]))
+    state = of_a_parent(partial(_state_scaled, part))
     return Claim(
         call("remainder", column, divide, into=into or column),
         state,
@@ -304,7 +311,13 @@ def time_part(column: str, part: TimePart, *, into: str | None = None) -> Claim:
     )
 
 
-def _scaled(*columns: scaling.Scaled) -> Mapping[str, Expr]:
+def _scaled(*columns: Scaled) -> Mapping[str, Expr]:
     from zkp_nb.proving.statements.converting import scaled_of
 
     return {column.into: scaled_of(column) for column in columns}
+
+
+def _state_scaled(column: Scaled, parent: BoundTable, child: BoundTable) -> Statement:
+    from zkp_nb.proving.statements.converting import state_scaled
+
+    return state_scaled(parent, child, [column])

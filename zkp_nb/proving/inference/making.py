@@ -12,12 +12,12 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from zkp_nb.circuits.columns.scaling import Scaled
 from zkp_nb.circuits.columns.time_floor import Month, TimeUnit
 from zkp_nb.circuits.columns.time_part import TimePart, column_with, parts
 from zkp_nb.circuits.expressions.formula import Compare, Constant, Formula, IsNull, Predicate, col
 from zkp_nb.circuits.expressions.literals import exact_number
 from zkp_nb.circuits.expressions.resolved import holds, literals, parts_of, resolve
+from zkp_nb.circuits.expressions.rounding import Scaled
 from zkp_nb.circuits.expressions.values import document_of, member_of, present_of
 from zkp_nb.circuits.gadgets.matching import active, known_in
 from zkp_nb.circuits.programs.compare import Mask, hash_rows

@@ -6,11 +6,22 @@ from collections.abc import Mapping, Sequence
 from decimal import Decimal
 from typing import Any, Literal
 
-from zkp_nb.circuits.columns.scaling import Scaled
 from zkp_nb.circuits.expressions.literals import number_literal
+from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, Rule, Scaled, scaled_column
 from zkp_nb.circuits.expressions.time_units import TimePart, TimeUnit
 from zkp_nb.circuits.expressions.values import document_of
-from zkp_nb.circuits.operations.conversions import MAX_FLAGS, MAX_OTHERS, Flag, OneHot, PartOfTime, TimeFloor
+from zkp_nb.circuits.operations.conversions import (
+    MAX_FLAGS,
+    MAX_OTHERS,
+    Flag,
+    OneHot,
+    PartOfTime,
+    Quotient,
+    Root,
+    Scaling,
+    TimeFloor,
+    number_of,
+)
 from zkp_nb.circuits.operations.formulas import constant
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, StatementFalse
@@ -18,6 +29,48 @@ from zkp_nb.formats.plan.expressions import Column, Expr, call
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.statements.expressions.values import read_names
 from zkp_nb.proving.statements.operations import state_operation
+
+
+def state_scaled(parent: BoundTable, child: BoundTable, columns: Sequence[Scaled]) -> Statement:
+    """States that columns of the child are scaled and rounded columns of the parent."""
+    return state_operation(Scaling(columns=tuple(columns)), [parent], child)
+
+
+def state_rounded(
+    parent: BoundTable, child: BoundTable, names: Sequence[str], digits: int, rule: Rule
+) -> Statement:
+    """States that columns of the child are the parent's, rounded; by default all that have more digits."""
+    types = {column.name: column.type for column in parent.source.columns}
+    finer = [name for name, type_ in types.items() if type_.kind == "decimal" and (type_.scale or 0) > digits]
+    # Floats are chosen only to be refused with advice.
+    chosen = names or finer or [name for name, type_ in types.items() if type_.kind == "float64"]
+    if not chosen:
+        raise StatementError(
+            f"No column of `{parent.name}` has more than {digits} digits.", todo="Name columns."
+        )
+    return state_scaled(
+        parent, child, [scaled_column(name, None, digits=digits, rule=rule) for name in chosen]
+    )
+
+
+def state_quotient(
+    parent: BoundTable, child: BoundTable, left: str, right: str, into: str, multiply: object, digits: int
+) -> Statement:
+    """States that a column of the child is the rounded quotient of two of the parent's."""
+    _check_digits(digits)
+    operation = Quotient(left=left, right=right, into=into, multiply=number_literal(multiply), digits=digits)
+    return state_operation(operation, [parent], child)
+
+
+def state_root(parent: BoundTable, child: BoundTable, column: str, into: str, digits: int) -> Statement:
+    """States that a column of the child is the rounded square root of one of the parent's."""
+    _check_digits(digits)
+    return state_operation(Root(column=column, into=into, digits=digits), [parent], child)
+
+
+def _check_digits(digits: int) -> None:
+    if type(digits) is not int or not 0 <= digits <= MAX_DIGITS:
+        raise StatementError(f"`digits` must be an integer from 0 to {MAX_DIGITS}.")
 
 
 def state_time_floor(
@@ -91,13 +144,13 @@ def scaled_of(scaled: Scaled) -> Expr:
     """A scaled and rounded column, or a remainder."""
     value: Expr = Column(name=scaled.column)
     if scaled.rule == "remainder":
-        return call("floor_mod", value, _number(scaled.divide))
+        return call("floor_mod", value, number_of(scaled.divide))
     for function, number, neutral in (
         ("*", scaled.multiply, 1),
         ("+", scaled.add, 0),
         ("/", scaled.divide, 1),
     ):
-        value = value if number == neutral else call(function, value, _number(number))
+        value = value if number == neutral else call(function, value, number_of(number))
     if scaled.rule == "nearest":
         return _nearest(value, scaled.digits)
     function, unit = "floor" if scaled.rule == "down" else "ceil", constant(Decimal(1).scaleb(-scaled.digits))
@@ -107,7 +160,7 @@ def scaled_of(scaled: Scaled) -> Expr:
 def quotient_of(left: str, right: str, multiply: object, digits: int) -> Expr:
     """`left / right * multiply`, rounded."""
     value, factor = call("/", Column(name=left), Column(name=right)), number_literal(multiply)
-    return _nearest(value if factor == 1 else call("*", value, _number(factor)), digits)
+    return _nearest(value if factor == 1 else call("*", value, number_of(factor)), digits)
 
 
 def root_of(column: str, digits: int) -> Expr:
@@ -118,7 +171,3 @@ def root_of(column: str, digits: int) -> Expr:
 def _nearest(value: Expr, digits: int) -> Expr:
     """A plan must name one rule for ties. This is that of pandas and numpy."""
     return call("round_even", value, constant(digits))
-
-
-def _number(literal: object) -> Expr:
-    return constant(Decimal(str(literal)))

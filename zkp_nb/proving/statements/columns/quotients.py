@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 
 from zkp_nb.circuits.columns.quotients import HALF, NARROW, Quotient, Ratio
-from zkp_nb.circuits.columns.scaling import MAX_DIGITS
 from zkp_nb.circuits.expressions.literals import number_literal
+from zkp_nb.circuits.expressions.rounding import MAX_DIGITS
 from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.gadgets.equations import aligned
 from zkp_nb.circuits.programs.compare import Mask

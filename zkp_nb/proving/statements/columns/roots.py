@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from zkp_nb.circuits.columns.one_column import OneColumn
 from zkp_nb.circuits.columns.roots import Root
-from zkp_nb.circuits.columns.scaling import MAX_DIGITS
+from zkp_nb.circuits.expressions.rounding import MAX_DIGITS
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.statements.columns.one_column import checked

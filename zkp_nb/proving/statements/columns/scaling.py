@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from zkp_nb.circuits.columns.scaling import MAX_DIGITS, WORDS, Rule, Scaled, Scaling
-from zkp_nb.circuits.expressions.literals import number_literal
+from zkp_nb.circuits.columns.scaling import Scaling
+from zkp_nb.circuits.expressions.rounding import Rule, Scaled, scaled_column
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 from zkp_nb.proving.statements.gadgets.equations import check_follows
@@ -45,34 +45,4 @@ def state_rounded(
         )
     return state_scaled(
         parent, child, [scaled_column(name, None, digits=digits, rule=rule) for name in chosen]
-    )
-
-
-def scaled_column(
-    column: str,
-    into: str | None,
-    multiply: object = 1,
-    add: object = 0,
-    divide: object = 1,
-    *,
-    digits: int = 0,
-    rule: Rule,
-) -> Scaled:
-    """The part of a document for constants that a user gave.
-
-    Raises:
-        StatementError: a constant is no finite number, or the rule is none.
-    """
-    if rule not in (*WORDS, "remainder"):
-        raise StatementError(f"There is no rule {rule!r}.", todo=f"Known are {', '.join(WORDS)}.")
-    if type(digits) is not int or not -MAX_DIGITS <= digits <= MAX_DIGITS:
-        raise StatementError(f"`digits` must be an integer from -{MAX_DIGITS} to {MAX_DIGITS}.")
-    return Scaled(
-        column=column,
-        into=into or column,
-        multiply=number_literal(multiply),
-        add=number_literal(add),
-        divide=number_literal(divide),
-        digits=digits,
-        rule=rule,
     )
