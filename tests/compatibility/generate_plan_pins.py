@@ -108,7 +108,7 @@ def result_of(case: Case, inputs: dict[str, BoundTable], width: int) -> pd.DataF
     leeway_of(circuit).follow("numpy" if case.floating else None)
     builder = Builder({table.dataset_id: table.record for table in inputs.values()})
     sources = {name: builder.table(table.dataset_id, may_be_empty=True) for name, table in inputs.items()}
-    no_output = SimpleNamespace(columns=(), names=(), extent=SimpleNamespace(rows=0))
+    no_output = SimpleNamespace(dataset="", columns=(), names=(), extent=SimpleNamespace(rows=0))
     with (
         patch.object(lowering, "require_output") as output,
         patch.object(lowering.Lowering, "_copies", return_value={}),

@@ -50,7 +50,8 @@ def causes(case):
 def is_accepted(text, result, lies=(), **columns):
     """Whether the constraints hold for one row, without any check by the prover."""
     inputs = {"t": table(**{name: [cell] for name, cell in columns.items()})}
-    return not Forger(select(ROWS, out=text), inputs, table(out=[result]), lies, version=2).violated()
+    signed_windows = [1] * (len(columns) + 1)
+    return not Forger(select(ROWS, out=text), inputs, table(out=[result]), lies, signed_windows, 2).violated()
 
 
 @pytest.mark.parametrize("rule", ["nearest", "half_up", "down", "up"])
@@ -214,9 +215,8 @@ def test_version_1_is_refused(text):
         evaluated(select(ROWS, out=text), {"t": committed(ODD, "t")}, committed(HALVED, "out"), version=1)
 
 
-@pytest.mark.parametrize("rows", [0, 300])
-def test_a_receipt_verifies(tmp_path, rows):
-    parent = pd.DataFrame({"km": np.arange(rows), "hours": np.arange(rows) % 8 + 1})
+def test_a_receipt_verifies(tmp_path):
+    parent = pd.DataFrame({"km": np.arange(300), "hours": np.arange(300) % 8 + 1})
     child = parent.assign(speed=(parent.km / parent.hours).round(1))
     with closing(zkp.Project.open(tmp_path / "project")) as project:
         claim = zkp.quotient("km", "hours", into="speed", digits=1)

@@ -48,7 +48,7 @@ class Forger(Circuit):
         self.ordered_by = lowering.Lowering(self, plan, sources, self.output.source).run()
         assert not self._lies, f"The circuit has only these columns: {self._allocated}"
 
-    def choose(self, options, pick, reveals, subject=None):
+    def choose(self, options, pick, reveals, *_):
         self._given = [*self._given, 0]  # The first option, once the given ones are used up.
         return super().choose(options, pick, reveals)
 
