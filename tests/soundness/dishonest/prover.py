@@ -140,7 +140,7 @@ def attempt(plan, table, result, strategy):
     _EVALUATED.pop(result.table, None)
     with patch(f"{evaluation_of.__module__}.evaluated", lambda *_: (circuit, ordered_by)):
         fields = evaluation_of(plan, {"t": table}, result).fields
-    fields |= statement.stated_of_tables(plan, sources, result.source)
+    fields = statement.stated_of_tables(plan, sources, result.source) | fields
     stated = statement.PlanStatement(
         inputs=(table.dataset_id,), outputs=(result.dataset_id,), plan=plan, **fields
     )
