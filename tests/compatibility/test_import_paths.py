@@ -20,7 +20,7 @@ DELETED = {
             rowhints sidebyside spelling suggested texttests timehints totalhints valuehints
         """,
         "notebook.sql": "queries ranges relations selecting values",
-        "statements.inference": "columnsteps nearest paths precision remaking",
+        "statements.inference": "columnsteps making makingtotals nearest paths precision readtexts remaking",
         "disclosure": "witnesses",
     }.items()
     for name in names.split()

@@ -160,7 +160,6 @@ for each in (s, one, two, half, all, left, right, wide, yes):
         ("{'shop': list('abc'), 'managers': [1, 2, 3]}", "totals of `s`"),
         ("{'shop': list('abc'), 'staff': [9, 9, 9]}", "totals of `s`"),
         ("{'shop': list('abc'), 'stars': [4, 5, 5]}", "totals of `s`"),
-        ("{'shop': list('abc'), 'fee': [.33, .33, .33]}", "totals of `s`"),
         ("{'z': [0, 1, 1, 1, 0, 1, 0, 0, 1, 0]}", "made of `one`"),
         ("{'z': [1, 0, 1, 1]}", "made of `one` and `two`"),
         ("{'e': [0, 1] * 5 + [1] * 10, 'by': ['me'] * 10 + ['you'] * 10}", "made of `half` and `all`"),

@@ -8,9 +8,7 @@ from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.expressions.formula import Formula, Predicate
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
-from zkp_nb.formats.cells.columns import Column
 from zkp_nb.proving.bound_table import BoundTable
 
 if TYPE_CHECKING:
@@ -28,15 +26,10 @@ class Claim:
 
     Attributes:
         text: the claim as one would write it.
-        predicate: the predicate of a filter; a hint for lineage inference.
-        formulas: the formulas of calculated columns, by name; also a hint.
-        changes: the only columns that the operation sets; also a hint.
+        predicate: the predicate of a filter; the search tries it, and hints compose by it.
+        formulas: the formulas of calculated columns, by name; the search tries them.
+        changes: the only columns that the operation sets.
         sets: gives the columns that it sets in each row, as expressions of the parent's; hints compose by it.
-        makes: computes the changed column from a table, to build intermediate tables.
-        rounds: like `makes`, rounded to a given scale; for results that are not finite decimals.
-        steps: successive changes of one column, if it takes several.
-        drops: columns that the operation may remove.
-        found: finds changes by comparing a parent with the frame, such as one-hot columns.
         publishes: a model that it discloses, as text.
         model: what that model predicts, which may be proven of other tables from then on.
         others: frames other than the parents that supply columns; those columns keep their types.
@@ -49,11 +42,6 @@ class Claim:
     formulas: Mapping[str, Formula] = field(default_factory=dict)
     changes: tuple[str, ...] = ()
     sets: Callable[[], Mapping[str, Expr]] | None = None
-    makes: Callable[[BoundTable], Column] | None = None
-    rounds: Callable[[BoundTable, int], Column] | None = None
-    steps: tuple[Claim, ...] = ()
-    drops: tuple[str, ...] = ()
-    found: Callable[[BoundTable, BoundTable], Sequence[Claim]] | None = None
     publishes: str = ""
     model: Expr | None = None
     others: tuple[object, ...] = ()
@@ -70,18 +58,6 @@ class Claim:
 
     def __repr__(self) -> str:
         return self.text
-
-
-def found_in(text: str, found: Callable[[BoundTable, BoundTable], Sequence[Claim]]) -> Claim:
-    """Row-wise changes that can be found only by comparing a parent with the frame; stated if there is exactly one."""
-
-    def state(parent: BoundTable, child: BoundTable) -> Statement:
-        claims = found(parent, child) if parent.table.n_rows == child.table.n_rows else ()
-        if len(claims) != 1:
-            raise StatementError(f"{text} is {count_of(len(claims), 'change')}, and one is stated at a time.")
-        return claims[0].state(replace(child, parents=(parent,)))
-
-    return Claim(text, of_a_parent(state), found=found)
 
 
 def of_a_parent(state: Callable[[BoundTable, BoundTable], Statement]) -> State:

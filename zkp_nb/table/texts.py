@@ -25,8 +25,3 @@ class Texts(tuple[str, ...]):
         texts = super().__new__(cls, some)
         texts.find, texts.rows = find, rows
         return texts
-
-
-def with_more(texts: tuple[str, ...], more: Iterable[str]) -> Texts:
-    """The same, with some more strings."""
-    return Texts((*texts, *more), getattr(texts, "find", None))

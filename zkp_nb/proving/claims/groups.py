@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from fractions import Fraction
-from functools import partial
 from math import isfinite
 from typing import Any, get_args
 
@@ -14,7 +13,6 @@ from zkp_nb.errors import StatementError
 from zkp_nb.proving.claim import Claim, Keys, call, column_names, of_a_parent
 from zkp_nb.proving.claims.auditing import known_values
 from zkp_nb.proving.claims.joins import key
-from zkp_nb.proving.inference.makingtotals import total_beside
 from zkp_nb.proving.statements.groups.aggregates import Taken
 from zkp_nb.proving.statements.groups.pivoting import state_pivot
 from zkp_nb.proving.statements.groups.published import state_grouped
@@ -63,11 +61,7 @@ def with_totals(by: Keys, **totals: Total) -> Claim:
     """
     keys, aggregates = key(by), _aggregates(totals)
     state = of_a_parent(lambda parent, child: state_with_totals(parent, child, keys, aggregates))
-    rounds = None
-    match aggregates:
-        case [(into, function, column)]:
-            rounds = partial(total_beside, by=keys, function=function, name=column, into=into)
-    return Claim(call("with_totals", by, **totals), state, changes=tuple(totals), rounds=rounds)
+    return Claim(call("with_totals", by, **totals), state, changes=tuple(totals))
 
 
 def _aggregates(

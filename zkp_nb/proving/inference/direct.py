@@ -1,8 +1,7 @@
-"""How a table came from another one, found out from the data and from hints.
+"""The part of the search that compares a table with one parent, by its rows and columns.
 
-Strongest first: the same rows in the same order, with columns selected, renamed or calculated; the same
-rows in any order; a filter by a hinted predicate; a selection. A threshold is never guessed from the
-data: it would tell everybody a value of it.
+Strongest first: the same rows in the same order, with columns selected, renamed or calculated; the same rows in any
+order; a filter by a hinted predicate; a selection of rows.
 """
 
 from __future__ import annotations
@@ -34,7 +33,7 @@ from zkp_nb.proving.statements.rows.subsets import state_rows_of, state_same_row
 
 
 def infer(parent: BoundTable, child: BoundTable, hints: Sequence[Claim] = ()) -> Statement | None:
-    """The strongest statement that holds between two tables; None where none of the catalogue does.
+    """The strongest statement that holds between two tables; None if none does.
 
     Args:
         hints: claims to try; their predicates and formulas are checked against the data.

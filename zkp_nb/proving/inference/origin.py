@@ -1,7 +1,6 @@
-"""How a table came from several others, or by a change that leaves no row as it was, found out from the data.
+"""The single-step search: finds the one operation that derives a table from its parents.
 
-Only what the data alone decide is tried, and nothing whose statement would tell a value that nobody wrote
-down: constants, bounds and dictionaries come from hints.
+It tries only what the data determine. Constants, bounds and dictionaries come from hints: a guess could be a cell.
 """
 
 from __future__ import annotations
@@ -21,9 +20,9 @@ from zkp_nb.circuits.statement import Statement
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.direct import infer, tried
-from zkp_nb.proving.inference.readtexts import PARSED
 from zkp_nb.proving.inference.totals import state_totals
 from zkp_nb.proving.statements.columns.flags import one_hot_claims
+from zkp_nb.proving.statements.columns.parsing import Asked, became_values, state_parsed
 from zkp_nb.proving.statements.joins.left import repeats, state_join, taken_from
 from zkp_nb.proving.statements.joins.outer import state_keeping_join
 from zkp_nb.proving.statements.rows.anti_join_rows import state_without
@@ -40,7 +39,7 @@ MAX_JOINED = 16
 
 
 def strongest(subject: BoundTable, hints: Sequence[Claim] = ()) -> Statement | None:
-    """The strongest statement about where a table came from; None where none of the catalogue holds.
+    """The strongest statement about where a table came from; None if none holds.
 
     Args:
         subject: the table, with the tables it may have come from.
@@ -52,11 +51,11 @@ def strongest(subject: BoundTable, hints: Sequence[Claim] = ()) -> Statement | N
         if best is not None and best.kind == "derive":
             return best
     best = _best([best, *(_hinted(subject, hint) for hint in hints)])
-    # Rows that the code chose may happen to be one of each key, with the least values of its group.
+    # Filtered rows may equal the minima of their groups by coincidence.
     chosen = any(hint.predicate is not None for hint in hints)
     chosen = chosen or (best is not None and best.strength < RowsOf.strength)
     for parent in subject.parents:
-        # What the data happen to allow, such as rows without nulls, is not looked for beside a filter that code says.
+        # A hinted filter beats what the data only happen to allow, such as dropped nulls.
         if best is None or best.strength > Filter.strength:
             best = _best([best, _changed(parent, subject, totals=not chosen)])
     if best is None or best.strength > LeftJoin.strength:
@@ -69,13 +68,13 @@ def strongest(subject: BoundTable, hints: Sequence[Claim] = ()) -> Statement | N
 
 
 def _best(found: Sequence[Statement | None]) -> Statement | None:
-    """The strongest; of equal ones the first, so that what code says goes before what the data happen to allow."""
-    return min((each for each in found if each is not None), key=lambda each: each.strength, default=None)
+    """The strongest; of equal ones the first, so that hints go before guesses."""
+    return min(filter(None, found), key=lambda statement: statement.strength, default=None)
 
 
 def _hinted(subject: BoundTable, hint: Claim) -> Statement | None:
-    """A hint that says how the table came to be, and not what is in it."""
-    for parent in subject.parents:  # one at a time: nobody reads which of several complaints is the likeliest
+    """The statement of a hint, if it holds and is a step and not a fact."""
+    for parent in subject.parents:  # one at a time, since ranking their errors takes time
         statement = tried(partial(hint.state, replace(subject, parents=(parent,))))
         if statement is not None:
             return statement if subject.dataset_id in statement.outputs else None
@@ -93,14 +92,15 @@ def _changed(parent: BoundTable, child: BoundTable, *, totals: bool) -> Statemen
     if after > before:
         return tried(lambda: (state_append if ours <= theirs else state_long)(parent, child))
     if after == before:
-        alone = replace(child, parents=(parent,))
-        # Of totals nothing is looked for: in groups of one row each there is nothing to add up.
+        # Aggregates are not tried: each group would have one row.
         if ours <= theirs:
             from zkp_nb.proving.statements.computing import state_cast
 
-            return tried(lambda: state_cast(parent, child, ())) or tried(partial(PARSED.state, alone))
+            return tried(lambda: state_cast(parent, child, ())) or _parsed(parent, child)
         claims = one_hot_claims(parent, child)
-        return tried(partial(claims[0].state, alone)) if len(claims) == 1 else None
+        return (
+            tried(partial(claims[0].state, replace(child, parents=(parent,)))) if len(claims) == 1 else None
+        )
     from zkp_nb.proving.statements.selecting import state_drop_duplicates
 
     changed = tried(lambda: state_drop_duplicates(parent, child, ())) if ours == theirs else None
@@ -108,6 +108,13 @@ def _changed(parent: BoundTable, child: BoundTable, *, totals: bool) -> Statemen
     if changed or not totals:
         return changed
     return tried(lambda: state_totals(parent, child))
+
+
+def _parsed(parent: BoundTable, child: BoundTable) -> Statement | None:
+    """Strings that became numbers or dates. Their inferred formats and wide bounds show no cell."""
+    names = became_values(parent, child)
+    columns = (Asked(name, name).of(parent, child) for name in names)
+    return tried(lambda: state_parsed(parent, child, [*columns])) if names else None
 
 
 def _without_nulls(parent: BoundTable, child: BoundTable) -> Statement | None:

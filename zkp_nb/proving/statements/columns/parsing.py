@@ -12,13 +12,11 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from zkp_nb.circuits.columns.parsing import Parsed, Parsing, reads_packed, text_column
-from zkp_nb.circuits.expressions.formats import listing
 from zkp_nb.circuits.expressions.literals import Literal, literal, number_literal
 from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.gadgets.equations import aligned
 from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import hash_scalar
 from zkp_nb.formats.cells.packed import pack_scalar
 from zkp_nb.formats.cells.types import ColumnType
@@ -52,22 +50,6 @@ def state_parsed(parent: BoundTable, child: BoundTable, columns: Sequence[Parsed
     masks = {each.into: each.sides(source, output).wrong() for each in columns}
     check_follows(parent, child, masks)
     return statement
-
-
-def made(table: BoundTable, column: Parsed, type_: ColumnType) -> Column:
-    """The column that the texts of a table say.
-
-    Raises:
-        StatementError: the rule has not all of them.
-    """
-    theirs = text_column(source_of(table), column.column)
-    allowed = listing(column.rule, type_, theirs.type)
-    heads = allowed.cells(0)
-    at = places(heads, cells_of(theirs))
-    if (heads[at] != cells_of(theirs)).any():
-        raise StatementError(f"The strings of column {column.column!r} do not match the parsing rule.")
-    null = at < allowed.nulls
-    return Column.of(column.into, type_, (allowed.cells(-2)[at],), null if null.any() else None)
 
 
 def became_values(parent: BoundTable, child: BoundTable) -> list[str]:
