@@ -107,7 +107,7 @@ OF_ONE: list[tuple[str, pd.DataFrame, Callable[[], Claim], int]] = [
         "root",
         LOANS.assign(side=np.sqrt(LOANS.user).round(2)),
         lambda: claims.root("user", into="side", digits=2),
-        2,
+        1,
     ),
     (
         "variances",

@@ -13,6 +13,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+import zkp_nb as zkp
 from tests.legacy import claims
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.claim import Claim
@@ -187,7 +188,7 @@ def test_what_is_not_claimed() -> None:
     with pytest.raises(StatementError, match="finite"):
         claims.scaled("k", divide=float("inf"))
     with pytest.raises(StatementError, match='takes "nearest"'):
-        claims.scaled("k", rule="away")  # type: ignore[arg-type]
+        zkp.scaled("k", rule="away")  # type: ignore[arg-type]
     with pytest.raises(StatementError, match="too large"):
         case_of(FRAME, claims.scaled("k", multiply=Decimal("0.1234567890123456789012345")))
 
