@@ -121,7 +121,7 @@ OF_ONE: list[tuple[str, pd.DataFrame, Callable[[], Claim], int]] = [
         lambda: claims.grouped("user", loans="size"),
         2,
     ),
-    ("pivot", PIVOTED, lambda: claims.pivot("user", "state", "id"), 2),
+    ("pivot", PIVOTED, lambda: claims.pivot("user", "state", "id"), 1),
     (
         "ends",
         ENDS,

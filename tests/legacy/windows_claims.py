@@ -1,7 +1,8 @@
-"""Claims that state the retired circuits of windows."""
+"""Claims that state the retired circuits of windows and pivot tables."""
 
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
+from zkp_nb.proving.statements.groups.pivoting import state_pivot
 from zkp_nb.proving.statements.windows.cummax import state_running_extreme
 from zkp_nb.proving.statements.windows.partitioned import state_in_groups
 from zkp_nb.proving.statements.windows.partitioned_cummax import state_extreme_in_groups
@@ -82,3 +83,8 @@ def running_sum(column, *, within=(), into=None):
 
 def rolling_sum(column, window, *, partial=False, into=None):
     return _claim("rolling_sum", state_running_sum, column, into or column, window, whole=not partial)
+
+
+def pivot(by, across, values=None, *, function=None, columns=None):
+    function = function or ("size" if values is None else "sum")
+    return _claim("pivot", state_pivot, column_names(by), across, function, values, columns)

@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.legacy import claims
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 
 from ..forging import claimed, forged, witness_of
@@ -150,8 +150,6 @@ def test_what_is_not_claimed() -> None:
     gaps = committed(table.assign(jan=[1, 7, None]), "out", [PARENT])
     with pytest.raises(StatementError, match="fill_value=0"):
         claims.pivot("shop", "month", "n").state(gaps)
-    with pytest.raises(StatementError, match="number of rows takes none"):
-        claims.pivot("shop", "month", function="sum")
 
 
 @settings(max_examples=15, deadline=None)

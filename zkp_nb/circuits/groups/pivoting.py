@@ -8,40 +8,30 @@ row's value, and the other columns are 0. Grouping it by the key gives the pivot
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Annotated, Any, ClassVar
-from typing import Literal as OneOf
+from typing import Annotated, ClassVar
 
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.columns.one_hot import text_number, text_value
-from zkp_nb.circuits.expressions.columns import Name, check_numeric, distinct
+from zkp_nb.circuits.expressions.columns import Name, distinct
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS
-from zkp_nb.circuits.expressions.values import cells_of, member_of, present_of
+from zkp_nb.circuits.expressions.values import member_of
 from zkp_nb.circuits.gadgets.distinct import compile_distinct
 from zkp_nb.circuits.gadgets.matching import keyed, occurrences, present
+from zkp_nb.circuits.groups.cells import Across, Function, pivot_units
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
-from zkp_nb.circuits.programs.sources import SourceColumn, common_units
+from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.programs.witness import inverses, words
-from zkp_nb.circuits.statement import DocumentModel, Statement, register
+from zkp_nb.circuits.statement import Statement, register
 from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.util.arrays import np
-
-Function = OneOf["sum", "count", "size"]
-
-
-class Across(DocumentModel):
-    """A column of the output, and the value that it stands for."""
-
-    value: Any
-    into: Name
 
 
 @register
@@ -185,37 +175,3 @@ class _Sides:
 
 def hidden_type(function: Function, column: SourceColumn | None) -> ColumnType:
     return ColumnType("bool") if function != "sum" or column is None else column.type
-
-
-def pivot_units(function: Function, column: SourceColumn | None, total: SourceColumn) -> tuple[int, int]:
-    """Factors that bring amounts and a total to one unit.
-
-    Raises:
-        StatementError: the total is no exact number, or has nulls.
-    """
-    if total.nullable or total.type.kind not in ("int", "decimal"):
-        raise StatementError(
-            f"Column {total.name!r} of the output is {total.type.describe()}"
-            f"{' with nulls' if total.nullable else ''}, which cannot hold an exact aggregate.",
-            todo="Pivot with fill_value=0, and round the sums to the digits of the column.",
-        )
-    if function != "sum" or column is None:
-        if total.unit != 1:
-            raise StatementError(f"Column {total.name!r} holds counts, but is not an integer column.")
-        return 1, 1
-    check_numeric(column)
-    if column.type.kind == "bool":
-        return total.unit, 1
-    right, left = common_units([total, column], column.source.extent.rows)
-    return left, right
-
-
-def amounts(column: SourceColumn | None, function: Function, rows: int) -> Cells:
-    """What each row adds."""
-    if column is None:
-        return np.ones(rows, np.bool_)
-    if function == "count":
-        return present_of(column)
-    if column.type.wide:
-        raise StatementError(f"Column {column.name!r} is too wide.", todo="Declare a smaller width.")
-    return cells_of(column)

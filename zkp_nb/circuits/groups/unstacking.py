@@ -19,7 +19,7 @@ from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import parts_of
 from zkp_nb.circuits.expressions.values import member_of, present_of
 from zkp_nb.circuits.gadgets.distinct import compile_distinct
-from zkp_nb.circuits.groups.pivoting import Across
+from zkp_nb.circuits.groups.cells import Across
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task

@@ -40,9 +40,6 @@ class RowWise(Operation):
         for name in sorted(columns_of(*computed.values())):
             source.column(name)
         check_columns(source, output, computed, self.dropped(source, output))
-        for name in output.names:
-            if name not in computed:  # A copy in another kind of type would hold only within a tolerance.
-                common_units([output.column(name), source.column(name)])
         columns = {name: computed.get(name) or Column(name=name) for name in output.names}
         return row_by_row(columns, source.names)
 
@@ -71,3 +68,6 @@ def check_columns(
             "that are calculated.",
             todo="Prove selected and renamed columns in a step of their own.",
         )
+    for name in output.names:
+        if name not in computed:  # A copy in another kind of type would hold only within a tolerance.
+            common_units([output.column(name), source.column(name)])

@@ -15,6 +15,7 @@ from zkp_nb.circuits.operations.operation import Operation, register
 from zkp_nb.circuits.operations.row_wise import check_columns, check_rows
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import KeysOf
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.windows.rank_order import Method
 from zkp_nb.circuits.wording import count_of, listed, quoted
 from zkp_nb.errors import StatementError
@@ -75,9 +76,9 @@ class Windows:
             )
         )
 
-    def shifted(self, name: str, periods: int) -> Expr:
+    def shifted(self, value: Expr, periods: int) -> Expr:
         return self.measured(
-            Measure(name="", function="lag", arg=self.read(name), order=self._in_order, offset=periods)
+            Measure(name="", function="lag", arg=value, order=self._in_order, offset=periods)
         )
 
     def difference(self, name: str, periods: int) -> Expr:
@@ -86,7 +87,7 @@ class Windows:
             raise StatementError(f"Column {name!r} is bool.", todo="Make it a number first.")
         if column.type.kind != "timestamp":
             check_numeric(column)
-        return call("-", self.read(name), self.shifted(name, periods))
+        return call("-", self.read(name), self.shifted(self.read(name), periods))
 
     def filled(self, name: str, *, forward: bool) -> Expr:
         return self.framed("last", name, None, 0) if forward else self.framed("first", name, 0, None)
@@ -128,6 +129,7 @@ class Windowed(Operation):
     """
 
     strength: ClassVar[int] = 12
+    row_order = RowOrder.READ
 
     column: Name | None
     into: Name
@@ -200,7 +202,9 @@ class Shift(Windowed):
         return periods
 
     def value(self, windows: Windows) -> Expr:
-        return (windows.difference if self.difference else windows.shifted)(self.column, self.periods)
+        if self.difference:
+            return windows.difference(self.column, self.periods)
+        return windows.shifted(windows.read(self.column), self.periods)
 
     def rule(self) -> str:
         rows = count_of(abs(self.periods), "row")
@@ -237,10 +241,12 @@ class RunningSum(Windowed):
         return self
 
     def value(self, windows: Windows) -> Expr:
-        total = windows.summed(self.column, self.window)
-        if self.window and self.whole:
-            return call("case", call(">=", windows.position, constant(self.window - 1)), total, NULL)
-        return total
+        if not (self.window and self.whole):
+            return windows.summed(self.column, self.window)
+        # The lag is null in an incomplete window, which saves a comparison with the row number.
+        total = windows.summed(self.column)
+        before = call("-", total, windows.read(self.column))
+        return call("-", total, windows.shifted(before, self.window - 1))
 
     def rule(self) -> str:
         column = quoted(self.column)
@@ -323,7 +329,7 @@ class InGroups(Grouped):
             return windows.counted()
         match self.function:
             case "lag" | "lead":
-                return windows.shifted(self.column, 1 if self.function == "lag" else -1)
+                return windows.shifted(windows.read(self.column), 1 if self.function == "lag" else -1)
             case "difference":
                 return windows.difference(self.column, 1)
             case "running-sum":
@@ -358,6 +364,7 @@ class PlaceLag(Grouped):
     """
 
     kind: ClassVar[str] = "place-lag"
+    row_order = RowOrder.KEPT
 
     column: Name
     place: Name
@@ -406,6 +413,7 @@ class Rank(Grouped):
     """
 
     kind: ClassVar[str] = "rank"
+    row_order = RowOrder.KEPT
 
     by: Annotated[tuple[Name, ...], Field(max_length=4)]
     column: Name

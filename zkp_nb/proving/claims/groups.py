@@ -7,14 +7,15 @@ from fractions import Fraction
 from math import isfinite
 from typing import Any, get_args
 
-from zkp_nb.circuits.groups import pivoting
+from zkp_nb.circuits.groups import cells
 from zkp_nb.circuits.groups.aggregates import Function
+from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
+from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, Keys, call, column_names, of_a_parent
 from zkp_nb.proving.claims.auditing import known_values
 from zkp_nb.proving.claims.joins import key
 from zkp_nb.proving.statements.groups.aggregates import Taken
-from zkp_nb.proving.statements.groups.pivoting import state_pivot
 from zkp_nb.proving.statements.groups.published import state_grouped
 from zkp_nb.proving.statements.groups.tables import state_group_table
 from zkp_nb.proving.statements.groups.unstacking import state_unstack
@@ -94,7 +95,7 @@ def pivot(
     across: str,
     values: str | None = None,
     *,
-    function: pivoting.Function | None = None,
+    function: cells.Function | None = None,
     columns: Mapping[Any, str] | None = None,
 ) -> Claim:
     """Claims that the frame is a pivot table of its parent, with 0 in empty cells.
@@ -113,11 +114,17 @@ def pivot(
         'proven'
     """
     keys, named = key(by), None if columns is None else dict(columns)
-    chosen: pivoting.Function = function or ("size" if values is None else "sum")
+    chosen: cells.Function = function or ("size" if values is None else "sum")
     if (chosen == "size") != (values is None):
         raise StatementError("A sum or count needs a `values` column, and the number of rows takes none.")
-    state = of_a_parent(lambda parent, child: state_pivot(parent, child, keys, across, chosen, values, named))
-    return Claim(call("pivot", by, across, values, function=chosen, columns=named), state)
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        # Imported on first use: the classes of plans are slow to build.
+        from zkp_nb.proving.statements.reshaping import state_pivot
+
+        return state_pivot(parent, child, keys, across, chosen, values, named)
+
+    return Claim(call("pivot", by, across, values, function=chosen, columns=named), of_a_parent(state))
 
 
 def unstack(by: Keys, across: str, value: str, *, columns: Mapping[Any, str] | None = None) -> Claim:

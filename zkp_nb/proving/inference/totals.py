@@ -16,8 +16,8 @@ import numpy as np
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS
 from zkp_nb.circuits.expressions.values import cells_of, document_of, equal_to, member_of, present_of
 from zkp_nb.circuits.gadgets.matching import keyed
-from zkp_nb.circuits.groups.pivoting import Function as PivotFunction
-from zkp_nb.circuits.groups.pivoting import amounts, pivot_units
+from zkp_nb.circuits.groups.cells import Function as PivotFunction
+from zkp_nb.circuits.groups.cells import amounts, pivot_units
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import Statement
@@ -27,7 +27,6 @@ from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.inference.direct import tried
 from zkp_nb.proving.statements.expressions.values import read_names
 from zkp_nb.proving.statements.groups.aggregates import Taken
-from zkp_nb.proving.statements.groups.pivoting import by_place, state_pivot
 from zkp_nb.proving.statements.groups.tables import has_more_keys, holds_total, state_group_table
 from zkp_nb.proving.statements.groups.unstacking import state_unstack
 
@@ -180,6 +179,9 @@ def _pivoted(
     parent: BoundTable, child: BoundTable, by: Sequence[str], said: Sequence[Total]
 ) -> Statement | None:
     """A pivot table whose columns are named as the values of a column."""
+    # Imported on first use: the classes of plans are slow to build.
+    from zkp_nb.proving.statements.reshaping import by_place, state_pivot
+
     few = len(child.table.names) - len(by) <= MAX_MEMBERS
     as_many = _values(child, by) == parent.table.n_rows
     others = [name for name in parent.table.names if name not in by] if few or as_many else []

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from typing import Any
 
 import numpy as np
 
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS, holds
 from zkp_nb.circuits.expressions.resolved import OneOf as AnyOf
-from zkp_nb.circuits.expressions.values import cells_of, document_of, member_of, present_of
+from zkp_nb.circuits.expressions.values import document_of, member_of, present_of
 from zkp_nb.circuits.gadgets.matching import active, keyed
-from zkp_nb.circuits.groups.pivoting import Across, Function, Pivot, amounts, hidden_type, pivot_units
+from zkp_nb.circuits.groups.cells import Across, Function, amounts, pivot_units
+from zkp_nb.circuits.groups.pivoting import Pivot, hidden_type
 from zkp_nb.circuits.groups.published import Partition
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.sources import SourceColumn, data_of
@@ -22,7 +22,7 @@ from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import to_ints
 from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.expressions.values import COMMON, read_names, value_at
+from zkp_nb.proving.statements.expressions.values import read_names
 from zkp_nb.proving.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table
 
@@ -88,24 +88,6 @@ def state_pivot(
         cells=cells,
     )
     return hidden.committed(statement, parent)
-
-
-def by_place(parent: BoundTable, child: BoundTable, by: Sequence[str], across: str) -> dict[Any, str] | None:
-    """Matches the child's columns to the sorted values of a column, as pandas orders them before code renames them.
-    None if the numbers differ, or if few rows hold one of the values, which the statement would disclose.
-    """
-    column = source_of(parent).column(across)
-    others = [name for name in child.table.names if name not in by]
-    cells, there = cells_of(column), np.flatnonzero(present_of(column))
-    if cells.ndim > 1 or not len(there):
-        return None
-    _, first, counts = np.unique(cells[there], return_index=True, return_counts=True)
-    if len(first) != len(others) or len(first) > MAX_MEMBERS or counts.min() < COMMON:
-        return None
-    with suppress(StatementError):  # texts that nobody has seen
-        values: list[Any] = [value_at(column, int(row)) for row in there[first]]
-        return dict(zip(sorted(values), others, strict=True))
-    return None
 
 
 def _check(

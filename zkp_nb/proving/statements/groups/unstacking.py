@@ -10,7 +10,7 @@ import numpy as np
 from zkp_nb.circuits.expressions.columns import distinct
 from zkp_nb.circuits.expressions.resolved import OneOf, holds
 from zkp_nb.circuits.expressions.values import document_of, member_of, present_of
-from zkp_nb.circuits.groups.pivoting import Across
+from zkp_nb.circuits.groups.cells import Across
 from zkp_nb.circuits.groups.unstacking import MAX_CELLS, Unstack, values
 from zkp_nb.circuits.programs.compare import Mask, hash_rows, surplus
 from zkp_nb.circuits.wording import count_of, listed, quoted
