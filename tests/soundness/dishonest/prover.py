@@ -61,7 +61,7 @@ class Cheat(Forger):
         self.proving, self.options, self._forced = False, [], dict(strategy.choices)
         leeway_of(self).floating = strategy.floating
 
-    def choose(self, options, pick, reveals, subject=None):
+    def choose(self, options, pick, reveals, subject=None, suitable=None):
         def chosen():
             if len(self.choices) in self._forced:
                 return min(self._forced[len(self.choices)], options - 1)

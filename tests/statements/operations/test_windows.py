@@ -142,6 +142,17 @@ def test_a_lag_by_a_repeated_place_is_weak_if_the_values_differ(prices, causes):
     assert [freedom.cause for freedom in freedoms(case)] == causes
 
 
+def test_a_column_of_a_rounded_type_is_filled_without_a_tolerance():
+    table = pd.DataFrame({"x": [1 / 3, None, 2 / 7]})
+    parent = committed(table, "in", scales={"x": 2})
+    output = committed(table.ffill(), "out", [parent], scales={"x": 2})
+    assert output.table.column("x").type.rounded
+    case = Case(zkp.ffill("x"), output)
+    assert case.holds()
+    assert case.statement.bounds(case.records) == {}
+    assert forged(case, (output, "x", "value", 1, 34))
+
+
 def test_wide_numbers_and_a_replaced_column():
     table = pd.DataFrame({"x": [Decimal(10**24), Decimal(-(10**25)), Decimal(7)]})
     parent = committed(table, "in")

@@ -41,7 +41,7 @@ class Liar(Forger):
         Circuit.__init__(self, width, choices, {each.dataset_id: each.table for each in tables}, version)
         self.proving, self._lie, self._honest, self.wires = False, lie, honest, []
 
-    def choose(self, options, pick, reveals, subject=None):
+    def choose(self, options, pick, reveals, subject=None, suitable=None):
         return Circuit.choose(self, options, pick, reveals)
 
     def allocate(self, rows, type_, cells):

@@ -90,7 +90,7 @@ class Circuit:
         self.untyped: set[tuple[str, int]] = set()
         """Committed columns whose cells it only moves or fixes, so that it does not rely on their types."""
         self.copied: frozenset[int] = frozenset()
-        """The numbers of the output columns that are copied or quantized, so exact in any type; from version 2 on."""
+        """The numbers of the output columns that are compared exactly, even in a rounded type; from version 2 on."""
         self.grounded: dict[Wire, tuple[int, int]] = {}
         """Intervals that hold on all rows without relying on the window of a large table."""
         self.bounded: dict[Wire, tuple[int, int]] = {}

@@ -133,11 +133,14 @@ def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn, *, in_pl
         rows.zero(value.present)
         value, shown = unified(Value("null", ZERO, ONE), shown)
     value = value.cleaned()
+    is_cell = rows.circuit.version > 1 and shown.number.wire and shown.number.wire.dataset
+    if is_cell and value.divisor == ONE:  # A multiple of the column's unit needs no rounding.
+        rows.circuit.copied |= {column.number}
     if (column.type.rounded and column.number not in rows.circuit.copied) or value.divisor != ONE:
         return _Tied(column, [value.null], [shown.null], shown, value)
     if max(value.number.size, shown.number.size) >= LIMIT:
         raise too_large()
-    if rows.circuit.version > 1 and shown.number.wire and shown.number.wire.dataset:
+    if is_cell:
         # Its cells are the result's, whatever its type holds. Those of a converted string are not.
         rows.circuit.untyped.add((column.source.dataset, column.number))
     ours, theirs = ([each.null, each.number, *(each.rest or [ZERO])] for each in (value, shown))
