@@ -388,19 +388,18 @@ def test_a_nullable_column_in_an_outer_join_is_typed():
 
 
 def test_a_fraction_in_a_rounded_column_does_not_become_a_number():
-    """A rounded output is only near its value, so 5.5 would be copied to both 5 and 6."""
+    """If a rounded copy were only near its value, 5.5 could be copied to both 5 and 6."""
 
     def rounded(*cells):
         return Column.of("y", ColumnType.rounded_to(0), [np.array(cells)], None)
 
     honest = KEYED | {"u": Table(2, (KEYED["u"].column("j"), rounded(5, 6)))}
-    choices = honest_choices(JOINED, honest, Table(2, (rounded(5, 6),)))[:3]  # No relative tolerance.
+    choices = honest_choices(JOINED, honest, Table(2, (rounded(5, 6),)))
     assert FieldForger(JOINED, honest, Table(2, (rounded(5, 6),)), choices=choices).violated() == []
     inputs = honest | {"u": changed(honest["u"], "y", 5 + HALF)}
-    high_limbs = {"_require_limbs 0": [0, 0], "_require_limbs 1": [0, 0]}
     for cell in (5, 6):
-        forger = FieldForger(JOINED, inputs, Table(2, (rounded(cell, 6),)), high_limbs, choices)
-        assert forger.violated() == [Nonnegative]
+        forger = FieldForger(JOINED, inputs, Table(2, (rounded(cell, 6),)), choices=choices)
+        assert forger.violated() == [Balance]
 
 
 def test_an_output_string_in_another_encoding_hides_nothing_behind_its_nulls():

@@ -73,9 +73,8 @@ class ColumnTypes:
         for origin, shown in zip(uses.copies, output.columns if output else (), strict=False):
             if origin:
                 own = sources[origin[0]].column(origin[1])
-                self.copies |= {shown.number} if own.type == shown.type else set()
-                # A rounded output is only near its value, which would turn a fraction into a cell of the type.
-                is_equal = own.type == shown.type and not shown.type.rounded
+                is_equal = own.type == shown.type
+                self.copies |= {shown.number} if is_equal else set()
                 is_plain = is_equal and not (own.nullable and uses.has_outer_join)
                 (moved if is_plain else read).add(_key(own))
         circuit.untyped |= moved - read

@@ -89,7 +89,7 @@ class PlanStatement(Lowered):
         narrow: in version 1, the row counts of the tables whose range checks have at most 32 bits.
         choices: what the prover chose, such as the order and the strategies of joins.
         ordered_by: how many keys of the top sort the output is proven to be ordered by.
-        rounded: the output columns of a rounded type with their scales; from version 2 on, without those that need no rounding.
+        rounded: the output columns of a rounded type with their scales; from version 2 on, only those that need it.
         renamed: the names of all output columns if they are not those of the plan; otherwise empty.
         has_rowid: an input has a column called `rowid`, which is otherwise the name of row numbers in the sentence.
         floats: the tolerances of calculated floats; None if the result is exact.
