@@ -10,6 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+import zkp_nb as zkp
 from tests.legacy import claims
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable
@@ -326,8 +327,8 @@ def test_what_is_there_stays_when_gaps_are_filled() -> None:
     ("claim", "words"),
     [
         (lambda: claims.ffill("price", within="shop"), "has no nulls to fill"),
-        (lambda: claims.lag("price", 2, within="shop"), "only a shift by one row"),
-        (lambda: claims.difference("price", -1, within="shop"), "to the previous row"),
+        (lambda: zkp.lag("price", 2, within="shop"), "only a shift by one row"),
+        (lambda: zkp.difference("price", -1, within="shop"), "to the previous row"),
         (lambda: claims.running_sum("city", within="shop"), "is text"),
         (lambda: claims.lag("price", within="missing"), "has no column 'missing'"),
         (lambda: claims.lag("shop", within="shop"), "cannot be one of the group keys"),

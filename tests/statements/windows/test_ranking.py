@@ -14,6 +14,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+import zkp_nb as zkp
 from tests.legacy import claims
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
@@ -149,7 +150,7 @@ def test_all_kinds_of_columns_that_have_an_order(values: Any) -> None:
         (lambda: claims.rank("name", into="rank"), "'name' is text, whose cells are too wide"),
         (lambda: claims.rank("time", into="name"), "'name' is text"),
         (lambda: claims.rank("time", into="race", within="race"), "is also the output column"),
-        (lambda: claims.rank("time", into="rank", method="last"), 'takes "first" or "min"'),
+        (lambda: zkp.rank("time", into="rank", method="last"), 'takes "first" or "min"'),
         (lambda: claims.rank("none", into="rank"), "No value in column 'none'"),
     ],
 )
