@@ -45,6 +45,7 @@ STEPS = {
         lambda df: df.assign(**{f"word_{word}": df.word == word for word in WORDS}).drop(columns="word"),
         zkp.one_hot("word", {word: f"word_{word}" for word in WORDS}),
     ),
+    "scaled": (lambda df: df.assign(gap=df.gap // 3), zkp.scaled("gap", divide=3, rule="down")),
     "drop_nulls": (lambda df: df.dropna(), zkp.drop_nulls()),
 }
 
