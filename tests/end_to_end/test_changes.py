@@ -100,7 +100,7 @@ OF_ONE: list[tuple[str, pd.DataFrame, Callable[[], Claim], int]] = [
         "with totals",
         LOANS.assign(total=LOANS.groupby("state").id.transform("sum")),
         lambda: claims.with_totals("state", total=("id", "sum")),
-        2,
+        1,
     ),
     ("melt", LOANS.melt("id", ["user", "amount"]), claims.melt, 1),
     (
@@ -113,7 +113,7 @@ OF_ONE: list[tuple[str, pd.DataFrame, Callable[[], Claim], int]] = [
         "variances",
         LOANS.assign(spread=LOANS.groupby("state").user.transform("var").round(3)),
         lambda: claims.with_totals("state", spread=("user", "var")),
-        4,
+        1,
     ),
     (
         "empty groups",

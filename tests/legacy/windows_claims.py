@@ -1,8 +1,10 @@
-"""Claims that state the retired circuits of windows and pivot tables."""
+"""Claims that state the retired circuits of windows, aggregates beside rows and pivot tables."""
 
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
+from zkp_nb.proving.claims.groups import _aggregates
 from zkp_nb.proving.statements.groups.pivoting import state_pivot
+from zkp_nb.proving.statements.groups.window_aggregate import state_with_totals
 from zkp_nb.proving.statements.windows.cummax import state_running_extreme
 from zkp_nb.proving.statements.windows.partitioned import state_in_groups
 from zkp_nb.proving.statements.windows.partitioned_cummax import state_extreme_in_groups
@@ -88,3 +90,7 @@ def rolling_sum(column, window, *, partial=False, into=None):
 def pivot(by, across, values=None, *, function=None, columns=None):
     function = function or ("size" if values is None else "sum")
     return _claim("pivot", state_pivot, column_names(by), across, function, values, columns)
+
+
+def with_totals(by, **totals):
+    return _claim("with_totals", state_with_totals, column_names(by), _aggregates(totals))

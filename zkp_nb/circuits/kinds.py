@@ -101,7 +101,7 @@ _OPERATIONS: Final[Mapping[str, tuple[str, ...]]] = {
     "conversions": ("scaled", "quotient", "root", "time-floor", "time-part", "one-hot"),
 
     # Windows and reshaping
-    "reshaping": ("pivot",),
+    "reshaping": ("with-totals", "pivot"),
     "windows": (
         "shift", "running-sum", "fill-along", "rank", "running-extreme", "in-groups", "extreme-in-groups", "place-lag",
     ),

@@ -8,6 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.legacy import claims as retired
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
@@ -113,7 +114,7 @@ def test_what_is_no_mean_is_said() -> None:
 def test_means_beside_rows() -> None:
     parent = committed(LOANS, "loans")
     beside = LOANS.assign(usual=LOANS.groupby("state").income.transform("mean").round(2))
-    case = Case(claims.with_totals("state", usual=("income", "mean")), committed(beside, "more", [parent]))
+    case = Case(retired.with_totals("state", usual=("income", "mean")), committed(beside, "more", [parent]))
     assert case.holds()
     output = output_of(case)
     assert forged(case, (output, "usual", "value", 0, 5258 + 1))

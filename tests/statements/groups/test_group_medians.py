@@ -11,6 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.legacy import claims as retired
 from zkp_nb.circuits.programs.packing import Pack
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
@@ -119,7 +120,7 @@ def test_several_medians_and_other_totals() -> None:
 def test_medians_beside_rows() -> None:
     beside = LOANS.assign(mid=LOANS.groupby("state").income.transform("median"))
     case = Case(
-        claims.with_totals("state", mid=("income", "median")), committed(beside, "more", [committed(LOANS)])
+        retired.with_totals("state", mid=("income", "median")), committed(beside, "more", [committed(LOANS)])
     )
     assert case.holds()
     assert len(case.statement.witnesses) == 3

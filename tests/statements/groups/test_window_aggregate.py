@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.legacy import claims
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 
 from ..forging import claimed, forged, witness_of

@@ -1,10 +1,11 @@
-"""The operation `pivot` agrees with pandas, and proves that every value has its column."""
+"""The operations `pivot` and `with-totals` agree with pandas, and prove what their retired circuits did."""
 
 import numpy as np
 import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.legacy import claims as retired
 from tests.statements.forging import forged
 from tests.statements.frames import Case, committed
 from zkp_nb.circuits.exactness import Chain
@@ -91,3 +92,67 @@ def test_what_cannot_be_claimed():
         stated(zkp.pivot("shop", "n"), wide.set_axis(["shop", "1", "1.0"], axis=1))
     with pytest.raises(StatementError, match="number of rows takes none"):
         zkp.pivot("shop", "month", function="sum")
+
+
+GROUPS = pd.DataFrame(
+    {
+        "key": ["a", "a", "b", "b", "b", None, "c", "c"],
+        "n": [1, 2, 3, 4, 9, 6, -7, 2**40],
+        "price": [1.25, 2.5, None, 4, 5.01, 0, 1, 1.05],
+        "flag": [True, False] * 4,
+        "time": pd.to_datetime([0, 2, 9, 4, 5, 1, 8, 8], unit="s"),
+        "duration": pd.to_timedelta([0, 3, 9, None, 5, 1, 8, 8], unit="s"),
+        "float": [np.pi, -1 / 3, 2 / 7, 1e300] * 2,
+    }
+)
+
+
+@pytest.mark.parametrize(
+    ("column", "function", "digits"),
+    [
+        *((column, "sum", None) for column in ("n", "flag", "duration")),
+        *((column, "max", None) for column in ("n", "time", "float")),
+        *((column, "median", None) for column in ("n", "time")),
+        *(("price", function, 2) for function in ("sum", "mean", "median", "var", 0.9)),
+        ("price", "count", None),
+        ("flag", "mean", 3),
+    ],
+)
+def test_totals_beside_rows(column, function, digits):
+    table = GROUPS[["key", column]]
+    total = table.groupby("key")[column].transform(*(["quantile", 0.9] if function == 0.9 else [function]))
+    if digits:
+        total = total.round(digits)
+    new, old = (
+        stated(claims.with_totals("key", total=(column, function)), table.assign(total=total), table)
+        for claims in (zkp, retired)
+    )
+    assert new.statement.is_plan
+    assert new.holds()
+    assert (new.sentence, new.statement.rounds) == (old.sentence, old.statement.rounds)
+    assert new.statement.bounds(new.records) == old.statement.bounds(old.records)
+    output = new.subjects[new.statement.outputs[0]]
+    assert forged(new, (output, "total", "value", 2, int(output.table.column("total").data[0][2]) + 2))
+    assert forged(new, (output, "total", "null", 5, False))
+    with pytest.raises(StatementFalse):
+        stated(
+            zkp.with_totals("key", total=(column, function)),
+            table.assign(total=total.iloc[[2, 2, 0, 0, 0, 5, 6, 7]].array)[::-1],
+            table,
+        )
+
+
+@pytest.mark.parametrize("mean", [1, 2])
+def test_a_tie_of_a_mean_goes_either_way(mean):
+    table = pd.DataFrame({"key": 1, "x": [1, 2]})
+    claim = zkp.with_totals("key", mean=("x", "mean"), rows="size")
+    assert stated(claim, table.assign(mean=mean, rows=2), table).holds()
+    with pytest.raises(StatementFalse):
+        stated(claim, table.assign(mean=3 * mean - 3, rows=2), table)
+
+
+def test_a_sum_without_values_is_zero():
+    table = pd.DataFrame({"key": [1, 2], "x": [None, 5]})
+    assert stated(zkp.with_totals("key", x=("x", "sum")), table.fillna(0), table).holds()
+    with pytest.raises(StatementError, match="named twice"):
+        stated(zkp.with_totals("key", key=("x", "sum")), table, table)

@@ -1,25 +1,92 @@
-"""The operation that turns the values of a column into columns."""
+"""Operations that put the aggregates of groups beside their rows, or into a pivot table."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
+from datetime import timedelta
 from functools import partial, reduce
-from typing import Annotated, ClassVar, Self
+from typing import Annotated, ClassVar, Final, Self
 
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, distinct
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS
 from zkp_nb.circuits.expressions.values import member_of
+from zkp_nb.circuits.groups import aggregates as totals
 from zkp_nb.circuits.groups.cells import Across, Function, pivot_units
-from zkp_nb.circuits.operations.building import check_copies, selected, unused
+from zkp_nb.circuits.operations.building import check_copies, ordered, selected, unused
 from zkp_nb.circuits.operations.formulas import constant, constant_of
 from zkp_nb.circuits.operations.operation import Operation, register, table_name
+from zkp_nb.circuits.operations.row_wise import check_columns, check_rows
+from zkp_nb.circuits.operations.windows import Windows, null_with
 from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.plan.expressions import NULL, Column, Expr, all_of, call
-from zkp_nb.formats.plan.operators import Aggregate, Filter, Measure, Named, Plan, Scan
+from zkp_nb.formats.plan.operators import Aggregate, Filter, Measure, Named, Plan, Scan, Window
+
+_MEASURES: Final = {"size": "count", "mean": "avg", "median": "quantile", "var": "var_samp"}
+"""The aggregates that have another name in plans."""
+
+
+@register
+class WithTotals(Operation):
+    """The rows of the input in the same order, each with aggregates over the rows that have its key.
+
+    Attributes:
+        by: key columns. A row with a null in one of them has null aggregates.
+    """
+
+    kind: ClassVar[str] = "with-totals"
+    strength: ClassVar[int] = 12
+    row_order = RowOrder.KEPT
+
+    by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
+    aggregates: Annotated[tuple[totals.Aggregate, ...], Field(min_length=1)]
+
+    def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
+        (source,), names = inputs, [aggregate.name for aggregate in self.aggregates]
+        if len({*self.by, *names}) < len(self.by) + len(names):
+            raise StatementError("A column is named twice among the group keys and the aggregates.")
+        check_rows(source, output)
+        windows, measures, computed = Windows(source, self.by), list[Measure](), dict[str, Expr]()
+        can_tie = totals.rounding_bounds(self.aggregates, source)
+        for aggregate in self.aggregates:
+            columns = totals.AggregateColumns.of(aggregate, source, output)
+            totals.check_aggregate(columns._replace(total=replace(columns.total, nullable=False)))
+            result = windows.new_column()
+            measures.append(_measure(aggregate, result.name))
+            value: Expr = result
+            if aggregate.function == "sum" and columns.column and columns.column.nullable:
+                zero = timedelta(0) if columns.column.type.kind == "duration" else 0
+                value = call("coalesce", value, constant(zero))
+            value = null_with(windows.keys, value)
+            if aggregate.digits is not None:
+                rule = "nearest" if aggregate.name in can_tie else "half_up"
+                value = call("quantize_div", value, *map(constant, (1, aggregate.digits, rule)))
+            computed[aggregate.name] = value
+        check_columns(source, output, names)
+        rows = Window(input=windows.rows, partition=(*map(windows.read, self.by),), measures=tuple(measures))
+        return selected(ordered(rows, windows.position), output.names, computed)
+
+    def sentence(self, inputs: Sequence[str], output: str) -> str:
+        aggregates, keys = listed(map(str, self.aggregates)), listed(map(quoted, self.by))
+        return (
+            f"{output} has the rows of {inputs[0]} in the same order, with {aggregates} over all rows of the same "
+            f"{keys}; null where a key is."
+        )
+
+
+def _measure(aggregate: totals.Aggregate, name: str) -> Measure:
+    fields = {
+        "name": name,
+        "function": _MEASURES.get(aggregate.function, aggregate.function),
+        "arg": None if aggregate.column is None else Column(name=aggregate.column),
+        "fraction": aggregate.share or ("0.5" if aggregate.function == "median" else ""),
+    }
+    return Measure.model_validate(fields)
 
 
 @register
@@ -57,7 +124,7 @@ class Pivot(Operation):
         if nullable := [name for name in (*self.by, self.across) if source.column(name).nullable]:
             rows = Filter(input=rows, predicate=all_of(map(_is_present, nullable)))
         tests = [call("=", Column(name=self.across), constant_of(cell.value, across)) for cell in self.cells]
-        totals = [
+        sums = [
             Measure(name=cell.into, function="sum", arg=call("case", test, self._amount(), zero))
             for cell, test in zip(self.cells, tests, strict=True)
         ]
@@ -67,9 +134,9 @@ class Pivot(Operation):
         )
         keys = tuple(Named(name=name, expr=Column(name=name)) for name in self.by)
         # No total can be null, so a group with another value has no proof.
-        first = call("case", call("=", Column(name=others.name), zero), Column(name=totals[0].name), NULL)
-        groups = Aggregate(input=rows, keys=keys, measures=(*totals, others))
-        return selected(groups, output.names, {totals[0].name: first})
+        first = call("case", call("=", Column(name=others.name), zero), Column(name=sums[0].name), NULL)
+        groups = Aggregate(input=rows, keys=keys, measures=(*sums, others))
+        return selected(groups, output.names, {sums[0].name: first})
 
     def _check(self, source: Source, output: Source) -> None:
         if sorted([*self.by, *(cell.into for cell in self.cells)]) != sorted(output.names):

@@ -105,14 +105,14 @@ class Windows:
     def extreme(self, name: str, *, greatest: bool) -> Expr:
         column = self.source.column(name)
         interval(column)
-        return _null_with([column], self.framed("max" if greatest else "min", name, None, 0))
+        return null_with([column], self.framed("max" if greatest else "min", name, None, 0))
 
     def counted(self) -> Expr:
         number = self.measured(Measure(name="", function="row_number", order=self._in_order))
         return call("-", number, constant(1))
 
 
-def _null_with(columns: Iterable[SourceColumn], value: Expr) -> Expr:
+def null_with(columns: Iterable[SourceColumn], value: Expr) -> Expr:
     """The value, or null where one of the columns is."""
     for column in columns:
         if column.nullable:
@@ -151,7 +151,7 @@ class Windowed(Operation):
             raise StatementError("The output column cannot be one of the group keys.")
         check_rows(inputs[0], output)
         windows = Windows(inputs[0], self.keys())
-        value = _null_with(windows.keys, self.value(windows))
+        value = null_with(windows.keys, self.value(windows))
         check_columns(inputs[0], output, [self.into])
         return selected(ordered(windows.rows, windows.position), output.names, {self.into: value})
 
@@ -435,7 +435,7 @@ class Rank(Grouped):
         if self.method in ("max", "average"):
             others = call("-", windows.measured(Measure(name="", function="count"), value), constant(1))
             rank = call("+", rank, others if self.method == "max" else call("/", others, constant(2)))
-        return _null_with([column], rank)
+        return null_with([column], rank)
 
     def rule(self) -> str:
         column, first = quoted(self.column), "greatest" if self.descending else "least"

@@ -64,7 +64,9 @@ def require_quantized(relation: Relation, placement: Placement, expr: Call, colu
     if not placement.in_order or rows.count != column.source.extent.rows:
         raise Unsupported(f"The function {expr.function!r} needs a plan that keeps all rows in their order.")
     shown, operands = of_column(column, rows.space), [*map(relation.value, expr.args[:-2])]
-    if any(value.kind != "number" or value.divisor != ONE for value in (shown, *operands)):
+    values = [shown, *operands]
+    plain = [shown, operands[-1]]  # A dividend may itself be a quotient, such as a mean.
+    if any(value.kind != "number" for value in values) or any(value.divisor != ONE for value in plain):
         raise Unsupported(
             f"The operands and the result of {expr.function!r} must be integers or decimals.",
             why="Floats, quotients and constants of more than 60 digits cannot be rounded exactly.",
@@ -93,6 +95,7 @@ def _quotient(rows: Rows, units: Term, unit: Fraction, rule: str, left: Value, r
                 todo="Leave out these rows before, or set them to null.",
             )
         at_least_zero(rows, divisor - 1)
+    divisor = rows.times(divisor.within(1, divisor.high), left.divisor).flat()
     scale = lcm(factor.denominator, start.denominator)
     rest = left.number * int(factor * scale) - rows.times(units * scale + int(start * scale), divisor)
     length = divisor * scale

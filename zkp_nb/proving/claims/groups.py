@@ -19,7 +19,6 @@ from zkp_nb.proving.statements.groups.aggregates import Taken
 from zkp_nb.proving.statements.groups.published import state_grouped
 from zkp_nb.proving.statements.groups.tables import state_group_table
 from zkp_nb.proving.statements.groups.unstacking import state_unstack
-from zkp_nb.proving.statements.groups.window_aggregate import state_with_totals
 from zkp_nb.proving.statements.rows.melting import state_melt
 
 Total = str | tuple[str, str | float]
@@ -61,8 +60,14 @@ def with_totals(by: Keys, **totals: Total) -> Claim:
         'proven'
     """
     keys, aggregates = key(by), _aggregates(totals)
-    state = of_a_parent(lambda parent, child: state_with_totals(parent, child, keys, aggregates))
-    return Claim(call("with_totals", by, **totals), state, changes=tuple(totals))
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        # Imported on first use: the classes of plans are slow to build.
+        from zkp_nb.proving.statements.reshaping import state_with_totals
+
+        return state_with_totals(parent, child, keys, aggregates)
+
+    return Claim(call("with_totals", by, **totals), of_a_parent(state), changes=tuple(totals))
 
 
 def _aggregates(

@@ -1,4 +1,4 @@
-"""States that a table is a pivot table of another."""
+"""States that a table has the aggregates of its groups beside its rows, or is a pivot table."""
 
 from __future__ import annotations
 
@@ -10,13 +10,47 @@ import numpy as np
 
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS
 from zkp_nb.circuits.expressions.values import cells_of, document_of, present_of
+from zkp_nb.circuits.gadgets.matching import active
 from zkp_nb.circuits.groups.cells import Across, Function
-from zkp_nb.circuits.operations.reshaping import Pivot
+from zkp_nb.circuits.operations.reshaping import Pivot, WithTotals
+from zkp_nb.circuits.operations.row_wise import check_rows
 from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.proving.bound_table import BoundTable, source_of, uncommitted
 from zkp_nb.proving.statements.expressions.values import COMMON, read_names, value_at
+from zkp_nb.proving.statements.gadgets.matching import different
+from zkp_nb.proving.statements.groups.aggregates import Taken
+from zkp_nb.proving.statements.groups.tables import stated_aggregate
 from zkp_nb.proving.statements.operations import state_operation
+from zkp_nb.table import Table
+
+
+def state_with_totals(
+    parent: BoundTable,
+    child: BoundTable,
+    by: Sequence[str],
+    aggregates: Sequence[tuple[str, Taken, str | None]],
+) -> Statement:
+    """States that the child is the parent, row by row, with aggregates of groups. Raises as `state_operation`.
+
+    Args:
+        aggregates: name in the child, function, and column of the parent.
+    """
+    check_rows(parent.source, child.source)
+    keys = [source_of(child).column(name) for name in by]
+    if not (grouped := active(keys)).any():
+        raise StatementError(
+            f"Every row of `{child.name}` has a null in {listed(map(quoted, by))}: it has no groups."
+        )
+    # One row of each group tells whether a mean or a median is exact, or else its digits.
+    rows = child.table.take(different(keys, grouped))
+    columns = (
+        column if column.null is None or column.null.any() else column.never_null() for column in rows.columns
+    )
+    groups = uncommitted(Table(rows.n_rows, tuple(columns)), child.name, child)
+    stated = tuple(stated_aggregate(parent, groups, by, *aggregate) for aggregate in aggregates)
+    return state_operation(WithTotals(by=tuple(by), aggregates=stated), [parent], child)
 
 
 def state_pivot(

@@ -47,7 +47,7 @@ def state_group_table(
         StatementError: a total is not exact, the key is too wide for one proof, or there are medians and nothing can
             commit what they need.
     """
-    said = tuple(_aggregate(parent, child, by, *each) for each in aggregates)
+    said = tuple(stated_aggregate(parent, child, by, *each) for each in aggregates)
     hidden = WitnessTables(child)
     for name, table in _hidden_tables(parent, child, by, said).items():
         hidden.add(table, name)
@@ -101,7 +101,7 @@ def _hidden_tables(
     return tables
 
 
-def _aggregate(
+def stated_aggregate(
     parent: BoundTable, child: BoundTable, by: Sequence[str], name: str, taken: Taken, column: str | None
 ) -> Aggregate:
     """The aggregate stated for a column: an inexact mean or median is rounded to the column's digits."""
@@ -159,7 +159,7 @@ def holds_total(
     Raises:
         StatementError: there is no such total.
     """
-    return _holds(parent, child, by, _aggregate(parent, child, by, *aggregate))
+    return _holds(parent, child, by, stated_aggregate(parent, child, by, *aggregate))
 
 
 def _holds(parent: BoundTable, child: BoundTable, by: Sequence[str], aggregate: Aggregate) -> bool:
