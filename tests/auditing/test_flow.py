@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 from zkp_nb.circuits.statement import kinds, parse
 from zkp_nb.formats.records import ProofEntry
+from zkp_nb.legacy.flows import RETIRED_RULES
 from zkp_nb.verification.auditing.flow.catalogue import RULES, catalogue_flow
 from zkp_nb.verification.auditing.flow.model import union
 from zkp_nb.verification.auditing.flow.plans import plan_flow
@@ -15,7 +17,8 @@ RELEASED = Path(__file__).parents[1] / "compatibility"
 
 
 def test_every_kind_of_step_has_a_rule():
-    assert {*RULES, "plan"} == {kind for kind, cls in kinds().items() if cls.row_order}
+    assert {*RULES, *RETIRED_RULES, "plan"} == {kind for kind, cls in kinds().items() if cls.row_order}
+    assert RETIRED_RULES.keys() <= OPERATION_MODULE_OF.keys()
 
 
 def test_the_flows_of_released_steps_fit_their_tables():
@@ -36,4 +39,4 @@ def test_the_flows_of_released_steps_fit_their_tables():
                 assert all(node.column in {"", *names[node.table]} for node in nodes), path
                 if step.kind not in ("plan", "choice", "derive"):  # these can make constants
                     assert all(column.inputs for column in flow.columns.values()), path
-    assert kinds >= {*RULES}
+    assert kinds >= {*RULES, *RETIRED_RULES}

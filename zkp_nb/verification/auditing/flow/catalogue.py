@@ -23,7 +23,7 @@ _COLUMN_KEYS: Final = ("across", "by", "column", "left", "name", "on", "place", 
 """The members of parameters, formulas and predicates whose strings name input columns."""
 
 
-class _Step:
+class Step:
     """One output of a statement."""
 
     def __init__(self, statement: Statement, output: str, records: Records) -> None:
@@ -54,12 +54,23 @@ class _Step:
         names = {name: column.copies[0].column for name, column in columns.items() if column.copies}
         return Flow(columns, self.rows, self.order, (Carried(self.source, names),), row_wise=True)
 
+    def selecting(self, chosen_by: Nodes) -> Flow:
+        """Some rows of the first input, in any order."""
+        flow = self.rewriting({})
+        carried = flow.carried[0]._replace(at_least_once=False)
+        return replace(flow, rows=self.rows | chosen_by, order=frozenset(), carried=(carried,))
+
 
 def catalogue_flow(statement: Statement, output: str, records: Records) -> Flow:
     """The flow into one output. In a kind without a rule, everything depends on everything."""
-    step = _Step(statement, output, records)
-    if statement.kind in RULES:
-        return RULES[statement.kind](step)
+    step = Step(statement, output, records)
+    rule = RULES.get(statement.kind)
+    if rule is None and statement.is_legacy:
+        from zkp_nb.legacy.flows import RETIRED_RULES
+
+        rule = RETIRED_RULES.get(statement.kind)
+    if rule:
+        return rule(step)
     values = union(step.columns(step.schemas[table], index) for index, table in enumerate(step.inputs))
     everything = values | step.rows | step.order
     return Flow(dict.fromkeys(step.names, ColumnFlow(everything)), everything, everything)
@@ -76,37 +87,28 @@ def _names(document: object, *, is_name: bool = False) -> Iterator[str]:
         yield document
 
 
-def _subset(step: _Step) -> Flow:
-    flow = step.rewriting({})
-    carried = flow.carried[0]._replace(at_least_once=False)
-    order = step.order if step.kind == "slice" else frozenset()
-    return replace(flow, rows=step.rows | _chosen_by(step), order=order, carried=(carried,))
+def _subset(step: Step) -> Flow:
+    return step.selecting(_chosen_by(step))
 
 
-def _chosen_by(step: _Step) -> Nodes:
+def _chosen_by(step: Step) -> Nodes:
     parameters = step.parameters
     match step.kind:
         case "filter":
             return _tested(step, parameters["predicate"])
         case "drop-nulls":
             return union(copy_of(step.source, name).nulls for name in parameters["subset"])
-        case "slice" | "sample":
+        case "sample":
             return step.order
         case "rows-without":
             return step.columns(step.names) | step.columns(step.names, 1)
-        case "drop-duplicates":
-            subset = parameters["subset"]
-            is_partial = subset and len(subset) < len(step.names)
-            return step.columns(subset) if is_partial else step.of_inputs(Aspect.DUPLICATES)
-        case "semi-join":
-            return step.keys()
         case "folds":
             return step.columns(parameters["key"])
     # The label of a stratified split only restricts a choice that the prover has in any split.
     return frozenset()
 
 
-def _tested(step: _Step, predicate: Mapping[str, Any]) -> Nodes:
+def _tested(step: Step, predicate: Mapping[str, Any]) -> Nodes:
     match predicate:
         case {"op": "and", "terms": terms}:
             return union(_tested(step, term) for term in terms)
@@ -115,12 +117,12 @@ def _tested(step: _Step, predicate: Mapping[str, Any]) -> Nodes:
     return step.read(predicate)
 
 
-def _append(step: _Step) -> Flow:
+def _append(step: Step) -> Flow:
     columns = {name: replace(copy_of(step.source, name), asserted=True) for name in step.names}
     return Flow(columns, step.rows, step.order, asserted=True)
 
 
-def _concat(step: _Step) -> Flow:
+def _concat(step: Step) -> Flow:
     columns = {
         name: ColumnFlow(selectors=step.rows)
         if name == step.parameters.get("into")
@@ -130,7 +132,7 @@ def _concat(step: _Step) -> Flow:
     return Flow(columns, step.rows, step.order)
 
 
-def _side_by_side(step: _Step) -> Flow:
+def _side_by_side(step: Step) -> Flow:
     columns: dict[str, ColumnFlow] = {}
     names: list[dict[str, str]] = [{} for _ in step.inputs]
     for taken in step.parameters["columns"]:
@@ -139,7 +141,7 @@ def _side_by_side(step: _Step) -> Flow:
     return Flow(columns, step.rows, step.order, tuple(map(Carried, step.inputs, names)))
 
 
-def _join(step: _Step) -> Flow:
+def _join(step: Step) -> Flow:
     kind, parameters, keys = step.kind, step.parameters, step.keys()
     keeps_left = kind in ("left-join", "asof-join", "outer-join") or parameters.get("keeps_left", False)
     keeps_right = kind in ("right-join", "outer-join")
@@ -163,48 +165,28 @@ def _join(step: _Step) -> Flow:
     return Flow(columns, step.rows | keys, order, tuple(carried))
 
 
-def _derive(step: _Step) -> Flow:
-    formulas = {column["name"]: column["formula"] for column in step.parameters["columns"]}
-    return step.rewriting(
-        {
-            name: copy_of(step.source, formula["name"])
-            if formula["op"] == "column"
-            else ColumnFlow(step.read(formula))
-            for name, formula in formulas.items()
-        }
-    )
+def _parsed(step: Step) -> Flow:
+    return step.rewriting({item["into"]: ColumnFlow(step.read(item)) for item in step.parameters["columns"]})
 
 
-def _computed(step: _Step) -> Flow:
-    """Columns that are computed within each row. The parameters describe one, or list several."""
-    parameters = step.parameters
-    if step.kind == "one-hot":
-        return step.rewriting(
-            {flag["into"]: ColumnFlow(step.read(parameters)) for flag in parameters["flags"]}
-        )
-    items = parameters.get("columns") or parameters.get("filled") or [parameters]
-    return step.rewriting({item.get("into") or item["column"]: ColumnFlow(step.read(item)) for item in items})
-
-
-def _window(step: _Step) -> Flow:
+def _window(step: Step) -> Flow:
     parameters = step.parameters
     selectors = step.rows | step.order | step.columns(parameters.get("by"))
     if step.kind == "with-totals":
         written = _aggregates(step, selectors)
     else:
-        operands = step.keys() if step.kind == "key-flagged" else step.read(parameters)
-        written = {parameters["into"]: ColumnFlow(operands, selectors)}
+        written = {parameters["into"]: ColumnFlow(step.read(parameters), selectors)}
     return replace(step.rewriting(written), row_wise=False)
 
 
-def _aggregates(step: _Step, selectors: Nodes) -> dict[str, ColumnFlow]:
+def _aggregates(step: Step, selectors: Nodes) -> dict[str, ColumnFlow]:
     return {
         item["name"]: ColumnFlow(step.read({"column": item["column"]}), selectors)
         for item in step.parameters["aggregates"]
     }
 
 
-def _grouped(step: _Step) -> Flow:
+def _grouped(step: Step) -> Flow:
     parameters = step.parameters
     rows = step.rows | step.read({key: parameters.get(key) for key in ("by", "across")})
     columns = {name: copy_of(step.source, name) for name in parameters["by"]}
@@ -214,28 +196,23 @@ def _grouped(step: _Step) -> Flow:
     return Flow(dict.fromkeys(step.names, cell) | columns, rows)
 
 
-def _melt(step: _Step) -> Flow:
+def _melt(step: Step) -> Flow:
     melted = ColumnFlow(step.read(step.parameters["melted"]))
     kept = {name: copy_of(step.source, name) for name in step.parameters["kept"]}
     return Flow(dict.fromkeys(step.names, melted) | kept, step.rows, step.order)
 
 
-_KINDS: Final[Mapping[Callable[[_Step], Flow], str]] = {
-    _subset: """drop-duplicates drop-nulls filter folds rows-of rows-without same-rows sample semi-join slice split
-        stratified-split""",
+_KINDS: Final[Mapping[Callable[[Step], Flow], str]] = {
+    _subset: "drop-nulls filter folds rows-of rows-without same-rows sample split stratified-split",
     _append: "append",
     _concat: "concat labelled-concat",
     _side_by_side: "side-by-side",
-    _join: "asof-join inner-join left-join many-to-many-join outer-join right-join",
-    _derive: "derive",
-    lambda step: step.rewriting({}): "cast",  # the same values in other types
-    _computed: """choice clip cut fill-nulls flagged magnitude one-hot parsed quotient replace root scaled time-floor
-        time-part""",
-    _window: """codes extreme-in-groups fill-along in-groups key-flagged place-lag rank running-extreme running-sum
-        shift with-totals""",
-    _grouped: "group-table pivot unstack",
+    _join: "asof-join inner-join left-join outer-join right-join",
+    _parsed: "parsed",
+    _window: "codes with-totals",
+    _grouped: "group-table unstack",
     _melt: "melt",
 }
 
 RULES: Final = {kind: rule for rule, kinds in _KINDS.items() for kind in kinds.split()}
-"""The rule of each kind."""
+"""The rule of each kind. `zkp_nb.legacy.flows` has those of retired kinds."""
