@@ -189,6 +189,11 @@ def test_every_cell_is_constrained():
         assert forged(case, (output, *edit))
 
 
+def test_a_false_claim_names_the_column():
+    with pytest.raises(StatementFalse, match="Column 'new' of `out` has other values"):
+        stated(zkp.lag("row", into="new"), TABLE, TABLE.row.shift(-1))
+
+
 def test_sentences():
     table = TABLE[["key", "row"]].rename(columns={"row": "x"})
     assert stated(zkp.difference("x", into="new"), table, table.x.diff()).sentence == (
