@@ -191,7 +191,7 @@ def test_every_cell_is_constrained():
 
 def test_a_false_claim_names_the_column():
     with pytest.raises(StatementFalse, match="Column 'new' of `out` has other values"):
-        stated(zkp.lag("row", into="new"), TABLE, TABLE.row.shift(-1))
+        stated(zkp.lag("row", into="new"), TABLE, TABLE.row.shift() + 1)
 
 
 def test_sentences():
