@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementFalse
 from zkp_nb.proving.bound_table import BoundTable
-from zkp_nb.proving.inference.totals import Total, state_totals
+from zkp_nb.proving.inference.totals import state_totals
 from zkp_nb.table import Table
 
 from ..frames import committed
@@ -27,7 +25,7 @@ A = pd.DataFrame(
 PIVOT = A.pivot_table(index="shop", columns="kind", values="price", aggfunc="sum", fill_value=0)
 
 
-def told(frame: pd.DataFrame, said: Sequence[Total] = ()) -> str:
+def told(frame: pd.DataFrame) -> str:
     parent, child = committed(A, "a"), committed(frame, "child")
     made: list[BoundTable] = []
 
@@ -36,7 +34,7 @@ def told(frame: pd.DataFrame, said: Sequence[Total] = ()) -> str:
         return made[-1]
 
     child = BoundTable(child.dataset_id, child.record, child.table, commit=commit)
-    statement = state_totals(parent, child, said)
+    statement = state_totals(parent, child)
     subjects = (parent, child, *made)
     assert statement.programs({each.dataset_id: each.record for each in subjects})
     return statement.sentence({each.dataset_id: each.name for each in subjects})
@@ -59,16 +57,6 @@ def told(frame: pd.DataFrame, said: Sequence[Total] = ()) -> str:
 )
 def test_totals_are_found_from_the_data(frame: pd.DataFrame, said: str) -> None:
     assert said in told(frame)
-
-
-def test_what_code_says_goes_before_what_the_data_allow() -> None:
-    frame = A.groupby("shop").price.max().reset_index()
-    assert "price = sum of price" in told(frame.assign(price=[5, 7, 9]))
-    assert "price = max of price" in told(frame, [Total("max")])
-    assert "price = max of price" in told(frame, [Total("sum", "x"), Total("max", "price")])
-    assert "price = max of price" in told(frame, [Total("max", "cost", "renamed since")])
-    with pytest.raises(StatementFalse):
-        told(frame, [Total("min")])
 
 
 @pytest.mark.parametrize(

@@ -1,15 +1,12 @@
-"""Tables of totals, found from the data: which columns are keys, and what the others add up or count.
-
-Where code says which totals it took, only those are tried: in groups of one row the maximum is the sum too, and who
-reads the sentence would take the one for the other.
-"""
+"""Finds a group-by or a pivot table in the data: which columns are keys, and what the others aggregate."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from functools import partial
 from itertools import chain
-from typing import Final, NamedTuple
+from typing import Final
 
 import numpy as np
 
@@ -27,7 +24,7 @@ from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.inference.direct import tried
 from zkp_nb.proving.statements.expressions.values import read_names
 from zkp_nb.proving.statements.groups.aggregates import Taken
-from zkp_nb.proving.statements.groups.tables import has_more_keys, holds_total, state_group_table
+from zkp_nb.proving.statements.groups.tables import holds_total, state_group_table
 from zkp_nb.proving.statements.groups.unstacking import state_unstack
 
 MAX_KEYS: Final = 4
@@ -35,73 +32,32 @@ MAX_KEYS: Final = 4
 
 _PROBE: Final = 1_000
 _FUNCTIONS: Final[tuple[Taken, ...]] = ("sum", "count", "mean", "min", "max", "median")
-_PIVOTED: Final[dict[Taken, PivotFunction]] = {"sum": "sum", "count": "count", "size": "size"}
+_PIVOTED: Final[tuple[PivotFunction, ...]] = ("sum", "count")
 
 
-class Total(NamedTuple):
-    """What code says about a total.
-
-    Attributes:
-        function: that it took.
-        column: of the parent, "" where that is not said.
-        name: of the child's column that holds it, "" where that is not said.
-        root: its square root was taken: of a variance that is the standard deviation.
-        across: it was taken for each value of another column, too, which names a column of the child: no table of
-            groups has it.
-    """
-
-    function: Taken
-    column: str = ""
-    name: str = ""
-    root: bool = False
-    across: bool = False
-
-
-def state_totals(parent: BoundTable, child: BoundTable, said: Sequence[Total] = ()) -> Statement:
+def state_totals(parent: BoundTable, child: BoundTable) -> Statement:
     """States that the child is the parent grouped, or its pivot table.
 
-    Args:
-        said: the totals that code names; empty to try all.
-
     Raises:
-        StatementFalse: it is neither, as far as the catalogue goes.
+        StatementFalse: neither was found.
     """
-    ours, theirs = child.table.names, parent.table.names
-    said = [  # what was renamed before or after is not said
-        Total(
-            each.function,
-            each.column if each.column in theirs else "",
-            each.name if each.name in ours else "",
-            across=each.across,
-        )
-        for each in said
-    ]
-    # Names tell at once whether it can be a pivot table.
-    pivoted = (_pivoted(parent, child, by, said) for by in _keys(parent, child))
-    plain = [each for each in said if not each.across]
-    keys = grouped_by(parent, child, empty=bool(said)) if plain or not said else ()
-    grouped = (_grouped(parent, child, by, plain) for by in keys)
+    # Pivot tables come first: their names rule them out quickly.
+    pivoted = (_pivoted(parent, child, by) for by in _keys(parent, child))
+    grouped = (_grouped(parent, child, by) for by in _keys(parent, child) if _is_key(parent, child, by))
     for statement in chain(pivoted, grouped):
         if statement is not None:
             return statement
     raise StatementFalse(f"`{child.name}` holds no totals of `{parent.name}` that can be proven.")
 
 
-def grouped_by(parent: BoundTable, child: BoundTable, *, empty: bool = False) -> Iterator[Sequence[str]]:
-    """Columns by which the child may be the parent, grouped: it has every key of them once, nulls aside.
-
-    Args:
-        empty: there may be further keys, of groups without rows.
-    """
-    for by in _keys(parent, child):
-        try:
-            theirs, ours = ([source_of(each).column(name) for name in by] for each in (parent, child))
-            before, after = hash_rows([theirs, ours])
-            found = once_each(after, keyed(before, theirs)) or (empty and has_more_keys(parent, child, by))
-        except (StatementError, TableError):
-            continue
-        if found:
-            yield by
+def _is_key(parent: BoundTable, child: BoundTable, by: Sequence[str]) -> bool:
+    """Whether the child has each key of the parent once, apart from nulls."""
+    try:
+        theirs, ours = ([table.source.column(name) for name in by] for table in (parent, child))
+        before, after = hash_rows([theirs, ours])
+        return once_each(after, keyed(before, theirs))
+    except (StatementError, TableError):
+        return False
 
 
 def _keys(parent: BoundTable, child: BoundTable) -> Iterator[Sequence[str]]:
@@ -113,95 +69,63 @@ def _keys(parent: BoundTable, child: BoundTable) -> Iterator[Sequence[str]]:
                 yield by
 
 
-def _grouped(
-    parent: BoundTable, child: BoundTable, by: Sequence[str], said: Sequence[Total]
-) -> Statement | None:
-    totals = []
+def _grouped(parent: BoundTable, child: BoundTable, by: Sequence[str]) -> Statement | None:
+    aggregates = []
     for name in child.table.names:
         if name not in by:
-            total = _total(parent, child, by, name, said)
-            if total is None:
+            aggregate = _aggregate(parent, child, by, name)
+            if aggregate is None:
                 return None
-            totals.append(total)
-    return tried(partial(state_group_table, parent, child, by, totals))
+            aggregates.append(aggregate)
+    return tried(partial(state_group_table, parent, child, by, aggregates))
 
 
-def _total(
-    parent: BoundTable, child: BoundTable, by: Sequence[str], name: str, said: Sequence[Total]
+def _aggregate(
+    parent: BoundTable, child: BoundTable, by: Sequence[str], name: str
 ) -> tuple[str, Taken, str | None] | None:
-    """What a column of the child adds up."""
-    for function, column in _possible(parent, by, name, said):
-        whole = child.table.column(name).type.kind == "int"
-        try:
-            holds = partial(holds_total, parent, child, by)
-            if whole and not said and function in ("mean", "median") and holds((name, "mean", column)):
-                continue  # so many means are the same whole number that it may be a median as well
+    """What a column of the child aggregates."""
+    holds, is_integer = partial(holds_total, parent, child, by), child.table.column(name).type.kind == "int"
+    for function, column in _candidates(parent, by, name):
+        with suppress(StatementError, TableError):
+            if is_integer and function in ("mean", "median") and holds((name, "mean", column)):
+                continue  # A mean that is rounded to an integer cannot be told from a median.
             if holds((name, function, column)):
                 return name, function, column
-        except (StatementError, TableError):
-            continue
     return None
 
 
-def _possible(
-    parent: BoundTable, by: Sequence[str], name: str, said: Sequence[Total]
-) -> Iterator[tuple[Taken, str | None]]:
-    """What code says; else the parent's column of that name first, then sizes, then the others."""
-    columns = [each for each in parent.table.names if each not in by]
-    # A column of that name is the one that is meant.
-    columns = [name] if name in columns else sorted(columns, key=lambda each: not name.startswith(each))
-    if said:
-        # Of several totals without a name, the one of the column of that name is meant.
-        for total in sorted(said, key=lambda each: each.column != name):
-            if total.name in ("", name):
-                yield from _measures([total.column] if total.column else columns, [total.function])
-        return
-    # `max_price` and `count` say themselves what they are.
-    functions = sorted(_FUNCTIONS, key=lambda each: str(each) not in name.lower())
+def _candidates(parent: BoundTable, by: Sequence[str], name: str) -> list[tuple[Taken, str | None]]:
+    """The aggregates to try. Names such as `price` and `max_price` decide between those with equal values."""
+    columns = [column for column in parent.table.names if column not in by]
+    functions = sorted(_FUNCTIONS, key=lambda function: str(function) not in name.lower())
     if name in columns:
-        yield from _measures(columns, functions)
-        yield "size", None
-    else:
-        yield "size", None
-        yield from _measures(columns, functions)
+        return [*((function, name) for function in functions), ("size", None)]
+    columns.sort(key=lambda column: not name.startswith(column))
+    return [("size", None), *((function, column) for column in columns for function in functions)]
 
 
-def _measures(columns: Sequence[str], functions: Sequence[Taken]) -> Iterator[tuple[Taken, str | None]]:
-    if "size" in functions:
-        yield "size", None
-    for column in columns:
-        for function in functions:
-            if function != "size":
-                yield function, column
-
-
-def _pivoted(
-    parent: BoundTable, child: BoundTable, by: Sequence[str], said: Sequence[Total]
-) -> Statement | None:
+def _pivoted(parent: BoundTable, child: BoundTable, by: Sequence[str]) -> Statement | None:
     """A pivot table whose columns are named as the values of a column."""
     # Imported on first use: the classes of plans are slow to build.
-    from zkp_nb.proving.statements.reshaping import by_place, state_pivot
+    from zkp_nb.proving.statements.reshaping import state_pivot
 
     few = len(child.table.names) - len(by) <= MAX_MEMBERS
     as_many = _values(child, by) == parent.table.n_rows
     others = [name for name in parent.table.names if name not in by] if few or as_many else []
     for across in others:
-        names = None
         if not _named_by(parent, child, by, across):
-            names = by_place(parent, child, by, across) if any(total.across for total in said) else None
-            if names is None:
-                continue
+            continue
         columns = [name for name in others if name != across]
-        for total in (said or [Total("size"), Total("sum"), Total("count")]) if few else ():
-            for function, column in _measures([total.column] if total.column else columns, [total.function]):
-                if function in _PIVOTED and _adds_up(parent, child, by, across, _PIVOTED[function], column):
-                    state = partial(state_pivot, parent, child, by, across, _PIVOTED[function], column, names)
-                    statement = tried(state)
-                    if statement is not None:
-                        return statement
+        measures: list[tuple[PivotFunction, str | None]] = [("size", None)]
+        measures += [(function, column) for function in _PIVOTED for column in columns]
+        for function, column in measures if few else ():
+            if _adds_up(parent, child, by, across, function, column):
+                statement = tried(partial(state_pivot, parent, child, by, across, function, column, None))
+                if statement is not None:
+                    return statement
         # Where some cells are null, or there are many, each is the value of one row.
         for column in columns if as_many else ():
-            statement = tried(partial(state_unstack, parent, child, by, across, column, names))
+            statement = tried(partial(state_unstack, parent, child, by, across, column, None))
             if statement is not None:
                 return statement
     return None
@@ -224,7 +148,7 @@ def _adds_up(
     function: PivotFunction,
     name: str | None,
 ) -> bool:
-    """Whether all totals together are what the parent has: most columns are told by that, modulo 2^64."""
+    """A quick test that rules out most columns: the grand total equals the parent's, modulo 2^64."""
     source, output = source_of(parent), source_of(child)
     column = None if name is None else source.column(name)
     totals = [output.column(each) for each in output.names if each not in by]
@@ -241,7 +165,7 @@ def _adds_up(
 
 
 def _named_by(parent: BoundTable, child: BoundTable, by: Sequence[str], across: str) -> bool:
-    """Whether all values of a column are names of columns of the child, as far as a quick look tells."""
+    """Whether all values of a column are names of columns of the child, by a quick test."""
     column = source_of(parent).column(across)
     try:
         values = [document_of(value, column) for value, _ in read_names(column, source_of(child), "", by)]
@@ -250,7 +174,7 @@ def _named_by(parent: BoundTable, child: BoundTable, by: Sequence[str], across: 
         return False
     heads = [each[0] if isinstance(each, tuple) else each for each in members]
     cells = cells_of(column)[present_of(column)]
-    # Most columns are told by their first rows.
+    # The first rows rule out most columns.
     return all(
         bool(np.logical_or.reduce([equal_to(some, head) for head in heads]).all())
         for some in (cells[:_PROBE], cells)

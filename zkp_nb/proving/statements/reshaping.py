@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from typing import Any
 
-import numpy as np
-
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS
-from zkp_nb.circuits.expressions.values import cells_of, document_of, present_of
+from zkp_nb.circuits.expressions.values import document_of
 from zkp_nb.circuits.gadgets.matching import active
 from zkp_nb.circuits.groups.cells import Across, Function
 from zkp_nb.circuits.operations.reshaping import Pivot, WithTotals
@@ -18,7 +15,7 @@ from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, source_of, uncommitted
-from zkp_nb.proving.statements.expressions.values import COMMON, read_names, value_at
+from zkp_nb.proving.statements.expressions.values import read_names
 from zkp_nb.proving.statements.gadgets.matching import different
 from zkp_nb.proving.statements.groups.aggregates import Taken
 from zkp_nb.proving.statements.groups.tables import stated_aggregate
@@ -81,21 +78,3 @@ def state_pivot(
             why=f"It must have each key once, a column for every value of {across!r}, and exact totals.",
             todo="If a column is not named as its value, give columns={value: name}.",
         ) from error
-
-
-def by_place(parent: BoundTable, child: BoundTable, by: Sequence[str], across: str) -> dict[Any, str] | None:
-    """Matches the child's columns to the sorted values of a column, as pandas orders them before code renames them.
-    None if the numbers differ, or if few rows hold one of the values, which the statement would disclose.
-    """
-    column = source_of(parent).column(across)
-    others = [name for name in child.table.names if name not in by]
-    cells, there = cells_of(column), np.flatnonzero(present_of(column))
-    if cells.ndim > 1 or not len(there):
-        return None
-    _, first, counts = np.unique(cells[there], return_index=True, return_counts=True)
-    if len(first) != len(others) or len(first) > MAX_MEMBERS or counts.min() < COMMON:
-        return None
-    with suppress(StatementError):  # texts that nobody has seen
-        values: list[Any] = [value_at(column, int(row)) for row in there[first]]
-        return dict(zip(sorted(values), others, strict=True))
-    return None
