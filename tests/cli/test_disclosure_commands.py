@@ -50,7 +50,8 @@ def test_a_dry_run_without_code(src, capsys):
     assert run(["prove", "out.csv", "--from", "src.csv", "--dry-run", "--quiet"]) == 0
     shown = capsys.readouterr().out
     assert "dx_flu (bool), `hidden 1` (bool)" in shown
-    assert "key-flagged" in shown
+    assert "steps plan" in " ".join(shown.split())
+    assert "out: constants" not in shown
     assert "rare" not in shown
     with closing(Project.open()) as project:
         assert project.ledger.size == 0
@@ -64,7 +65,7 @@ def test_a_script_and_its_revealed_source(src, capsys, tmp_path):
         receipts = [project.receipt(line.index) for line in project.log(100)]
     log = b"".join(each.to_bytes() for each in receipts).decode()
     assert "Person-02" in log
-    assert log.count("semi-join") >= 2
+    assert log.count("rows-of") >= 2
     assert not [each for each in ("Person-07", "Person-09", "PEPPER") if each in log]
     (asserted,) = [each for each in receipts if each.status == "asserted"]
     asserted.save("step.zkp")

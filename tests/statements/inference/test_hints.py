@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pandas as pd
 import pytest
 
@@ -101,6 +103,16 @@ def test_the_parent_is_found_behind_others(project):
 
 def test_flags_of_several_columns_need_no_hint(project):
     assert kind(project, pd.get_dummies(SEVERAL), parents=[SEVERAL]) == "plan"
+
+
+@pytest.mark.parametrize("widths", [{}, {"shop": 0}], ids=["packed", "hashed"])
+def test_flags_of_private_values_need_no_hint(project, widths):
+    shops = SEVERAL.assign(shop=["Okafor", None, "Moreau", *SEVERAL.shop[3:]])
+    parent = project.commit(shops, "shops", widths=widths)
+    receipt = project.prove(pd.get_dummies(shops, columns=["shop"]), name="out", parents=parent)
+    assert receipt.verify().exact
+    assert receipt.file.entry.statement["inputs"] == [parent.id]
+    assert not re.search(b"Okafor|Moreau", receipt.to_bytes())
 
 
 def test_composed_hints_are_one_entry_of_the_log(project):

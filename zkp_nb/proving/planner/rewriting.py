@@ -63,7 +63,7 @@ def with_ranked_flags(plan: Plan, private: Collection[Literal], schemas: Schemas
     tested: dict[Expr, dict[Literal, Expr]] = {}
     for part in (part for column in plan.columns for part in walk(column.expr)):
         match part:
-            case Call(function="=", args=(operand, Literal() as value)):
+            case Call(function="=" | "not_distinct", args=(operand, Literal() as value)):
                 tested.setdefault(operand, {})[value] = part
     ranks, tests = list[op.Measure](), dict[Expr, Expr]()
     for operand, flags in tested.items():

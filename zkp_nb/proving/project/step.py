@@ -13,7 +13,7 @@ from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import EntryTooLarge, OutOfMemory, ReceiptError, StatementError, TableError
 from zkp_nb.formats.records import MAX_LEAF_BYTES, AssertedEntry, ProofEntry
 from zkp_nb.progress import Progress
-from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.claims import conforms
 from zkp_nb.proving.claims.predicting import predictions
@@ -216,14 +216,18 @@ class Step:
 
     def _hint_planning(self, subject: BoundTable) -> Planning | None:
         """The caller's hints, and those that the names of one-hot columns give."""
-        flags = {claim.text: claim for parent in subject.parents for claim in one_hot_claims(parent, subject)}
-        hints = [*self._hints, *flags.values()]
-        if not hints:
+        frame = uncommitted(
+            self._content.table, subject.name, subject
+        )  # with the real names of hidden columns
+        flags = {claim.text: claim for parent in subject.parents for claim in one_hot_claims(parent, frame)}
+        if not (self._hints or flags):
             return None
         from zkp_nb.proving.project.derivations import FromHints
 
-        hinted = FromHints(hints, subject, self._content.table.names, computed=not self._written.closed)
-        return self._planning(hinted, subject, replace(self._written, known=True))
+        written = replace(self._written, known=True, spreads=frozenset(["flags"] if flags else []))
+        computed = bool(flags) or not written.closed
+        hinted = FromHints([*self._hints, *flags.values()], subject, frame.table.names, computed)
+        return self._planning(hinted, subject, written)
 
     def _planning(self, derivation: Derivation, like: BoundTable, written: Written) -> Planning:
         # Imported on first use: building the classes of plans takes time.
