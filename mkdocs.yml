@@ -102,23 +102,27 @@ nav:
       - specification/encodings.md
       - specification/programs.md
       - specification/statements.md
+      - specification/plans.md
+      - specification/operations.md
+      - specification/floats.md
+      - specification/strings.md
       - specification/facts.md
       - specification/row-operations.md
       - specification/column-operations.md
       - specification/aggregates.md
-      - specification/windows.md
       - specification/joins.md
-      - specification/plans.md
-      - specification/operations.md
-      - specification/exactness.md
       - specification/partitions.md
-      - specification/floats.md
-      - specification/strings.md
+      - specification/exactness.md
       - specification/type-safety.md
       - specification/openings.md
       - specification/ceremonies.md
       - specification/soundness.md
       - Compatibility: compatibility.md
+  - Retired specification:
+      - specification/retired/index.md
+      - specification/retired/columns.md
+      - specification/retired/windows.md
+      - specification/retired/tables.md
   - Development:
       - Architecture: architecture.md
       - Contributing: contributing.md
