@@ -145,6 +145,13 @@ def test_a_column_of_a_rounded_type_is_compared_exactly():
         Case(zkp.scaled("n", divide=3, digits=2, into="z", rule="down"), child)
 
 
+def test_a_remainder_keeps_the_digits_of_a_small_divisor():
+    parent, claim = pd.DataFrame({"x": [0.01, 0.02]}), zkp.remainder("x", 3e-05, into="z")
+    assert Case(claim, child_of(parent, parent.assign(z=[1e-05, 2e-05]))).holds()
+    with pytest.raises(StatementFalse):
+        Case(claim, child_of(parent, parent.assign(z=0)))
+
+
 def test_wide_decimals_are_divided():
     parent = pd.DataFrame({"n": [Decimal(10**24) + Decimal("0.25")]})
     child = child_of(parent, parent.assign(z=[Decimal(10**24 // 3)]))
@@ -200,7 +207,7 @@ def test_a_plan_with_open_ties_has_a_bound():
         (select(sort(where(T, f"(> {HALVES} -1)"), "p"), out="1"), "not supported"),
         (select(sort(T, "a"), out=HALVES), "keeps all rows in their order"),
         (select(ROWS, out="(quantize_div a 2 a 'nearest')"), "takes its operands"),
-        (select(ROWS, out="(quantize_div (/ 1 a) 2 0 'nearest')"), "integers or decimals"),
+        (select(ROWS, out="(quantize_div 2 (/ 1 a) 0 'nearest')"), "integers or decimals"),
         (select(ROWS, out="(quantize_sqrt a 0 'down')"), "only be rounded to the nearest"),
     ],
 )

@@ -51,7 +51,7 @@ def _scaled(scaled: Scaled, source: Source, output: Source) -> Expr:
     _exact(output, scaled.into, None if scaled.rule == "remainder" else digits)
     if scaled.rule == "remainder":
         # At these digits nothing is rounded, and even a column of a rounded type is compared exactly.
-        digits = max(column.type.scale or 0, len(str(scaled.divide).partition(".")[2]))
+        digits = max(column.type.scale or 0, len(f"{Decimal(str(scaled.divide)):f}".partition(".")[2]))
         rest = call("-", value, call("*", call("floor", call("/", value, divisor)), divisor))
         return _quantized("quantize_div", rest, constant(1), digits=digits, rule="down")
     units = Fraction(10) ** digits / exact_number(scaled.divide)
