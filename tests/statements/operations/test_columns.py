@@ -151,6 +151,22 @@ def test_a_value_outside_of_all_bins_has_no_null_label():
         step(zkp.cut("n", [0, 7, 12], [1, 2]), T.assign(n=ints(None, 1, None, 1, 2)))
 
 
+@pytest.mark.parametrize(
+    ("claim", "columns"),
+    [
+        (zkp.flag("y", col("age") >= "18"), {"y": [False, True]}),
+        (zkp.choose("y", ("age > limit", 1), otherwise=0), {"y": [0, 1]}),
+        (zkp.clip("age", "0"), {}),
+        (zkp.cut("age", ["0", "18", "99"], [1, 2], into="y"), {"y": [1, 2]}),
+    ],
+    ids=repr,
+)
+def test_strings_are_not_ordered(claim, columns):
+    parent = pd.DataFrame({"age": ["100", "9"], "limit": "18"})
+    with pytest.raises(StatementError, match="has no order"):
+        step(claim, parent.assign(**columns), parent)
+
+
 def test_packed_strings():
     claim = zkp.replace("s", {"a": "long"})
     case = step(claim, T.replace({"s": {"a": "long"}}), widths={"s": 8})

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import ClassVar
 
 from zkp_nb.circuits.operations.operation import Operation
@@ -11,7 +11,7 @@ from zkp_nb.circuits.programs.sources import Source, common_units
 from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.plan.expressions import Column, Expr, columns_of
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, columns_of, walk
 from zkp_nb.formats.plan.operators import Plan
 
 
@@ -39,12 +39,25 @@ class RowWise(Operation):
         computed = self.computed(source, output)
         for name in sorted(columns_of(*computed.values())):
             source.column(name)
+        _refuse_string_order(source, computed.values())
         check_columns(source, output, computed, self.dropped(source, output))
         columns = {name: computed.get(name) or Column(name=name) for name in output.names}
         return row_by_row(columns, source.names)
 
     def sentence(self, inputs: Sequence[str], output: str) -> str:
         return f"{output} has the rows of {inputs[0]} in the same order, with {self.changes()}."
+
+
+def _refuse_string_order(source: Source, exprs: Iterable[Expr]) -> None:
+    """A plan can order strings. But "9" lies above "18", and a policy takes the bound "18" for the number."""
+    calls = (part for expr in exprs for part in walk(expr) if isinstance(part, Call))
+    operands = (arg for call in calls if call.function in ("<", "<=", ">", ">=") for arg in call.args)
+    for column in (source.column(operand.name) for operand in operands if isinstance(operand, Column)):
+        if column.type.is_hashed:
+            raise StatementError(
+                f"Column {column.name!r} is {column.type.describe()}, which has no order in this claim.",
+                todo="Compare with == or membership in a list, convert it to a number, or use zkp.query.",
+            )
 
 
 def check_rows(source: Source, output: Source) -> None:
