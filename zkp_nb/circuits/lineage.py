@@ -69,10 +69,12 @@ def broken(steps: Iterable[Step], records: Records) -> set[Cell]:
 
 def _of_plan(statement: Statement, records: Records) -> dict[Cell, frozenset[Cell] | None]:
     # Imported here: building the classes of plans takes time, and most receipts have none.
+    from zkp_nb.circuits.plans.statement import PlanStatement
     from zkp_nb.formats.plan.lineage import lineage_of, opaque_among
     from zkp_nb.formats.plan.operators import tables_of
 
-    plan = dict(statement)["plan"]
+    assert isinstance(statement, PlanStatement)
+    plan = statement.traced_plan
     ids = dict(zip(tables_of(plan), statement.inputs, strict=True))
     lineage = lineage_of(
         plan, {name: [it.name for it in records[each].columns] for name, each in ids.items()}

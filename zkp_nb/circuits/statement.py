@@ -137,8 +137,6 @@ class Statement(DocumentModel):
     """
 
     kind: ClassVar[str]
-    may_round: ClassVar[bool] = True
-    """Whether the prover may round a frame's new floats so that it holds, in the columns of `rounds`."""
     is_plan: ClassVar[bool] = False
     """Whether it has a field `plan`, from which its lineage and exactness follow. Operations have one too."""
     result_fields: ClassVar[frozenset[str]] = frozenset()
@@ -288,6 +286,11 @@ class Statement(DocumentModel):
     def rounds(self) -> frozenset[str]:
         """The output columns that it states to be rounded."""
         return frozenset()
+
+    @property
+    def rounds_by_request(self) -> frozenset[str]:
+        """Those of `rounds` in which the prover may round a frame's floats so that the claim holds."""
+        return self.rounds
 
     @property
     def rounding(self) -> Decimal | None:

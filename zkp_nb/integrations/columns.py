@@ -80,7 +80,7 @@ def lineage_of(table: Table, records: Mapping[str, DatasetRecord]) -> Lineage | 
         for output in step.outputs:
             names = [each.name for each in records[output].columns]
             if isinstance(step.statement, PlanStatement):
-                plan = step.statement.plan
+                plan = step.statement.traced_plan
                 found = _of_plan(plan, dict(zip(operators.tables_of(plan), inputs, strict=True)))
                 known[output] = Lineage(dict(zip(names, found.columns.values(), strict=True)), found.rows)
             else:

@@ -76,12 +76,6 @@ def _is_ascending(documents: Sequence[object], columns: Sequence[SourceColumn]) 
     return False
 
 
-class _Unrounded(RowWise):
-    """An operation that takes floats as they are, so rounding them could only hide a wrong value."""
-
-    may_round = False
-
-
 class Derived(DocumentModel):
     """A column of the output: its name, and the formula that gives it."""
 
@@ -98,7 +92,7 @@ class Derived(DocumentModel):
 
 
 @register
-class Derive(_Unrounded):
+class Derive(RowWise):
     """Columns selected, renamed and calculated. A calculated value is null where one of the columns in its formula is.
 
     Attributes:
@@ -144,7 +138,7 @@ class Chosen(DocumentModel):
 
 
 @register
-class Choice(_Unrounded):
+class Choice(RowWise):
     """A column that has the value of the first predicate that holds.
 
     Attributes:
@@ -178,7 +172,7 @@ class Choice(_Unrounded):
 
 
 @register
-class Flagged(_Unrounded):
+class Flagged(RowWise):
     """A column that is true, or 1, where a predicate holds.
 
     Attributes:
@@ -210,7 +204,7 @@ class Flagged(_Unrounded):
 
 
 @register
-class Abs(_Unrounded):
+class Abs(RowWise):
     """The absolute value of a number or a duration."""
 
     kind: ClassVar[str] = "magnitude"
@@ -265,7 +259,7 @@ class Clipped(DocumentModel):
 
 
 @register
-class Clip(_Unrounded):
+class Clip(RowWise):
     """Values beyond a bound are replaced by the bound; nulls stay null."""
 
     kind: ClassVar[str] = "clip"
@@ -289,7 +283,7 @@ class Replacement(DocumentModel):
 
 
 @register
-class Replace(_Unrounded):
+class Replace(RowWise):
     """Values are replaced according to a public mapping.
 
     Attributes:
@@ -328,7 +322,7 @@ _CASTS: Final = {
 
 
 @register
-class Cast(_Unrounded):
+class Cast(RowWise):
     """Columns hold the same values in other types.
 
     Attributes:
@@ -375,7 +369,7 @@ def _cast(before: SourceColumn, after: SourceColumn) -> Expr:
 
 
 @register
-class Cut(_Unrounded):
+class Cut(RowWise):
     """A column holds the label of each value's bin. Every value lies within the outermost edges; a null stays null.
 
     Attributes:
@@ -449,7 +443,7 @@ class Filled(DocumentModel):
 
 
 @register
-class FillNulls(_Unrounded):
+class FillNulls(RowWise):
     """Constants take the place of the nulls of some columns."""
 
     kind: ClassVar[str] = "fill-nulls"

@@ -23,7 +23,6 @@ class Operation(DocumentModel):
     input_counts: ClassVar[Container[int]] = (1,)
     strength: ClassVar[int] = 10
     row_order: ClassVar[RowOrder] = RowOrder.OPEN
-    may_round: ClassVar[bool] = True
     null_rule: ClassVar[Nulls | None] = None
     reads_only_nulls: ClassVar[bool] = False
     commutes_with_rounding: ClassVar[bool] = False

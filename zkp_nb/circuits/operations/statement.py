@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterable, Iterator, Mapping
+from decimal import Decimal
 from typing import Any
 
 from pydantic import BaseModel, Field
 from pydantic_core import to_json
 
-from zkp_nb.circuits.freedom import Cause, Freedom
+from zkp_nb.circuits.freedom import Cause, Freedom, power_of_ten
 from zkp_nb.circuits.operations.operation import Operation, operation_class, table_name
+from zkp_nb.circuits.operations.row_wise import RowWise
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.programs.builder import Builder
@@ -17,7 +19,7 @@ from zkp_nb.circuits.statement import ROLES, KeysOf, Records
 from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.plan.operators import tables_of
+from zkp_nb.formats.plan.operators import Filter, Plan, Project, Sort, tables_of
 from zkp_nb.formats.plan.positions import top_sort
 
 
@@ -76,10 +78,6 @@ class OperationStatement(PlanStatement):
         return self.operation.row_order
 
     @property
-    def may_round(self) -> bool:  # type: ignore[override]
-        return self.operation.may_round
-
-    @property
     def null_rule(self) -> Nulls | None:  # type: ignore[override]
         return self.operation.null_rule
 
@@ -94,6 +92,26 @@ class OperationStatement(PlanStatement):
     @property
     def claimed(self) -> BaseModel:
         return self.operation
+
+    @property
+    def rounds_by_request(self) -> frozenset[str]:
+        """Only those that the parameters round. Rounding any other column could hide a wrong value."""
+        return frozenset(self._quantized("nearest", "half_up"))
+
+    @property
+    def rounding(self) -> Decimal | None:
+        """The largest tolerance or margin. The prover picks those, and the parameters do not show them."""
+        errors = [bound.worst for bound in self._tolerances().values()]
+        errors += [power_of_ten(exponent) for _, exponent in (self.floats.margins if self.floats else ())]
+        return Decimal(repr(max(errors))) if errors else None
+
+    @property
+    def traced_plan(self) -> Plan:
+        match self.operation, self.plan:
+            case RowWise(), Project(input=Sort(input=Filter(input=rows), keys=keys), columns=columns):
+                # The output has all rows, so the filter only asserts its predicate.
+                return Project(input=Sort(input=rows, keys=keys), columns=columns)
+        return self.plan
 
     def parameters(self) -> dict[str, Any]:
         return self.operation.model_dump(mode="json", by_alias=True)

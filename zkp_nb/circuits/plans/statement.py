@@ -144,6 +144,11 @@ class PlanStatement(Lowered):
         return {names[at]: digits for at, (digits, rule) in settings.items() if rule in rules and at in names}
 
     @property
+    def traced_plan(self) -> Plan:
+        """A plan with the same result, from which lineage, data flow and error bounds follow."""
+        return self.plan
+
+    @property
     def unproven(self) -> tuple[str, ...]:
         columns = self.plan.columns if isinstance(self.plan, Project) else ()
         names = self.renamed or [each.name for each in columns]
@@ -157,8 +162,12 @@ class PlanStatement(Lowered):
         yield from margin_freedoms(self.plan, self.floats, output)
 
     def bounds(self, records: Records) -> Mapping[str, Bound]:
+        ties = {name: half_unit(digits) for name, digits in self._quantized("nearest").items()}
+        return self._tolerances() | ties
+
+    def _tolerances(self) -> dict[str, Bound]:
+        """The bounds of calculated floats, and of columns of a rounded type."""
         found = self.floats.bounds() if self.floats else {}
-        found |= {name: half_unit(digits) for name, digits in self._quantized("nearest").items()}
         for name, scale in self.rounded:
             reach = float(ROUNDING_REACH[self.version] / 10**scale)
             found[name] = replace(found[name], worst=reach) if name in found else Bound(reach)

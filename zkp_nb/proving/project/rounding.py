@@ -45,7 +45,7 @@ def rounded_for(
         with suppress(StatementError, TableError):
             rounded = table.rounded(floats, digits)
             steps = [statement for statement in state(rounded) if statement.outputs]
-            stated = (step.rounds if step.may_round else step.rounds & inherited for step in steps)
+            stated = (step.rounds_by_request | (step.rounds & inherited) for step in steps)
             unstated = floats.difference(*stated)
             if steps and not any(lost(rounded.column(name)).any() for name in unstated):
                 return rounded

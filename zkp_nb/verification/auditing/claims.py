@@ -81,12 +81,15 @@ def check_claim(
     for table, copy_unit, candidates in ((tables[0], Decimal(0), edges), *copies):
         for edge in candidates:
             if edge.proven and edge.statement and (found := _match(rule, [table, *tables[1:]], edge, trace)):
-                unit = max(copy_unit, edge.statement.rounding or copy_unit)
+                # Any plan may have tolerances, but the parameters of an operation promise exact values.
+                own_unit = None if rule.kind == "plan" else edge.statement.rounding
+                unit = max(copy_unit, own_unit or copy_unit)
                 if unit <= (rule.rounding or 0):
                     fitting.append(found)
                 elif unit > coarse:
                     what = "of a copy whose floats are" if copy_unit else "with a sum that is"
-                    coarse, hint = unit, f" A receipt states such a fact {what} rounded to {unit:e}. "
+                    what = "step to within" if edge.outputs else f"fact {what} rounded to"
+                    coarse, hint = unit, f" A receipt states such a {what} {unit:e}. "
     matches = [match for match in fitting if policy.allow.accepts(match.edge.freedoms)]
     if fitting and not matches:
         return [Finding("claim", False, f"{title}It is proven only weakly. {fitting[0].edge.weakness}")], []

@@ -72,9 +72,11 @@ class Accumulation:
         """The bounds that the output inherits, and whether its order is that of the exact result."""
         # Imported here: building the classes of plans takes time, and most receipts have none.
         from zkp_nb.circuits.plans.sensitivity import Deviation, deviation_of
+        from zkp_nb.circuits.plans.statement import PlanStatement
         from zkp_nb.formats.plan.operators import tables_of
 
-        plan, output = dict(step)["plan"], step.outputs[0]
+        assert isinstance(step, PlanStatement)
+        plan, output = step.traced_plan, step.outputs[0]
         tables = {
             scanned: Deviation(
                 {name: self._bound((table, name)) for name in self._names(table)},

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, Opaque, columns_of, conjuncts
@@ -25,14 +26,15 @@ from zkp_nb.verification.auditing.flow.model import (
 
 def plan_flow(statement: Statement, records: Records) -> Flow:
     """The flow into the output of a statement of kind `plan`."""
-    plan = dict(statement)["plan"]
+    assert isinstance(statement, PlanStatement)
+    plan = statement.traced_plan
     tables = {name: records[table] for name, table in zip(op.tables_of(plan), statement.inputs, strict=True)}
     flow = _flow(plan, tables)
     # Columns correspond by position.
     names = dict(
         zip(flow.columns, (column.name for column in records[statement.outputs[0]].columns), strict=True)
     )
-    rounded = statement.rounds
+    rounded = statement.rounds.union(statement.bounds(records))
     columns = {
         names[name]: replace(column, rounded=names[name] in rounded) for name, column in flow.columns.items()
     }
