@@ -1,5 +1,8 @@
 """The operations that match rows by their keys."""
 
+from decimal import Decimal
+from functools import partial
+
 import pandas as pd
 import pytest
 
@@ -141,6 +144,16 @@ def test_rounded_columns_are_joined_exactly(how):
     case = Case((zkp.left_join if how == "left" else zkp.inner_join)(right, "k"), out, right)
     assert_exact(case)
     assert forged(case, (out, "y", "value", 0, 34))
+
+
+def test_a_joined_decimal_has_no_tolerance():
+    left, right = frames()
+    right = right.assign(y=Decimal("1.000000000000001"))
+    child = left.merge(right.dropna(subset="k"), on="k")
+    claim = partial(zkp.inner_join, on="k")
+    assert_exact(stated(claim, child, right=right))
+    with pytest.raises(StatementFalse):
+        stated(claim, child.assign(y=Decimal("1.000000000000002")), right=right)
 
 
 def test_columns_of_the_same_name_are_told_apart():

@@ -117,7 +117,7 @@ def _require_rounded(target: Rows, column: SourceColumn, shown: Value, value: Va
 
 def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn, *, in_place: bool) -> _Tied:
     shown = of_column(column, target.space)
-    if is_approximate(target, value, shown, column):
+    if column.number not in rows.circuit.copied and is_approximate(target, value, shown, column):
         if not (in_place and is_compact_copy(target, value, shown, column)):
             value = reals.fixed(rows, value)
         return _Tied(column, [value.null], [shown.null], shown, value)
