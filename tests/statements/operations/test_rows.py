@@ -102,3 +102,14 @@ def test_a_key_that_is_not_proven_is_refused():
     document["parameters"]["key"] = ["row"]
     with pytest.raises(StatementError, match="not the key"):
         parse(document).programs(case.records)
+
+
+@pytest.mark.parametrize(("name", "keys"), [("k", []), ("x", [("k",)])])
+def test_a_key_that_is_rounded_is_not_known_to_be_unique(name, keys):
+    table = pd.DataFrame({"k": [1 / 3, 1 / 3 + 1e-12], "x": [1 / 7, 2 / 7]})
+    parent = committed(table, "table", scales={"k": 12, "x": 12})
+    output = committed(table, "out", [parent], aligned=False, scales={"k": 12, "x": 12, name: 10})
+    assert len({*output.table.column(name).data[0].tolist()}) == 1 + len(keys)
+    case = Case(zkp.drop_duplicates("k"), output)
+    assert case.holds()
+    assert [*case.statement.unique_keys(lambda _: ())] == keys

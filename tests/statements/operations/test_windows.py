@@ -228,3 +228,20 @@ def test_sentences():
 def test_what_cannot_be_claimed(claim, message):
     with pytest.raises(StatementError, match=message):
         stated(claim, TABLE, TABLE.half)
+
+
+@pytest.mark.parametrize("claim", [zkp.ffill("zoned"), zkp.running_max("zoned")], ids=repr)
+def test_times_keep_their_zone(claim):
+    table = TABLE[["zoned"]].sort_values("zoned")
+    moved = table.assign(zoned=table.zoned.dt.tz_convert("Asia/Tokyo"))
+    with pytest.raises(StatementError, match="Cells of different types"):
+        Case(claim, committed(moved, "out", [committed(table, "in")], aligned=False))
+
+
+def test_a_running_count_within_a_tolerance_is_not_known_to_be_unique():
+    table = pd.DataFrame({"key": [1, 1, 1]})
+    claim = zkp.running_count("key", into="new")
+    exact, near = (stated(claim, table, pd.Series([0, 1, last])) for last in (2, np.nextafter(2, 3)))
+    assert near.holds()
+    assert [*exact.statement.unique_keys(lambda _: ())] == [("key", "new")]
+    assert [*near.statement.unique_keys(lambda _: ())] == []

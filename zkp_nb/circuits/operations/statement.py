@@ -129,7 +129,9 @@ class OperationStatement(PlanStatement):
         return self.operation.compares(exact)
 
     def unique_keys(self, known: KeysOf) -> Iterable[Collection[str]]:
-        return self.operation.unique_keys(self.inputs, known)
+        # Within a tolerance, different values can become equal.
+        inexact = {*dict(self.rounded), *(self.floats.bounds() if self.floats else ())}
+        return [key for key in self.operation.unique_keys(self.inputs, known) if inexact.isdisjoint(key)]
 
     def sentence(self, names: Mapping[str, str], *, has_ties: bool = False) -> str:
         inputs = [name_of(names, table) for table in self.inputs]

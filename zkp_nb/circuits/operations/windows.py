@@ -9,7 +9,7 @@ from pydantic import Field, field_validator, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, check_numeric, distinct
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.operations.building import numbered, ordered, selected, unused
+from zkp_nb.circuits.operations.building import check_copies, numbered, ordered, selected, unused
 from zkp_nb.circuits.operations.formulas import constant
 from zkp_nb.circuits.operations.operation import Operation, register
 from zkp_nb.circuits.operations.row_wise import check_columns, check_rows
@@ -153,6 +153,8 @@ class Windowed(Operation):
         windows = Windows(inputs[0], self.keys())
         value = null_with(windows.keys, self.value(windows))
         check_columns(inputs[0], output, [self.into])
+        if self.column and output.column(self.into).type.zone:  # A plan would accept any zone.
+            check_copies(inputs[0], output, [(self.into, self.column)])
         return selected(ordered(windows.rows, windows.position), output.names, {self.into: value})
 
     def sentence(self, inputs: Sequence[str], output: str) -> str:
