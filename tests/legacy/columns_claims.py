@@ -1,16 +1,16 @@
 """Claims that state the retired circuits of columns."""
 
+from tests.legacy.columns.abs import state_magnitude
+from tests.legacy.columns.binning import state_cut
+from tests.legacy.columns.case_when import state_choice
+from tests.legacy.columns.clip_replace_cast import state_cast, state_clip, state_replace
+from tests.legacy.columns.derive import state_derive
+from tests.legacy.columns.flagged import state_flagged
+from tests.legacy.rows.nulls import state_fill_nulls
 from zkp_nb.circuits.expressions.formula import Col, formula_of
 from zkp_nb.proving import claims as live
 from zkp_nb.proving.claim import Claim, of_a_parent
-from zkp_nb.proving.statements.columns.abs import state_magnitude
-from zkp_nb.proving.statements.columns.binning import state_cut
-from zkp_nb.proving.statements.columns.case_when import state_choice
-from zkp_nb.proving.statements.columns.clip_replace_cast import state_cast, state_clip, state_replace
-from zkp_nb.proving.statements.columns.derive import state_derive
-from zkp_nb.proving.statements.columns.flagged import state_flagged
 from zkp_nb.proving.statements.expressions.parser import read_formula, read_predicate
-from zkp_nb.proving.statements.rows.nulls import state_fill_nulls
 
 
 def _retired(claim, state, *arguments, **keywords):

@@ -1,13 +1,13 @@
 """Claims that state the retired circuits of conversions."""
 
+from tests.legacy.columns.one_hot import state_one_hot
+from tests.legacy.columns.quotients import state_quotient
+from tests.legacy.columns.roots import state_root
+from tests.legacy.columns.scaling import state_rounded, state_scaled
+from tests.legacy.columns.time_floor import state_time_floor
+from tests.legacy.columns.time_part import state_time_part
 from zkp_nb.circuits.expressions.rounding import scaled_column
 from zkp_nb.proving.claim import Claim, call, of_a_parent
-from zkp_nb.proving.statements.columns.one_hot import state_one_hot
-from zkp_nb.proving.statements.columns.quotients import state_quotient
-from zkp_nb.proving.statements.columns.roots import state_root
-from zkp_nb.proving.statements.columns.scaling import state_rounded, state_scaled
-from zkp_nb.proving.statements.columns.time_floor import state_time_floor
-from zkp_nb.proving.statements.columns.time_part import state_time_part
 
 
 def time_floor(column, unit, *, into=None):

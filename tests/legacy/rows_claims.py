@@ -1,15 +1,15 @@
 """Claims that state the retired circuits of rows and joins."""
 
+from tests.legacy.joins.flags import state_key_flagged
+from tests.legacy.joins.many_to_many import state_many_join
+from tests.legacy.joins.semi import state_semi_join
+from tests.legacy.rows.duplicates import state_drop_duplicates
 from tests.legacy.rows.slicing import state_slice
 from zkp_nb.circuits.joins.left import InnerJoin, LeftJoin
 from zkp_nb.proving.claim import Claim, call, of_a_parent, resolved
 from zkp_nb.proving.claims.joins import _keys, _with_parent
-from zkp_nb.proving.statements.joins.flags import state_key_flagged
 from zkp_nb.proving.statements.joins.left import repeats
-from zkp_nb.proving.statements.joins.many_to_many import state_many_join
 from zkp_nb.proving.statements.joins.outer import state_any_join
-from zkp_nb.proving.statements.joins.semi import state_semi_join
-from zkp_nb.proving.statements.rows.duplicates import state_drop_duplicates
 
 
 def slice(start=None, end=None):

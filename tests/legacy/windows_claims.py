@@ -1,16 +1,16 @@
 """Claims that state the retired circuits of windows, aggregates beside rows and pivot tables."""
 
+from tests.legacy.groups.pivoting import state_pivot
+from tests.legacy.groups.window_aggregate import state_with_totals
+from tests.legacy.windows.cummax import state_running_extreme
+from tests.legacy.windows.partitioned import state_in_groups
+from tests.legacy.windows.partitioned_cummax import state_extreme_in_groups
+from tests.legacy.windows.partitioned_lag import state_place_lag
+from tests.legacy.windows.ranking import state_rank
+from tests.legacy.windows.shifting import state_fill_along, state_running_sum, state_shift
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.proving.claims.groups import _aggregates
-from zkp_nb.proving.statements.groups.pivoting import state_pivot
-from zkp_nb.proving.statements.groups.window_aggregate import state_with_totals
-from zkp_nb.proving.statements.windows.cummax import state_running_extreme
-from zkp_nb.proving.statements.windows.partitioned import state_in_groups
-from zkp_nb.proving.statements.windows.partitioned_cummax import state_extreme_in_groups
-from zkp_nb.proving.statements.windows.partitioned_lag import state_place_lag
-from zkp_nb.proving.statements.windows.ranking import state_rank
-from zkp_nb.proving.statements.windows.shifting import state_fill_along, state_running_sum, state_shift
 
 
 def _claim(name, state, *values, **words):

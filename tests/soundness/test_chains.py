@@ -15,7 +15,6 @@ import pytest
 import zkp_nb as zkp
 from tests.legacy import claims as retired
 from zkp_nb.circuits.arguments import col
-from zkp_nb.circuits.columns.derive import Derive, Derived
 from zkp_nb.circuits.expressions.polynomials import constants_as_literals
 from zkp_nb.circuits.facts.sums import Sums, Total
 from zkp_nb.circuits.groups.aggregates import Aggregate
@@ -24,6 +23,7 @@ from zkp_nb.circuits.rows.subsets import SameRows
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, wide_from_ints
+from zkp_nb.legacy.columns.derive import Derive, Derived
 from zkp_nb.proving.claims import conforms
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.committed_tables import Content

@@ -5,13 +5,13 @@ import os
 import numpy as np
 import pytest
 
-from zkp_nb.circuits.columns.derive import Derive, Derived
 from zkp_nb.circuits.expressions.formula import Reference
 from zkp_nb.circuits.gadgets import matching
 from zkp_nb.circuits.joins.left import LeftJoin, Taken
 from zkp_nb.circuits.rows.subsets import SameRows
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, wide_from_ints
+from zkp_nb.legacy.columns.derive import Derive, Derived
 from zkp_nb.proving import types
 from zkp_nb.proving.project.committed_tables import Content
 from zkp_nb.table import Column, ColumnType, Part, Table

@@ -11,15 +11,15 @@ import pytest
 
 from tests.legacy import claims
 from zkp_nb.circuits.arguments import col
-from zkp_nb.circuits.columns.derive import Derive, Derived
 from zkp_nb.circuits.decimals import RESULT_LIMIT
 from zkp_nb.circuits.groups.aggregates import Aggregate
 from zkp_nb.circuits.groups.tables import GroupTable
 from zkp_nb.circuits.rows.subsets import SameRows
 from zkp_nb.circuits.statement import Statement, parse
-from zkp_nb.circuits.windows.shifting import RunningSum, Shift
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import wide_from_ints
+from zkp_nb.legacy.columns.derive import Derive, Derived
+from zkp_nb.legacy.windows.shifting import RunningSum, Shift
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.table import Column, ColumnType, Table

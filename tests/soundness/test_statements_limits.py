@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pandas as pd
 
-from zkp_nb.circuits.columns.clip_replace_cast import Cast
 from zkp_nb.formats.cells.encoding import wide_from_ints
+from zkp_nb.legacy.columns.clip_replace_cast import Cast
 from zkp_nb.proving import claims
 from zkp_nb.table import Column, Part, Table
 

@@ -10,9 +10,9 @@ import pytest
 
 from tests.legacy import claims
 from zkp_nb.circuits.arguments import col
-from zkp_nb.circuits.columns.case_when import Choice
 from zkp_nb.circuits.expressions.formula import Constant, Or
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.legacy.columns.case_when import Choice
 from zkp_nb.proving.claim import Claim
 
 from ..frames import Case, committed, edited

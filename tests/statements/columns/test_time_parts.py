@@ -14,9 +14,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.legacy import claims
-from zkp_nb.circuits.columns.calendar import DatePart, of_days
-from zkp_nb.circuits.columns.time_part import TimePart
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.legacy.columns.calendar import DatePart, of_days
+from zkp_nb.legacy.columns.time_part import TimePart
 
 from ..forging import claimed, forged, witness_of
 from ..frames import Case, committed, edited

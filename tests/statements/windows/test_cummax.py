@@ -11,8 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.legacy import claims
-from zkp_nb.circuits.windows import cummax
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.legacy.windows import cummax
 from zkp_nb.table import Column, ColumnType, Table
 
 from ..forging import forged

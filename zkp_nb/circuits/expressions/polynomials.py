@@ -10,7 +10,6 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
 from fractions import Fraction
-from math import prod
 from typing import Final, TypeAlias
 
 from zkp_nb.circuits.expressions.formula import (
@@ -185,21 +184,6 @@ _MEASURED: Final = {
 }
 
 
-def largest(column: SourceColumn) -> int:
-    """The largest absolute value of a cell that the type of a numeric column allows."""
-    bounds = column.type.interval()
-    assert bounds is not None
-    return max(map(abs, bounds))
-
-
-def bound(polynomial: Polynomial, source: Source) -> int:
-    """An upper bound on the absolute value of a polynomial that has no null flags."""
-    return sum(
-        abs(c) * prod(largest(source.columns[number]) for number, _ in monomial)
-        for monomial, c in polynomial.items()
-    )
-
-
 def reached(formula: Formula, table: TableBounds) -> ValueBound:
     """A bound on the values of a formula, given the bounds of its columns."""
     match formula:
@@ -226,20 +210,6 @@ def apart(predicates: Iterable[Predicate], table: TableBounds) -> ValueBound:
             case BinaryComparison(left=left, right=right):
                 found |= reached(left, table) + reached(right, table)
     return found
-
-
-def any_null(columns: list[SourceColumn]) -> Polynomial:
-    """1 - prod (1 - n): whether any of the columns is null."""
-    none_null: Polynomial = {(): 1}
-    for column in columns:
-        if column.nullable:
-            none_null = product(none_null, {(): 1, ((column.number, "null"),): -1})
-    return added({(): 1}, none_null, -1)
-
-
-def where_present(polynomial: Polynomial, columns: list[SourceColumn]) -> Polynomial:
-    """The polynomial where none of the columns is null, else 0."""
-    return added(polynomial, product(polynomial, any_null(columns)), -1)
 
 
 def added(a: Polynomial, b: Polynomial, factor: int = 1) -> Polynomial:

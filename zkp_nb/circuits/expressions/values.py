@@ -92,16 +92,6 @@ def present_of(column: SourceColumn) -> Mask:
     return np.ones(column.source.extent.rows, np.bool_) if null is None else ~null
 
 
-def holding(column: SourceColumn, member: Member | None) -> Mask:
-    """The rows where a column equals a constant, or is null if the constant is None."""
-    if member is None:
-        return ~present_of(column)
-    found = present_of(column)
-    for vector, cell in zip(data_of(column).data, parts_of(member), strict=True):
-        found = found & equal_to(vector, cell)
-    return found
-
-
 def marked(rows: int, places: npt.NDArray[Any] | slice) -> Mask:
     """A mask over the rows that is true at the given positions."""
     bits = np.zeros(rows, np.bool_)

@@ -2,21 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-
-import numpy as np
+from collections.abc import Sequence
 
 from zkp_nb.circuits.expressions.columns import distinct
-from zkp_nb.circuits.expressions.resolved import parts_of
-from zkp_nb.circuits.expressions.values import document_of, equal_to, member_of, present_of
 from zkp_nb.circuits.programs.compare import hash_rows, surplus
-from zkp_nb.circuits.programs.program import ProgramTooLarge
-from zkp_nb.circuits.programs.sources import Source, data_of
-from zkp_nb.circuits.rows.nulls import DropNulls, Filled, FillNulls, rows_complete
+from zkp_nb.circuits.rows.nulls import DropNulls, rows_complete
 from zkp_nb.circuits.rows.subsets import compared
 from zkp_nb.circuits.wording import count_of, listed
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+from zkp_nb.errors import StatementFalse
+from zkp_nb.proving.bound_table import BoundTable, source_of
 
 
 def state_drop_nulls(parent: BoundTable, child: BoundTable, names: Sequence[str]) -> DropNulls:
@@ -44,64 +38,3 @@ def state_drop_nulls(parent: BoundTable, child: BoundTable, names: Sequence[str]
         columns=columns,
         subset=tuple(column.name for column in subset),
     )
-
-
-def state_fill_nulls(parent: BoundTable, child: BoundTable, values: Mapping[str, object]) -> FillNulls:
-    """States that the child is the parent with constants in place of nulls.
-
-    Raises:
-        StatementFalse: it is not.
-        StatementError: the tables cannot be compared, or there are too many columns for one proof.
-    """
-    source, output = source_of(parent), source_of(child)
-    for name in values:
-        theirs, ours = source.column(name), output.column(name)
-        if theirs.type.kind in ("int", "decimal") and ours.type.kind == "float64":
-            raise StatementError(
-                f"Column {name!r} is {theirs.type.describe()} in `{parent.name}`, and is not an exact "
-                "decimal once filled.",
-                why="What stands in place of its nulls has too many digits.",
-                todo=f"Round that number in the frame and in the claim: round(df[{name!r}].mean(), 2) for instance.",
-            )
-    statement = FillNulls(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        filled=tuple(
-            Filled(column=name, value=document_of(value, output.column(name)))
-            for name, value in values.items()
-        ),
-    )
-    try:
-        statement.programs(records_of(parent, child))
-    except ProgramTooLarge as error:
-        raise StatementError(
-            "So many columns cannot be filled in one proof of 1,024 bytes.",
-            why=error.what,
-            todo="Fill some of the columns, prove that, and fill the others then.",
-        ) from None
-    wrong = _wrongly_filled(source, output, statement)
-    if wrong:
-        raise StatementFalse(
-            f"{count_of(wrong, 'row')} of `{child.name}` {'is' if wrong == 1 else 'are'} not the row of "
-            f"`{parent.name}` with nulls replaced.",
-            why="Rows are compared in their order, column by column.",
-        )
-    return statement
-
-
-def _wrongly_filled(source: Source, output: Source, statement: FillNulls) -> int:
-    wrong = np.zeros(source.extent.rows, np.bool_)
-    for each in statement.filled:
-        theirs, ours = source.column(each.column), output.column(each.column)
-        null = ~present_of(theirs)
-        member = member_of(each.value, ours)
-        wrong |= ~present_of(ours)
-        for vector, cell in zip(data_of(ours).data, parts_of(member), strict=True):
-            wrong |= null & ~equal_to(vector, cell)
-        kept = hash_rows([[theirs], [ours]])
-        wrong |= ~null & (kept[0] != kept[1])
-    rest = [name for name in output.names if name not in {each.column for each in statement.filled}]
-    if rest:
-        before, after = hash_rows([[each.column(name) for name in rest] for each in (source, output)])
-        wrong |= before != after
-    return int(np.count_nonzero(wrong))

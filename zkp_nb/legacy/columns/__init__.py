@@ -1,0 +1,1 @@
+"""The part of `circuits.columns` that only retired kinds use."""

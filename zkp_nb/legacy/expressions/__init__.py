@@ -1,0 +1,1 @@
+"""The part of `circuits.expressions` that only retired kinds use."""

@@ -1,0 +1,18 @@
+"""The part of `circuits.expressions.values` that only retired circuits use."""
+
+from __future__ import annotations
+
+from zkp_nb.circuits.expressions.resolved import Member, parts_of
+from zkp_nb.circuits.expressions.values import equal_to, present_of
+from zkp_nb.circuits.programs.compare import Mask
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
+
+
+def holding(column: SourceColumn, member: Member | None) -> Mask:
+    """The rows where a column equals a constant, or is null if the constant is None."""
+    if member is None:
+        return ~present_of(column)
+    found = present_of(column)
+    for vector, cell in zip(data_of(column).data, parts_of(member), strict=True):
+        found = found & equal_to(vector, cell)
+    return found

@@ -1,0 +1,1 @@
+"""The part of `circuits.gadgets` that only retired kinds use."""

@@ -1,0 +1,1 @@
+"""The part of `circuits.groups` that only retired kinds use."""

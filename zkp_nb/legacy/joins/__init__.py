@@ -1,0 +1,1 @@
+"""The part of `circuits.joins` that only retired kinds use."""

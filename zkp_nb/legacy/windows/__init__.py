@@ -1,0 +1,1 @@
+"""The part of `circuits.windows` that only retired kinds use."""

@@ -1,0 +1,68 @@
+"""Filling nulls from other rows with the same key: what it needs in addition to the chains of `partitioned`.
+
+A row that has a value also points to the previous row, but takes nothing from it. So each row states whether
+it takes the previous row's value, and the previous row must state the same.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from zkp_nb.circuits.expressions.values import present_of
+from zkp_nb.circuits.gadgets.equations import Equations
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
+from zkp_nb.formats.cells.vectors import Places, argsort
+from zkp_nb.legacy.gadgets.chains import SLOTS, ChainPayload, Chains
+from zkp_nb.legacy.windows.shifting import nearest
+from zkp_nb.util.arrays import np
+
+
+def keep_values(builder: Builder, theirs: SourceColumn, ours: SourceColumn, there: Expr) -> None:
+    """Rows with a key and a value keep that, and cells without a value are 0.
+
+    Args:
+        there: the bit of the rows with a key.
+    """
+    missing = builder.null(theirs)
+    equations = Equations(builder, theirs.source, ours.source)
+    equations.equal(ours, theirs)
+    equations.close(builder.both(there, builder.negated(missing)))
+    equations = Equations(builder, theirs.source, ours.source)
+    for part in theirs.parts:
+        equations.add([(1, theirs.cell(part))])
+    equations.close(missing)
+
+
+def fill_nulls(
+    builder: Builder, chains: Chains, known: Source, theirs: SourceColumn, ours: SourceColumn, alpha: Expr
+) -> ChainPayload:
+    """What a row without a value says of the one that it names: that value, or none, and that it is taken. One with a
+    value says nothing of the other. What is filled with nothing is null.
+
+    As kept values are equal and others were 0, what a row says is the difference of the two columns.
+    """
+    left, right = common_units([ours, theirs])
+    value, missing = builder.terms([ours], alpha, [left]), theirs.null
+    assert missing
+    *_, null = builder.powers(alpha, len(ours.parts) + 1)
+    taken = builder.powers(alpha, SLOTS)[-1]
+    before = [
+        (-1 * power, cell) for power, cell in builder.terms([theirs], alpha, [right]) if cell != missing
+    ]
+    given = builder.aux(ours.source, "given", lambda: chains.named & ~present_of(theirs)[chains.by])
+    first = builder.aux(known, "empty", lambda: ~present_of(theirs)[chains.firsts(known)])
+    return ChainPayload([*value, *before, (taken, missing)], value, first * (null + taken), taken, given)
+
+
+def nearest_within(keys: Sequence[SourceColumn], present: Mask, *, forward: bool) -> tuple[Places, Mask]:
+    """As `nearest`, among rows with the same key."""
+    (hashes,) = hash_rows([keys])
+    order = argsort(hashes)
+    places, there = nearest(present[order], forward=forward)
+    there &= hashes[order[places]] == hashes[order]
+    found, known = np.empty_like(places), np.empty_like(there)
+    found[order], known[order] = order[places], there
+    return found, known

@@ -1,0 +1,152 @@
+"""Shifts by several rows within groups: `groupby(...).shift(7)`.
+
+A column of the table numbers the rows of each key, as proven by an earlier step. So the source row is looked
+up by key and number, however many rows lie between.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from functools import cache, partial
+from typing import Annotated, ClassVar, Final
+
+from pydantic import Field
+
+from zkp_nb.circuits.expressions.columns import Name, distinct
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
+from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.freedom import Cause, Freedom
+from zkp_nb.circuits.gadgets.matching import active, present
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
+from zkp_nb.circuits.programs.witness import words
+from zkp_nb.circuits.statement import KeysOf, Records, register
+from zkp_nb.circuits.traits import Dependence, RowOrder
+from zkp_nb.circuits.wording import listed, name_of, quoted
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.vectors import Places, Words, occurrences, places
+from zkp_nb.legacy.columns.one_column import OneColumn
+from zkp_nb.util.arrays import np, npt
+
+_ODD: Final = 0x9E3779B97F4A7C15
+
+
+@register
+class PlaceLag(OneColumn):
+    """A column's value in the row of the same key that is some positions earlier; null if there is no such row.
+
+    Attributes:
+        by: key columns.
+        place: a column that counts the rows of each key from 0 on.
+        periods: how many places.
+    """
+
+    kind: ClassVar[str] = "place-lag"
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+
+    by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=3)]
+    place: Name
+    periods: Annotated[int, Field(gt=0, lt=2**31)]
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        return {self.into: tables[self.inputs[0]][self.column]}
+
+    def rule(self, names: Mapping[str, str]) -> str:
+        place = quoted(self.place)
+        return (
+            f"{quoted(self.column)} of a row of the same {listed(map(quoted, self.by))} whose {place} is "
+            f"{self.periods:,} less; null where {place} is below {self.periods:,}, or a key is null"
+        )
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        table, key = self.tie_key()
+        yield Freedom(
+            Cause.TIES,
+            f"Rows of {name_of(names, table)} are not proven to be unique in {listed(map(quoted, key))}: "
+            f"the prover could pick {quoted(self.into)} among tied rows.",
+        )
+
+    def tie_key(self) -> tuple[str, Collection[str]]:
+        """The circuit does not check that `place` numbers the rows of a key."""
+        return self.inputs[0], (*self.by, self.place)
+
+    def unique_keys(self, known: KeysOf) -> Iterable[Collection[str]]:
+        return [key for key in known(self.inputs[0]) if self.into not in key]
+
+    def sides(self, source: Source, output: Source) -> tuple[SourceColumn, SourceColumn]:
+        theirs, ours = source.column(self.column), output.column(self.into)
+        common_units([ours, theirs])
+        if not ours.nullable:
+            raise StatementError(
+                f"Column {ours.name!r} is not nullable, but rows with no row to shift from must be null."
+            )
+        if self.into in (*self.by, self.place):
+            raise StatementError("The output column cannot be a group key or the position column.")
+        return theirs, ours
+
+    def _keys(self, output: Source) -> list[SourceColumn]:
+        """Key columns, and last the places."""
+        columns = distinct(output, [*self.by, self.place])
+        if columns[-1].type.kind != "int":
+            raise StatementError(f"The position column {self.place!r} is not an integer column.")
+        return columns
+
+    def follow(self, builder: Builder, theirs: SourceColumn, ours: SourceColumn) -> None:
+        output = ours.source
+        keys = self._keys(output)
+        place, rows = builder.column(keys[-1]), cache(partial(Rows, keys, self.periods))
+        far = builder.bit(output, "far", lambda: rows().far)
+        there = builder.both(present(builder, keys), far)
+        # Numbers of rows, which are fewer than the table has.
+        width = max(output.extent.rows, self.periods).bit_length()
+        beyond = place - self.periods
+        builder.nonnegative(output, far * beyond + builder.negated(far) * (-1 - beyond), width)
+
+        family = builder.family()
+        value, taken = builder.fingerprints([[ours], [theirs]], family.alpha)
+        null = builder.powers(family.alpha, len(ours.parts) + 1)[-1]
+        builder.require(output, builder.negated(there) * (value - null))
+        free = builder.powers(family.alpha, max(len(ours.parts), 2) + 2)[-1]
+        row = builder.fingerprint(keys, family.alpha)
+        (power,) = builder.powers_after(keys[:-1], family.alpha, 1)
+        family.left(output, value + free * (row - power * self.periods), there)
+        family.among(output, taken + free * row, "taken", lambda: rows().taken)
+
+    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
+        rows = Rows(self._keys(ours.source), self.periods)
+        before, after = hash_rows([[theirs], [ours]])
+        return np.where(rows.there, ~rows.found | (before[rows.before] != after), present_of(ours))
+
+
+class Rows:
+    """The rows that are some places before others.
+
+    Args:
+        keys: key columns, and last the places.
+    """
+
+    def __init__(self, keys: Sequence[SourceColumn], periods: int) -> None:
+        (hashes,) = hash_rows([keys[:-1]])
+        place: npt.NDArray[np.int64] = cells_of(keys[-1]).astype(np.int64)
+        self.far: Mask = place >= periods
+        self.there: Mask = active(keys) & self.far
+        self._rows: Words = hashes + words(place) * _ODD
+        self._looked_up: Words = hashes + words(place - periods) * _ODD
+
+    @property
+    def before(self) -> Places:
+        """The row that each takes its value from; any where there is none."""
+        return places(self._rows, self._looked_up)
+
+    @property
+    def found(self) -> Mask:
+        """Whether it is there."""
+        found: Mask = self._rows[self.before] == self._looked_up
+        return found
+
+    @property
+    def taken(self) -> npt.NDArray[np.int64]:
+        """How often each row's value is taken."""
+        return occurrences(self._rows, self._looked_up[self.there])

@@ -1,0 +1,310 @@
+"""Window functions over a whole table: shifts, differences, running and rolling sums, and fills from
+neighbouring rows.
+
+Rows are compared together with their row numbers, so a value of row m meets one of row m + k. A running sum
+is the previous row's result plus the row's own value; a rolling sum is the difference of two running sums.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Annotated, Any, ClassVar, Self
+
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.expressions.columns import check_numeric
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
+from zkp_nb.circuits.expressions.values import marked, numbers, present_of
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
+from zkp_nb.circuits.rows.concat import row_tag
+from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import RowOrder
+from zkp_nb.circuits.wording import count_of, quoted
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.encoding import Cells, wide_from_ints
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.legacy.columns.one_column import OneColumn
+from zkp_nb.util.arrays import np, npt
+
+MAX_PERIODS = 2**24
+
+
+@register
+class Shift(OneColumn):
+    """The value of the row `periods` before (after, where negative); null where there is no such row.
+
+    Attributes:
+        periods: how many rows, not 0.
+        difference: the row's own value minus that one, in place of that one.
+    """
+
+    kind: ClassVar[str] = "shift"
+    row_order = RowOrder.READ
+
+    periods: Annotated[int, Field(ge=-MAX_PERIODS, le=MAX_PERIODS)]
+    difference: bool
+
+    @model_validator(mode="after")
+    def _shifts(self) -> Self:
+        if self.periods == 0:
+            raise StatementError("A shift by 0 rows cannot be proven.")
+        return self
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        value = tables[self.inputs[0]][self.column]
+        return {self.into: value + value if self.difference else value}
+
+    def rule(self, names: Mapping[str, str]) -> str:
+        rows = count_of(abs(self.periods), "row")
+        other = f"{quoted(self.column)} of {rows} {'before' if self.periods > 0 else 'after'}"
+        return f"{quoted(self.column)} minus {other}" if self.difference else other
+
+    def sides(self, source: Source, output: Source) -> tuple[SourceColumn, SourceColumn]:
+        theirs, ours = source.column(self.column), output.column(self.into)
+        if self.difference:
+            theirs = as_lengths(theirs)
+        if abs(self.periods) >= source.extent.rows:
+            raise StatementError(
+                f"`{source.record.name}` has {count_of(source.extent.rows, 'row')}, too few to be shifted that far."
+            )
+        if not ours.nullable:
+            raise StatementError(
+                f"Column {ours.name!r} is not nullable, but rows with no row to take a value from must be null."
+            )
+        if self.difference:
+            whole(theirs)
+        common_units([ours, theirs], 1 + self.difference)
+        return theirs, ours
+
+    def follow(self, builder: Builder, theirs: SourceColumn, ours: SourceColumn) -> None:
+        family = builder.family()
+        value, other = builder.fingerprints([[ours], [theirs]], family.alpha)
+        powers = builder.powers(family.alpha, len(ours.parts) + 1)
+        rows, far = theirs.source.extent.rows, abs(self.periods)
+        if self.periods > 0:
+            there = builder.negated(builder.first(ours.source, far))
+            taken, before, after = builder.first(theirs.source, rows - far), 0, far
+        else:
+            there = builder.first(ours.source, rows - far)
+            taken, before, after = builder.negated(builder.first(theirs.source, far)), far, 0
+        left = value
+        if self.difference:
+            # d = x - x': both sides in x', of which the companion is 0.
+            units = common_units([ours, theirs])
+            left = builder.column(theirs) * units[1] - builder.column(ours) * units[0]
+            builder.require(ours.source, there * builder.null(ours))
+        family.left(ours.source, left + row_tag(builder, ours.source, before), there)
+        family.right(theirs.source, other + row_tag(builder, theirs.source, after), taken)
+        # Elsewhere it is null, and its cells 0.
+        builder.require(ours.source, builder.negated(there) * (value - powers[-1]))
+
+    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
+        rows, far = theirs.source.extent.rows, self.periods
+        here = slice(far, None) if far > 0 else slice(None, rows + far)
+        there = slice(None, rows - far) if far > 0 else slice(-far, None)
+        wrong: Mask = np.ones(rows, np.bool_)
+        if self.difference:
+            left, right = common_units([ours, theirs])
+            x, d = numbers(theirs, right, 2), numbers(ours, left)
+            wrong[here] = (x[here] - x[there] != d[here]) | ~present_of(ours)[here]
+        else:
+            before, after = hash_rows([[theirs], [ours]])
+            wrong[here] = before[there] != after[here]
+        gap = np.ones(rows, np.bool_)
+        gap[here] = False
+        wrong[gap] = present_of(ours)[gap]
+        return wrong
+
+
+@register
+class RunningSum(OneColumn):
+    """The sum of the row's own value and those of rows before.
+
+    Attributes:
+        window: of that many rows; None is of all from the first on.
+        whole: rows with fewer before them are null, as by default in pandas; else they have the sum of what there is.
+    """
+
+    kind: ClassVar[str] = "running-sum"
+    row_order = RowOrder.READ
+
+    window: Annotated[int, Field(ge=1, le=MAX_PERIODS)] | None
+    whole: bool
+
+    @model_validator(mode="after")
+    def _of_a_window(self) -> Self:
+        if self.window is None and self.whole:
+            raise StatementError("Complete windows are required, but no window size is given.")
+        return self
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        source = tables[self.inputs[0]]
+        return {self.into: source[self.column].summed(source.rows)}
+
+    def rule(self, names: Mapping[str, str]) -> str:
+        column = quoted(self.column)
+        if self.window is None:
+            return f"the sum of {column} of all rows up to this one"
+        last = f"the sum of {column} of the last {count_of(self.window, 'row')}"
+        return f"{last}, null where there are fewer" if self.whole else f"{last}, or of as many as there are"
+
+    def sides(self, source: Source, output: Source) -> tuple[SourceColumn, SourceColumn]:
+        theirs, ours = as_counted(source.column(self.column)), output.column(self.into)
+        whole(theirs)
+        whole(ours, nulls=True)
+        if self.whole and not ours.nullable:
+            raise StatementError(
+                f"Column {ours.name!r} is not nullable, but the sums of incomplete windows must be null."
+            )
+        common_units([ours, theirs], source.extent.rows)
+        if self.window is not None and self.window > source.extent.rows:
+            raise StatementError(
+                f"`{source.record.name}` has {count_of(source.extent.rows, 'row')}, fewer than the window."
+            )
+        return theirs, ours
+
+    def follow(self, builder: Builder, theirs: SourceColumn, ours: SourceColumn) -> None:
+        source, rows = theirs.source, theirs.source.extent.rows
+        left, right = common_units([ours, theirs])
+        x, total = builder.column(theirs) * right, builder.column(ours) * left
+        running = total
+        if self.window is not None:
+            running = builder.aux(source, "running", lambda: _cells(np.cumsum(numbers(theirs, right, rows))))
+        builder.require(source, builder.first(source, 1) * (running - x))
+        if rows > 1:
+            meet(builder, source, running, running - x, 1)
+        if self.window is None:
+            self._never_null(builder, ours)
+            return
+        window, gap = self.window, self.window - 1 if self.whole else 0
+        if window < rows:
+            meet(builder, source, running, running - total, window)
+        missing = builder.first(source, gap)
+        builder.require(source, (builder.first(source, window) - missing) * (total - running))
+        if gap:
+            builder.require(source, builder.column(ours, "null") - missing)
+            builder.require(source, missing * total)
+        else:
+            self._never_null(builder, ours)
+
+    @staticmethod
+    def _never_null(builder: Builder, ours: SourceColumn) -> None:
+        if ours.nullable:
+            builder.require(ours.source, builder.column(ours, "null"))
+
+    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
+        left, right = common_units([ours, theirs])
+        sums = np.cumsum(numbers(theirs, right, theirs.source.extent.rows))
+        if self.window is not None and self.window < len(sums):
+            sums = np.concatenate((sums[: self.window], sums[self.window :] - sums[: -self.window]))
+        gap = self.window - 1 if self.whole and self.window else 0
+        present = marked(len(sums), slice(gap, None))
+        differs = (sums != numbers(ours, left)).astype(np.bool_)
+        wrong: Mask = (present & differs) | (present != present_of(ours))
+        return wrong
+
+
+@register
+class FillAlong(OneColumn):
+    """The row's own value; where that is null, the last one before it, or the next one after it.
+
+    Attributes:
+        forward: values go on to the rows after them; else to those before. Where there is none to come, it stays null.
+    """
+
+    kind: ClassVar[str] = "fill-along"
+    row_order = RowOrder.READ
+    commutes_with_rounding = True
+
+    forward: bool
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        return {self.into: tables[self.inputs[0]][self.column]}
+
+    def rule(self, names: Mapping[str, str]) -> str:
+        other = "last one before" if self.forward else "next one after"
+        return f"{quoted(self.column)}, or where that is null the {other} it"
+
+    def sides(self, source: Source, output: Source) -> tuple[SourceColumn, SourceColumn]:
+        theirs, ours = source.column(self.column), output.column(self.into)
+        if not theirs.nullable:
+            raise StatementError(f"Column {theirs.name!r} has no nulls to fill.")
+        common_units([ours, theirs])
+        return theirs, ours
+
+    def follow(self, builder: Builder, theirs: SourceColumn, ours: SourceColumn) -> None:
+        source, rows = ours.source, ours.source.extent.rows
+        family = builder.family()
+        value, own = builder.fingerprints([[ours], [theirs]], family.alpha)
+        powers = builder.powers(family.alpha, len(ours.parts) + 1)
+        null = builder.null(theirs)
+        builder.require(source, builder.negated(null) * (value - own))
+        # The row that has no neighbour to take a value from.
+        end = builder.first(source, 1) if self.forward else builder.negated(builder.first(source, rows - 1))
+        builder.require(source, builder.both(null, end) * (value - powers[-1]))
+        # Any other null row holds what its neighbour does, which may have taken it from the next one.
+        given = builder.bit(source, "given", lambda: _given(~present_of(theirs), forward=self.forward))
+        taken = builder.both(null, builder.negated(end))
+        family.left(source, value + row_tag(builder, source, int(not self.forward)), taken)
+        family.right(source, value + row_tag(builder, source, int(self.forward)), given)
+
+    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
+        before, after = hash_rows([[theirs], [ours]])
+        places, there = nearest(present_of(theirs), forward=self.forward)
+        return np.where(there, before[places] != after, present_of(ours))
+
+
+def meet(builder: Builder, source: Source, before: Expr, after: Expr, far: int) -> None:
+    """`after` of each row is `before` of the row that far before it."""
+    family = builder.family()
+    rows = source.extent.rows
+    family.left(source, before + row_tag(builder, source, far), builder.first(source, rows - far))
+    family.right(source, after + row_tag(builder, source, 0), builder.negated(builder.first(source, far)))
+
+
+def nearest(present: Mask, *, forward: bool) -> tuple[npt.NDArray[np.int64], Mask]:
+    """For each row the last one up to it that has a value (the first one from it on), and whether there is one."""
+    rows = np.arange(len(present))
+    if forward:
+        places = np.maximum.accumulate(np.where(present, rows, -1))
+    else:
+        places = np.minimum.accumulate(np.where(present, rows, len(present))[::-1])[::-1]
+    there: Mask = (places >= 0) & (places < len(present))
+    return np.where(there, places, 0), there
+
+
+def _given(null: Mask, *, forward: bool) -> Mask:
+    """The rows whose neighbour takes their value."""
+    return np.append(null[1:], False) if forward else np.insert(null[:-1], 0, False)
+
+
+def as_lengths(column: SourceColumn) -> SourceColumn:
+    """Times as offsets from the earliest time, so that their differences are durations."""
+    if column.type.kind != "timestamp":
+        return column
+    return replace(column, type=ColumnType("duration", unit=column.type.unit))
+
+
+def as_counted(column: SourceColumn) -> SourceColumn:
+    """Flags as the numbers 0 and 1, so that their sum says how many are true."""
+    return replace(column, type=ColumnType.integer(8)) if column.type.kind == "bool" else column
+
+
+def whole(column: SourceColumn, *, nulls: bool = False) -> None:
+    """Refuses a column that has no sums, or nulls."""
+    check_numeric(column)
+    if column.type.kind == "bool":
+        raise StatementError(f"Column {column.name!r} is bool.", todo="Make it a number first.")
+    if column.nullable and not nulls:
+        raise StatementError(
+            f"Column {column.name!r} has nulls, or can have them.",
+            todo="Fill them in a step before, or declare the column without nulls.",
+        )
+
+
+def _cells(numbers: npt.NDArray[Any]) -> Cells:
+    return wide_from_ints(numbers.tolist()) if numbers.dtype == object else numbers
