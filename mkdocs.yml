@@ -80,9 +80,10 @@ nav:
       - The ledger: ledger.md
       - Security: security.md
   - Reference:
+      - Supported operations: supported.md
       - Statement catalogue: catalogue.md
       - Claims: reference/claims.md
-      - Supported operations: reference/operations.md
+      - Tested examples: reference/operations.md
       - Tables and types: tables.md
       - Large tables: large-tables.md
       - Reading files: files.md

@@ -75,9 +75,9 @@ def _operations() -> str:
             for name in (each.attr for each in calls if isinstance(each, ast.Attribute)):
                 examples[name] = min(examples.get(name, cell), cell, key=len)
     parts = [
-        "# Supported operations",
+        "# Tested examples",
         "The test suite proves each example exactly. Many more spellings work; "
-        "[Notebooks](../notebook.md#where-the-statement-comes-from) says what happens to those that do not.",
+        "[Supported operations](../supported.md) has the overview, and says what happens to those that do not.",
     ]
     for library, examples in found.items():
         rows = (f"| `{name}` | `{'; '.join(cell.splitlines())}` |" for name, cell in sorted(examples.items()))
