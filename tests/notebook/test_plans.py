@@ -1,4 +1,4 @@
-"""Queries that no chain of catalogue statements proves are proven as one plan."""
+"""Queries that have several operations are proven as one plan."""
 
 from __future__ import annotations
 

@@ -101,6 +101,11 @@ def test_the_parent_is_found_behind_others(project):
     assert kind(project, DEAR, [TWICE, BIG], [*others, A]) == "plan"
 
 
+def test_a_join_that_drops_columns_needs_no_hint(project):
+    weights = pd.DataFrame({"k": [1, 2, 3, 4], "w": [11, 22, 33, 44]})
+    assert kind(project, A.merge(weights, on="k")[["k", "n", "w"]], parents=[A, weights]) == "left-join"
+
+
 def test_flags_of_several_columns_need_no_hint(project):
     assert kind(project, pd.get_dummies(SEVERAL), parents=[SEVERAL]) == "plan"
 

@@ -64,7 +64,7 @@ def strongest(subject: BoundTable, hints: Sequence[Claim] = ()) -> Statement | N
         best = _best([best, side_by_side(subject)])
     if best is None or best.strength > Concat.strength:
         best = _best([best, _concatenated(subject)])
-    return best
+    return best or _best([*_joined(subject, None, reduced=True)])
 
 
 def _best(found: Sequence[Statement | None]) -> Statement | None:
@@ -136,12 +136,14 @@ def _nulls(subject: BoundTable, name: str) -> bool:
     return null is not None and bool(null.any())
 
 
-def _joined(child: BoundTable, best: Statement | None) -> Iterator[Statement | None]:
-    """Joins of two parents, on the columns that both have."""
+def _joined(
+    child: BoundTable, best: Statement | None, *, reduced: bool = False
+) -> Iterator[Statement | None]:
+    """Joins of two parents, on the columns that both have. A `reduced` one lacks columns of the left parent."""
     if child.commit is None:
         return
     selected = best.inputs if best is not None and best.kind == "rows-of" else ()
-    for left, right, on in islice(_pairs(child, selected), MAX_JOINED):
+    for left, right, on in islice(_pairs(child, selected, reduced=reduced), MAX_JOINED):
         from zkp_nb.proving.statements.joining import state_many_join, state_semi_join
 
         if set(child.table.names) <= set(left.table.names):
@@ -168,7 +170,7 @@ def _joined(child: BoundTable, best: Statement | None) -> Iterator[Statement | N
 
 
 def _pairs(
-    child: BoundTable, selected: Sequence[str]
+    child: BoundTable, selected: Sequence[str], *, reduced: bool
 ) -> Iterator[tuple[BoundTable, BoundTable, tuple[str, ...]]]:
     """Parents that may have been joined, by their names and rows alone, and their keys.
 
@@ -185,7 +187,7 @@ def _pairs(
         selection = {*names} <= {*ours}
         missing = set() if selection else {*ours} - {column for column, _ in taken.values()}
         on = tuple(name for name in ours if name in theirs and name in names)
-        return [on] if on and not missing else []
+        return [on] if on and bool(missing) == reduced else []
 
     for left in child.parents:
         chosen = left.dataset_id in selected and child.table.n_rows <= left.table.n_rows

@@ -41,7 +41,7 @@ _OPERATORS: Final[dict[str, Callable[..., Any]]] = {
 
 
 def prefers_operator(readings: Sequence[Result | Plan], rows: int, *, is_filter: bool) -> bool:
-    """The cost rule: a filter at any size, and any other single operation on a large table unless it sorts.
+    """The cost rule: a filter at any size, and any other single operation on a large table unless it orders rows.
 
     The search then finds the operator from the data. If it finds no exact one, the plan is proven.
 
@@ -84,7 +84,7 @@ def filter_of(reading: Result | Plan, is_written: Callable[[str], bool]) -> Clai
 
 
 def _is_sorted(result: Result) -> bool:
-    """Whether the code orders the rows by values, other than by the keys of groups."""
+    """Whether the code defines a row order other than that of an input or of the keys of groups."""
     operators = [*operators_of(result.plan)]
     natural = {scan.position for scan in operators if isinstance(scan, Scan)}
     natural |= {key.name for step in operators if isinstance(step, Aggregate) for key in step.keys}

@@ -430,7 +430,7 @@ class Project:
 
         Args:
             frame: committed first if it is new.
-            claims: if empty, the strongest statement or chain of statements that links the frame to a parent is proven.
+            claims: if empty, the strongest statement that links the frame to a parent is proven.
                 If there is none, the change is logged as asserted. A frame without parents is proven to conform to its
                 schema.
             name: the public name of the dataset, if this call commits it.
@@ -439,7 +439,8 @@ class Project:
             chosen: ids of the parents that rows and columns are known to be selected from, or a function that
                 returns them; by default those in `parents`, or those that the code selects from. For any other
                 parent, a selection is proven only if the match is unlikely to be a coincidence.
-            hints: claims to try in the search; each is checked against the data.
+            hints: claims to try; each is checked against the data. Filters and claims that compute columns row by row
+                are composed into one plan, in their order or in reverse.
             code: the code that produced the frame. For an asserted change, the vault keeps it and the log gets it with
                 literals masked.
             written: the literals in that code; by default the constants of the hints. Other constants are published

@@ -122,7 +122,8 @@ class Step:
         is_named = code.prefers_operator(hinted=bool(self._hints)) if code else bool(self._hints)
         if is_named and subject.parents and subject.table.n_rows:
             statement = search().statement
-            if statement and self._is_exact(statement):
+            # A join that also drops columns is two operations, and their plan proves the row order too.
+            if statement and self._is_exact(statement) and not getattr(statement.claimed, "reduced", False):
                 return self._recorder.prove(statement, self._progress)
 
         # 2. The plan of the code.
