@@ -41,12 +41,17 @@ run_job() { # job
 
 # -- Programs -------------------------------------------------------------------------------------------------------------
 
+apt_install() ( # Debian packages; lanes take turns
+    flock 9
+    apt-get update -qq
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null 9>&-
+) 9>"${TMPDIR:-/tmp}/zkp-nb-apt.lock"
+
 need() { # program, Debian packages; installs them where this may
     local program=$1
     shift
     if ! command -v "$program" >/dev/null && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-        apt-get update -qq
-        DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null
+        apt_install "$@"
     fi
     command -v "$program" >/dev/null || fail "$program is missing. On Debian: apt-get install $*"
 }

@@ -28,7 +28,9 @@ def test_a_job_is_run_and_covers_files_that_exist(job: Path) -> None:
     covered = " ".join(re.findall(r"^# covers: (.*)", job.read_text("utf-8"), re.M)).split()
     assert covered
     assert [path for path in covered if not path.startswith(":!") and not (ROOT / path).exists()] == []
-    callers = "".join((ROOT / ".ci" / name).read_text("utf-8") for name in ("run", "core"))
+    callers = "".join(
+        (ROOT / ".ci" / name).read_text("utf-8") for name in ("run", "core", "packages", "services")
+    )
     assert re.search(rf"^run_job {job.name}\b", callers, re.M)
 
 
