@@ -231,21 +231,23 @@ def test_receipts_are_redone_after_a_change_of_setup(
     loans.to_csv("loans.csv", index=False)
     loans[loans.age >= 18].to_csv("adults.csv", index=False)
     loans[loans.age < 18].to_csv("minors.csv", index=False)
+    loans.assign(age=loans.age.clip(18, 30)).to_csv("capped.csv", index=False)
     assert run(["ceremony", "use", "dev"]) == 0
     assert run(["commit", "loans.csv", "--scale", "rate=2"]) == 0
     assert run(["prove", "adults.csv", "--from", "loans.csv", "--where", "age >= 18"]) == 0
     assert run(["prove", "adults.csv", "--claim", 'mean("rate")', "--claim", 'unique("id")']) == 0
     assert run(["prove", "minors.csv", "--from", "loans.csv", "--where", "age < 18"]) == 0
+    assert run(["prove", "capped.csv", "--from", "loans.csv", "--claim", 'clip("age", 18, 30)']) == 0
     assert run(["audit", "."]) == 1
     capsys.readouterr()
 
     assert run(["ceremony", "use", str(world.file)]) == 0
-    assert "`loans`, `adults` and `minors` are under another setup" in capsys.readouterr().out
+    assert "`loans`, `adults`, `minors` and `capped` are under another setup" in capsys.readouterr().out
     assert run(["setup", "redo", "adults.csv", "loans.csv"]) == 1
     said = capsys.readouterr()
     assert said.err.count("the trusted setup has changed, so `loans` was committed again") == 1
     assert "Left, entry 5: `minors` is exactly" in said.out
-    assert run(["setup", "redo", "adults.csv", "loans.csv", "minors.csv"]) == 0
+    assert run(["setup", "redo", "adults.csv", "loans.csv", "minors.csv", "capped.csv"]) == 0
     old = {verify(each).sentence for each in Path().glob("*.zkp") if each.is_file()}
     assert {verify(each).sentence for each in Path("redone").iterdir()} == old
     assert run(["audit", "redone"]) == 0

@@ -9,17 +9,19 @@ import re
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from pydantic_core import from_json
 
 from zkp_nb.circuits.naming import fenced
-from zkp_nb.circuits.statement import parse
+from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import ProofRejected, StatementError, TableError
 from zkp_nb.formats.records import DatasetRecord, ProofEntry, canonical_json
 from zkp_nb.ledger.log import UnknownDataset
-from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim, resolved
 from zkp_nb.table import ColumnType, from_frame
 from zkp_nb.util.text import printable
 from zkp_nb.verification.openings import typed
@@ -126,16 +128,41 @@ def _commit(project: Project, record: DatasetRecord, frame: object, progress: Pr
 def _prove(
     project: Project, entry: ProofEntry, new: Mapping[str, tuple[Dataset, object]], progress: Progress | None
 ) -> Receipt | None:
-    """The same statement about the new ids; None if it names a table that is missing, such as a witness table."""
+    """The same statement about the new ids; None if it names a table that is missing.
+
+    Only a plan can make its witness tables again.
+    """
     named = entry.named()
-    if not all(each in new for ids in named.values() for each in ids):
+    of_plans = {table for part in parse(entry.statement).parts if part.is_plan for table in part.witnesses}
+    if not {table for tables in named.values() for table in tables} - of_plans <= new.keys():
         return None
     text = canonical_json(entry.statement).decode()
     text = re.sub("[0-9a-f]{64}", lambda found: new[found[0]][0].id if found[0] in new else found[0], text)
     dataset, frame = new[(named["outputs"] or named["inputs"])[0]]
+    new_datasets = {table.id: table for table, _ in new.values()}
     try:
-        statement = parse(from_json(text))
-        claim = Claim("the earlier statement", lambda _: statement)
-        return project.prove(frame, [claim], name=dataset.name, progress=progress)
+        claims = [
+            Claim("the earlier statement", partial(_restated, part, new_datasets))
+            for part in parse(from_json(text)).parts
+        ]
+        return project.prove(frame, claims, name=dataset.name, progress=progress)
     except StatementError:
         return None
+
+
+def _restated(statement: Statement, datasets: Mapping[str, Dataset], subject: BoundTable) -> Statement:
+    """The statement itself; for a plan, with new witness tables."""
+    if not statement.is_plan:
+        return statement
+    # Imported on first use: building the classes of plans takes time.
+    from zkp_nb.circuits.operations.operation import Operation
+    from zkp_nb.formats.plan.operators import tables_of
+    from zkp_nb.proving.statements.operations import state_operation
+    from zkp_nb.proving.statements.plans.statement import state_plan
+
+    inputs = [resolved(subject, datasets[table]) for table in statement.inputs]
+    output = replace(resolved(subject, datasets[statement.outputs[0]]), commit=subject.commit)
+    if isinstance(statement.claimed, Operation):
+        return state_operation(statement.claimed, inputs, output)
+    plan = dict(statement)["plan"]
+    return state_plan(plan, dict(zip(tables_of(plan), inputs, strict=True)), output)
