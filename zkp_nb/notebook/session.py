@@ -22,11 +22,11 @@ from typing import TYPE_CHECKING, Final, Literal
 from zkp_nb._registration import register_accessors
 from zkp_nb.circuits.rows.subsets import MAX_SPLIT
 from zkp_nb.errors import ParentMissing, StatementError, TableError, interrupted
+from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.notebook.code.ancestry import Ancestry
 from zkp_nb.notebook.code.lineage import (
     globals_read,
     loop_variables,
-    statements_of,
     written_by,
 )
 from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written

@@ -254,7 +254,7 @@ def legacy_needs(file: ReceiptFile) -> Iterator[tuple[Statement, str]]:
     for entry in (entry for entry in file.entries if isinstance(entry, ProofEntry)):
         whole = parse(entry.statement)
         # These proofs serve all claims of the entry.
-        type_proofs = (proof for proven in (entry, *entry.parts) for proof in proven.type_proofs)
+        type_proofs = [*entry.type_proofs, *(proof for part in entry.parts for proof in part.type_proofs)]
         shared = [part for proven in (*entry.parts, *type_proofs) for part in parse(proven.statement).parts]
         assumes = entry.version == 1 and coverage(entry, whole, records).assumed
         for step in whole.parts:

@@ -17,7 +17,6 @@ from zkp_nb.circuits.joins.left import LeftJoin, Taken
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.claim import Claim
-from zkp_nb.proving.statements.joins.left import state_looked_up
 from zkp_nb.table import Column, Part, Table
 
 from ..forging import claimed, forged, witness_of
@@ -70,23 +69,6 @@ def test_an_inner_join() -> None:
     assert case.sentence.endswith("of the row that has its key, and no other rows.")
     assert case.holds()
     assert joined("inner", MATCHED).sizes == [768, 704]
-
-
-def test_one_column_is_looked_up_under_another_name() -> None:
-    left, right = committed(LEFT, "left"), committed(RIGHT, "right")
-    found = LEFT.k.map(RIGHT.set_index("k").w)
-
-    def looked_up(weight: object) -> Case:
-        child = committed(LEFT.assign(weight=weight), "out", [left])
-        claim = Claim("", lambda child: state_looked_up(left, right, child, ["k"], ["k"], "w", "weight"))
-        return Case(claim, child, right)
-
-    case = looked_up(found)
-    assert case.sentence.endswith("with weight = w of the row that has its key, nulls where there is none.")
-    assert case.holds()
-    assert forged(case, (parts(case)[2], "weight", "value", 0, 200))
-    with pytest.raises(StatementFalse, match="1 row of `out` does not hold what `right` has"):
-        looked_up(found.fillna(7).where(LEFT.k != 6))
 
 
 def test_keys_of_text_nulls_and_other_names() -> None:

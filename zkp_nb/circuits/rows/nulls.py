@@ -1,4 +1,4 @@
-"""Null handling: dropping rows that have nulls, or filling nulls with constants."""
+"""Dropping the rows that have nulls."""
 
 from __future__ import annotations
 

@@ -279,6 +279,6 @@ def _windowed(text: str, kind: str, into: str, **parameters: object) -> Claim:
         from zkp_nb.circuits.operations.operation import operation_class
         from zkp_nb.proving.statements.operations import state_operation
 
-        return state_operation(operation_class(kind)(**parameters, into=into), [parent], child)
+        return state_operation(operation_class(kind)(**parameters | {"into": into}), [parent], child)
 
     return Claim(text, of_a_parent(state), changes=(into,))

@@ -62,7 +62,7 @@ def filter_of(reading: Result | Plan, is_written: Callable[[str], bool]) -> Clai
     if isinstance(reading, Result):
         if _is_sorted(reading):
             return None
-        reading, columns = reading.plan, reading.columns
+        columns, reading = reading.columns, reading.plan
     filters: list[Filter] = []
     while all(
         isinstance(column.expr, Opaque) or column.expr == Column(name=column.name) for column in columns

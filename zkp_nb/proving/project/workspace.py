@@ -176,5 +176,5 @@ class Workspace:
             resolve=self.subject_of,
             commit=lambda table, name: uncommitted(table, name, alone),
         )
-        found = [claim.state(subject) for claim in claims] or [strongest(subject, hints)]
+        found = (claim.state(subject) for claim in claims) if claims else [strongest(subject, hints)]
         return [part for statement in found if statement for part in statement.parts]

@@ -69,22 +69,6 @@ def _needed(tables: JoinTables, cls: type[LeftJoin] | type[InnerJoin], rows: int
     return {} if matched.all() else {"keys": keys_of(tables, ~matched, extended=cls is LeftJoin)}
 
 
-def state_looked_up(
-    parent: BoundTable,
-    other: BoundTable,
-    child: BoundTable,
-    on: Sequence[str],
-    other_on: Sequence[str],
-    column: str,
-    into: str,
-) -> Join:
-    """States that the child is the parent with one column of another table, under any name. Raises as `state_join`."""
-    left = tuple(Taken(name=name, column=name) for name in child.table.names if name != into)
-    needed = partial(_needed, cls=LeftJoin, rows=child.table.n_rows)
-    right = (Taken(name=into, column=column),)
-    return _state_columns(LeftJoin, parent, other, child, on, other_on, needed, left, right)
-
-
 def state_by_names(
     cls: Callable[..., Join],
     left: BoundTable,

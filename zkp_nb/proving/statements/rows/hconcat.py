@@ -33,9 +33,8 @@ def state_side_by_side(parents: Sequence[BoundTable], child: BoundTable) -> Side
         )
         found = min(same, key=lambda each: each.column != each.into, default=None)
         # Numbers may have been rounded otherwise before they were committed.
-        if found is None or not np.array_equal(
-            *hash_rows([[sources[found.input].column(found.column)], [column]])
-        ):
+        hashes = [] if found is None else hash_rows([[sources[found.input].column(found.column)], [column]])
+        if found is None or not np.array_equal(hashes[0], hashes[1]):
             raise StatementFalse(
                 f"Column {column.name!r} of `{child.name}` is no column of "
                 f"{listed((f'`{each.name}`' for each in parents), 'or')}, row by row.",
