@@ -13,6 +13,7 @@ from zkp_nb.proving.bound_table import BoundTable
 
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.expressions import Expr
+    from zkp_nb.proving.planner.composition import Composition
 
 Keys = str | Sequence[str]
 """One column name, or several."""
@@ -30,6 +31,7 @@ class Claim:
         formulas: the formulas of calculated columns, by name; the search tries them.
         changes: the only columns that the operation sets.
         sets: gives the columns that it sets in each row, as expressions of the parent's; hints compose by it.
+        extends: appends an operation that is not row by row to the plan of earlier hints.
         publishes: a model that it discloses, as text.
         model: what that model predicts, which may be proven of other tables from then on.
         others: frames other than the parents that supply columns; those columns keep their types.
@@ -46,6 +48,7 @@ class Claim:
     model: Expr | None = None
     others: tuple[object, ...] = ()
     sql: tuple[str, tuple[str, ...]] | None = None
+    extends: Callable[[Composition], Composition] | None = None
 
     def state(self, subject: BoundTable) -> Statement:
         """The statement, with its results computed from the data.

@@ -15,12 +15,14 @@ A = pd.DataFrame(
         "v": [1.5, None, 2.5, 3.0, 3.0, 9.0],
         "n": [10, 20, 30, 40, 50, 60],
         "s": ["a", "b", "c", None, None, "a"],
+        "paid": [True, False, False, True, True, False],
     }
 )
 BIG = claims.filter("n > 20")
 TWICE = claims.derive("t", "n * 2")
 FILLED = claims.fill_nulls(v=0)
 DEAR = A[A.n > 20].assign(t=lambda d: d.n * 2)
+R = pd.DataFrame({"k": [1, 2, 3, 9], "w": [10, 20, 30, 90]})
 SEVERAL = pd.DataFrame(
     {"id": range(40), "shop": ["east", "west"] * 20, "paid": ["card"] * 25 + ["cash"] * 15}
 )
@@ -74,6 +76,46 @@ def test_one_operation_keeps_its_kind(project, frame, hints, expected):
             A.assign(t=A.s.map({"a": 1}).fillna(0)),
             [claims.derive("t", "s"), claims.replace("t", {"a": 1}, others="null"), claims.fill_nulls(t=0)],
         ),
+        (A[A.n > 20].groupby("k").n.sum().reset_index(), [BIG]),
+        (A[A.n > 20].groupby("s").n.agg(["max", "size"]).reset_index(), [BIG]),
+        (
+            A[A.n > 10].groupby("k").agg(mean_n=("n", "mean"), total=("v", "sum"), rows=("n", "size")),
+            [claims.filter("n > 10")],
+        ),
+        (A.assign(t=A.n * 2).groupby("k").t.sum().reset_index(), [TWICE]),
+        (
+            A.assign(t=(A.n / 3).round()).groupby("k").t.sum().reset_index(),
+            [claims.scaled("n", divide=3, into="t")],
+        ),
+        (
+            A[A.n > 20].groupby("k").n.quantile(0.25).reset_index(),
+            [BIG, claims.grouped("k", n=("n", 0.25))],
+        ),
+        (
+            A.assign(r=A.groupby("s").n.rank(method="first")).query("r <= 1"),
+            [claims.filter("r <= 1"), claims.rank("n", into="r", method="first", within="s")],
+        ),
+        (A[A.n > 20].assign(t=lambda d: d.n.cumsum()), [BIG, claims.running_sum("n", into="t")]),
+        (A.assign(t=A.n.shift(-2).fillna(0)), [claims.lag("n", -2, into="t"), claims.fill_nulls(t=0)]),
+        (
+            A.assign(t=(A.n.rolling(2).sum() / 4).round(1)),
+            [claims.rolling_sum("n", 2, into="t"), claims.scaled("t", divide=4, digits=1)],
+        ),
+        (
+            A.assign(t=A.v.fillna(1).cumsum() > 9),
+            [
+                claims.derive("t", "v"),
+                claims.fill_nulls(t=1),
+                claims.running_sum("t"),
+                claims.cut("t", [None, 9, None], [False, True]),
+            ],
+        ),
+        (A.astype({"paid": int})[["s", "paid"]], [claims.cast("paid")]),
+        (A.astype({"paid": int})[["s", "paid"]], []),
+        (
+            A[A.n > 20].assign(t=lambda d: d.groupby("k").n.transform("sum")),
+            [BIG, claims.with_totals("k", t=("n", "sum"))],
+        ),
     ],
 )
 def test_hints_compose_into_one_plan(project, frame, hints):
@@ -89,6 +131,8 @@ def test_hints_compose_into_one_plan(project, frame, hints):
         (A[A.n > 30].assign(t=lambda d: d.n * 3), [TWICE, BIG]),
         (A.assign(v=A.v.fillna(1), n=A.n.clip(20, 40)), [FILLED, claims.clip("n", 20, 40)]),
         (A[A.n > 20].groupby("k").n.sum().reset_index(), [claims.filter("n > 30")]),
+        (A[A.n > 20].assign(t=lambda d: d.n.cumsum() + 1), [BIG, claims.running_sum("n", into="t")]),
+        (A.assign(paid=1 - A.paid)[["s", "paid"]], []),
         (A.groupby("s", dropna=False).n.sum().reset_index(), []),
     ],
 )
@@ -99,6 +143,37 @@ def test_wrong_hints_prove_nothing(project, frame, hints):
 def test_the_parent_is_found_behind_others(project):
     others = [pd.DataFrame({"k": range(at, 9 + at)}) for at in range(5)]
     assert kind(project, DEAR, [TWICE, BIG], [*others, A]) == "plan"
+
+
+@pytest.mark.parametrize(
+    ("frame", "hints", "expected"),
+    [
+        (A[A.n > 20].merge(R, on="k", how="left"), [BIG], "plan"),
+        (A[A.n > 20].merge(R, on="k"), [BIG], "plan"),
+        (A[A.n > 20].merge(R, on="k", how="outer"), [BIG], "plan"),
+        (A.merge(R[R.w > 10], on="k", how="left"), [claims.filter("w > 10")], "plan"),
+        (DEAR.merge(R, on="k", how="left"), [BIG, TWICE, claims.left_join(R, "k")], "plan"),
+        (A[A.n > 20].merge(R, on="k", how="left"), [claims.filter("n > 30")], "asserted"),
+    ],
+)
+def test_hints_before_a_join(project, frame, hints, expected):
+    assert kind(project, frame, hints, [R, A]) == expected
+
+
+def test_a_filter_before_a_group_by_is_one_entry_of_the_log(project):
+    base = project.commit(A, "base")
+    receipt = project.prove(A[A.n > 20].groupby("k").n.sum().reset_index(), parents=[base], hints=[BIG])
+    assert receipt.verify().exact
+    assert "n > 20" in receipt.sentence
+    assert [line.status for line in project.log()].count("proven") == 1
+
+
+def test_a_total_that_is_named_like_a_cell_stays_hidden(project):
+    people = A.assign(s=["Okafor", *A.s[1:]])
+    totals = people[people.n > 20].groupby("k").agg(Okafor=("n", "sum"))
+    receipt = project.prove(totals, name="out", parents=[people], hints=[BIG])
+    assert receipt.verify().exact
+    assert b"Okafor" not in receipt.to_bytes()
 
 
 def test_a_join_that_drops_columns_needs_no_hint(project):

@@ -157,7 +157,9 @@ def cast(*columns: str) -> Claim:
     from zkp_nb.proving.statements import computing
 
     state = of_a_parent(lambda parent, child: computing.state_cast(parent, child, columns))
-    return Claim(call("cast", *columns), state)
+    return Claim(
+        call("cast", *columns), state, sets=dict
+    )  # a plan copies a value into any type that holds it
 
 
 def absolute(column: str, *, into: str | None = None) -> Claim:

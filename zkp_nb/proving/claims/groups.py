@@ -41,7 +41,7 @@ def grouped(by: Keys, **totals: Total) -> Claim:
     """
     keys, aggregates = key(by), _aggregates(totals)
     state = of_a_parent(lambda parent, child: state_group_table(parent, child, keys, aggregates))
-    return Claim(call("grouped", by, **totals), state)
+    return Claim(call("grouped", by, **totals), state, extends=lambda rows: rows.grouped(keys, aggregates))
 
 
 def with_totals(by: Keys, **totals: Total) -> Claim:
@@ -67,7 +67,12 @@ def with_totals(by: Keys, **totals: Total) -> Claim:
 
         return state_with_totals(parent, child, keys, aggregates)
 
-    return Claim(call("with_totals", by, **totals), of_a_parent(state), changes=tuple(totals))
+    return Claim(
+        call("with_totals", by, **totals),
+        of_a_parent(state),
+        changes=tuple(totals),
+        extends=lambda rows: rows.with_totals(keys, aggregates),
+    )
 
 
 def _aggregates(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from typing import Literal
 
@@ -32,7 +33,7 @@ def left_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
         >>> out.zkp.prove(zkp.left_join(shops, "shop"), parents=df).status
         'proven'
     """
-    return _join("left_join", LeftJoin, right, on, right_on)
+    return _join("left_join", LeftJoin, "left", right, on, right_on)
 
 
 def inner_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
@@ -45,7 +46,7 @@ def inner_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
         >>> out.zkp.prove(zkp.inner_join(shops, "shop"), parents=df).status
         'proven'
     """
-    return _join("inner_join", InnerJoin, right, on, right_on)
+    return _join("inner_join", InnerJoin, "inner", right, on, right_on)
 
 
 def right_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
@@ -61,7 +62,7 @@ def right_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
         >>> out.zkp.prove(zkp.right_join(shops, "shop"), parents=df).status
         'proven'
     """
-    return _join("right_join", RightJoin, right, on, right_on)
+    return _join("right_join", RightJoin, "right", right, on, right_on)
 
 
 def outer_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
@@ -74,7 +75,7 @@ def outer_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
         >>> out.zkp.prove(zkp.outer_join(shops, "shop"), parents=df).status
         'proven'
     """
-    return _join("outer_join", OuterJoin, right, on, right_on)
+    return _join("outer_join", OuterJoin, "full", right, on, right_on)
 
 
 def asof_join(
@@ -203,16 +204,18 @@ def disjoint_keys(other: object, on: Keys, other_on: Keys | None = None) -> Clai
 def _join(
     name: str,
     cls: type[Join],
+    how: Literal["inner", "left", "right", "full"],
     right: object,
     on: Keys,
     right_on: Keys | None,
 ) -> Claim:
     ours, theirs = _keys(on, right_on)
-    return _with_parent(
+    claim = _with_parent(
         f"{name}(<frame>, {on!r})",
         right,
         lambda left, other, child: state_any_join(cls, left, other, child, ours, theirs),
     )
+    return replace(claim, extends=lambda rows: rows.joined(rows.scan(right), ours, theirs, how))
 
 
 def _semi_join(name: str, right: object, on: Keys, right_on: Keys | None, *, anti: bool) -> Claim:

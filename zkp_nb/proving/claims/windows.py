@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.windows.rank_order import Method
@@ -12,7 +12,8 @@ from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
 
 if TYPE_CHECKING:
-    from zkp_nb.circuits.operations.windows import Function
+    from zkp_nb.circuits.operations.windows import Function, Windowed
+    from zkp_nb.proving.planner.composition import Composition
 
 
 def lag(column: str, periods: int = 1, *, within: str | Sequence[str] = (), into: str | None = None) -> Claim:
@@ -274,11 +275,19 @@ def rolling_sum(column: str, window: int, *, partial: bool = False, into: str | 
 def _windowed(text: str, kind: str, into: str, **parameters: object) -> Claim:
     """The claim of an operation that sets one column."""
 
-    def state(parent: BoundTable, child: BoundTable) -> Statement:
+    def operation() -> Windowed:
         # Imported on first use: the classes of plans are slow to build.
         from zkp_nb.circuits.operations.operation import operation_class
+
+        return cast("Windowed", operation_class(kind)(**parameters | {"into": into}))
+
+    def extends(rows: Composition) -> Composition:
+        window = operation()
+        return rows.windowed(window.keys(), {into: window.value})
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
         from zkp_nb.proving.statements.operations import state_operation
 
-        return state_operation(operation_class(kind)(**parameters | {"into": into}), [parent], child)
+        return state_operation(operation(), [parent], child)
 
-    return Claim(text, of_a_parent(state), changes=(into,))
+    return Claim(text, of_a_parent(state), changes=(into,), extends=extends)

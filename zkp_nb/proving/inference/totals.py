@@ -41,9 +41,10 @@ def state_totals(parent: BoundTable, child: BoundTable) -> Statement:
     Raises:
         StatementFalse: neither was found.
     """
+    keys = [*keys_of(parent.table.names, child.table.names)]
     # Pivot tables come first: their names rule them out quickly.
-    pivoted = (_pivoted(parent, child, by) for by in _keys(parent, child))
-    grouped = (_grouped(parent, child, by) for by in _keys(parent, child) if _is_key(parent, child, by))
+    pivoted = (_pivoted(parent, child, by) for by in keys)
+    grouped = (_grouped(parent, child, by) for by in keys if _is_key(parent, child, by))
     for statement in chain(pivoted, grouped):
         if statement is not None:
             return statement
@@ -60,12 +61,11 @@ def _is_key(parent: BoundTable, child: BoundTable, by: Sequence[str]) -> bool:
         return False
 
 
-def _keys(parent: BoundTable, child: BoundTable) -> Iterator[Sequence[str]]:
-    """The first columns, or the last: an index of pandas is committed behind the columns."""
-    names = child.table.names
+def keys_of(before: Sequence[str], names: Sequence[str]) -> Iterator[Sequence[str]]:
+    """The possible keys of a group-by: its first columns, or its last, where an index of pandas is committed."""
     for size in range(1, min(MAX_KEYS + 1, len(names))):
         for by in (names[:size], names[-size:]):
-            if set(by) <= set(parent.table.names):
+            if set(by) <= set(before):
                 yield by
 
 
@@ -85,7 +85,7 @@ def _aggregate(
 ) -> tuple[str, Taken, str | None] | None:
     """What a column of the child aggregates."""
     holds, is_integer = partial(holds_total, parent, child, by), child.table.column(name).type.kind == "int"
-    for function, column in _candidates(parent, by, name):
+    for function, column in aggregates_for(parent.table.names, by, name):
         with suppress(StatementError, TableError):
             if is_integer and function in ("mean", "median") and holds((name, "mean", column)):
                 continue  # A mean that is rounded to an integer cannot be told from a median.
@@ -94,9 +94,9 @@ def _aggregate(
     return None
 
 
-def _candidates(parent: BoundTable, by: Sequence[str], name: str) -> list[tuple[Taken, str | None]]:
+def aggregates_for(before: Sequence[str], by: Sequence[str], name: str) -> list[tuple[Taken, str | None]]:
     """The aggregates to try. Names such as `price` and `max_price` decide between those with equal values."""
-    columns = [column for column in parent.table.names if column not in by]
+    columns = [column for column in before if column not in by]
     functions = sorted(_FUNCTIONS, key=lambda function: str(function) not in name.lower())
     if name in columns:
         return [*((function, name) for function in functions), ("size", None)]

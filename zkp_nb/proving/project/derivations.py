@@ -11,18 +11,20 @@ from typing import Any, Final, Protocol
 
 import pyarrow as pa
 
+from zkp_nb.circuits.operations.building import unused
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError, StatementFalse, TableError
-from zkp_nb.formats.plan.expressions import Expr, Literal
-from zkp_nb.formats.plan.operators import Plan, names_of, tables_of
+from zkp_nb.formats.plan.expressions import Column, Expr, Literal
+from zkp_nb.formats.plan.operators import Plan, Scan, names_of, tables_of
 from zkp_nb.frontends.symbolic import Result
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
-from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.claim import Claim, resolved
 from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.planner.composition import Composition
 from zkp_nb.proving.planner.fitting import Planned
-from zkp_nb.proving.planner.hints import composed
+from zkp_nb.proving.planner.hints import completed, composed
 from zkp_nb.proving.planner.rewriting import with_constants_from, with_ranked_flags, with_sorted_lists
 from zkp_nb.proving.planner.search import Fit, Search
 from zkp_nb.proving.planner.selection import filter_of, is_composite, prefers_operator
@@ -117,23 +119,47 @@ class FromHints:
     """The derivation that hints describe together.
 
     Attributes:
-        names: the columns of the frame.
+        frame: the subject's table, with the real names of hidden columns.
         computed: as in `Reading`.
+        completes: a group-by or a join that no hint names comes last.
     """
 
     hints: Sequence[Claim]
     subject: BoundTable
-    names: Sequence[str]
+    frame: Table
     computed: bool
+    completes: bool = False
 
     def readings(self, inputs: Inputs) -> list[Reading]:
         """See `Derivation`."""
-        parents = sorted(self.subject.parents, key=lambda parent: len({*self.names} - {*parent.table.names}))
-        return [
-            Reading(result, self.computed)
-            for name, parent in (inputs.committed(parent.dataset_id) for parent in parents[:_MAX_PARENTS])
-            for result in composed(self.hints, name, parent.table.names, self.names)
-        ]
+        names = self.frame.names
+
+        def start(dataset_id: str) -> Composition:
+            name, parent = inputs.committed(dataset_id)
+            position = unused("row", [*parent.table.names, *names])
+            columns = {column: Column(name=column) for column in parent.table.names}
+            rows = Scan(table=name, position=position)
+            return Composition(parent, rows, columns, (Column(name=position),), names, scan)
+
+        def scan(frame: object) -> Composition:
+            return start(resolved(self.subject, frame).dataset_id)
+
+        def fits(result: Result) -> bool:
+            with suppress(StatementError, TableError):
+                table = self.frame.select(column.name for column in result.columns)
+                Search(replace(result, order=()), inputs.tables, table, partial=False).run()
+                return True
+            return False
+
+        parents = sorted(self.subject.parents, key=lambda parent: len({*names} - {*parent.table.names}))
+        starts = [start(parent.dataset_id) for parent in parents[:_MAX_PARENTS]]
+        results: list[Result] = []
+        for rows in starts:
+            others = [other for other in starts if other is not rows]
+            results += (
+                completed(self.hints, rows, others, fits) if self.completes else composed(self.hints, rows)
+            )
+        return [Reading(result, self.computed) for result in results]
 
 
 class Planning:

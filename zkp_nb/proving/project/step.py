@@ -15,7 +15,7 @@ from zkp_nb.formats.records import MAX_LEAF_BYTES, AssertedEntry, ProofEntry
 from zkp_nb.progress import Progress
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim
-from zkp_nb.proving.claims import conforms
+from zkp_nb.proving.claims import cast, conforms
 from zkp_nb.proving.claims.predicting import predictions
 from zkp_nb.proving.disclosure.search import Found
 from zkp_nb.proving.disclosure.written import Written
@@ -144,6 +144,9 @@ class Step:
         hinted = self._hint_planning(subject) if is_vague else None
         if hinted and (receipt := self._proven_by(hinted, subject)):
             return receipt
+        hinted = self._hint_planning(subject, completes=True) if self._hints and not found.statement else None
+        if hinted and (receipt := self._proven_by(hinted, subject)):
+            return receipt
         if found.statement and not (why and self._may_be_chance(found.statement, subject, origins)):
             if why and not self._is_exact(found.statement):
                 self._gate.explain(found.statement, f"No exact statement was found. {why}")
@@ -215,19 +218,21 @@ class Step:
             self._code = derivation, self._planning(derivation, self._tables.bound(like), self._written)
         return self._code[1]
 
-    def _hint_planning(self, subject: BoundTable) -> Planning | None:
-        """The caller's hints, and those that the names of one-hot columns give."""
+    def _hint_planning(self, subject: BoundTable, *, completes: bool = False) -> Planning | None:
+        """The caller's hints, and those that the frame's names and types give. See `FromHints` for the option."""
         frame = uncommitted(
             self._content.table, subject.name, subject
         )  # with the real names of hidden columns
         flags = {claim.text: claim for parent in subject.parents for claim in one_hot_claims(parent, frame)}
-        if not (self._hints or flags):
+        is_cast = not self._code and any(_may_be_cast(parent, frame) for parent in subject.parents)
+        hints = [*self._hints, *flags.values()] or ([cast()] if is_cast else [])
+        if not hints:
             return None
         from zkp_nb.proving.project.derivations import FromHints
 
         written = replace(self._written, known=True, spreads=frozenset(["flags"] if flags else []))
         computed = bool(flags) or not written.closed
-        hinted = FromHints([*self._hints, *flags.values()], subject, frame.table.names, computed)
+        hinted = FromHints(hints, subject, frame.table, computed, completes)
         return self._planning(hinted, subject, written)
 
     def _planning(self, derivation: Derivation, like: BoundTable, written: Written) -> Planning:
@@ -273,6 +278,13 @@ class Step:
 
     def _is_intermediate(self, dataset_id: str) -> bool:
         return self._tables[dataset_id].record.made_for_a_proof
+
+
+def _may_be_cast(parent: BoundTable, child: BoundTable) -> bool:
+    """Whether the child has as many rows as the parent and some of its columns, one of them in another type."""
+    before, after = parent.table.types(), child.table.types()
+    is_part = parent.table.n_rows == child.table.n_rows and after.keys() < before.keys()
+    return is_part and any(before[name] != after[name] for name in after)
 
 
 def _stated(claim: Claim, subject: BoundTable) -> list[Statement]:
