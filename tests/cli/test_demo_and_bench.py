@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 from zkp_nb.circuits.statement import kinds
 from zkp_nb.cli import run
 from zkp_nb.cli.benchmark.cases import CASES
@@ -71,7 +72,8 @@ def test_the_bench_has_a_line_for_every_kind_of_statement(lines: dict[str, Line]
 def test_every_line_of_the_bench_is_proven(lines: dict[str, Line]) -> None:
     for name, line in lines.items():
         if name != COMMIT_ONLY:
-            most = 16_384 if line.kind == "plan" or name.startswith(("query", "mean:float")) else 1024
+            is_plan = line.kind in ("plan", *OPERATION_MODULE_OF)
+            most = 16_384 if is_plan or name.startswith(("query", "mean:float")) else 1024
             assert 0 < line.proof_bytes <= most * line.proofs, name
 
 

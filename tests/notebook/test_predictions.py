@@ -98,7 +98,7 @@ def test_float_predictions_and_a_fact_about_them(sales: Notebook) -> None:
     proven = sales.proven(
         "out.zkp.prove(zkp.predicted('guess', model), zkp.prediction_errors('id', 'guess'))"
     )
-    assert "count * " in proven[0].replace('"', "")
+    assert "count * " in proven[-1].replace('"', "")
     assert "guess has a mean error of" in proven[-1]
 
 

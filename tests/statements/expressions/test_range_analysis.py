@@ -37,10 +37,8 @@ def held(subject: BoundTable, named: Collection[str] | None = None) -> TableBoun
     return TableBounds(source, found)
 
 
-OF_THEIR_TYPE = {
-    "choice", "cut", "fill-nulls", "flagged", "labelled-concat", "melt", "one-hot", "plan", "replace",
-}  # fmt: skip
-"""Kinds that set constants and flags, or prove their output types. All others must say how far their numbers go."""
+OF_THEIR_TYPE = {"labelled-concat", "melt"}
+"""Kinds that set constants. Plans prove their output types. All others must say how far their numbers go."""
 
 
 def nothing(subject: BoundTable) -> TableBounds:
@@ -61,7 +59,8 @@ def test_numbers_go_no_further_than_a_statement_says(name: str) -> None:
             for each in held(subjects[part.inputs[0]]).source.names
             if f'"{each}"' in str(part.canonical())
         }
-        types = typed if part.kind in OF_THEIR_TYPE else {each: nothing(subjects[each]) for each in subjects}
+        is_typed = part.is_plan or part.kind in OF_THEIR_TYPE
+        types = typed if is_typed else {each: nothing(subjects[each]) for each in subjects}
         outputs, passed = follow(part, types | {each: held(subjects[each], named) for each in part.inputs})
         assert passed == []
         for each, output in outputs.items():
