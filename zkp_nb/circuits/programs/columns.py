@@ -219,9 +219,9 @@ class Columns(Draft):
             *(self._ranges.witness() if self.has_ranges else []),
         ]
 
-    def known(self, expr: Expr, cells: Callable[[], Words]) -> None:
+    def known(self, expr: Expr, cells: Callable[[], Cells]) -> None:
         """Records an expression's values modulo 2^64 when they cannot be computed from its columns."""
-        if self.proving:
+        if self.proving and expr.leaves:  # A constant is shared by tables of every length.
             self._cells[expr] = cells()
 
     def evaluate(self, expr: Expr) -> Words | np.uint64:

@@ -45,8 +45,8 @@ class Selectors(Constraints):
             cells: its values, if they cannot be computed from the expression modulo 2^64.
         """
         self._bits.add(bit)
-        if cells and self.proving:
-            self._cells[bit] = cells()
+        if cells:
+            self.known(bit, cells)
         return bit
 
     def is_bit(self, expr: Expr) -> bool:
