@@ -127,7 +127,7 @@ def test_a_model_gets_its_card(notebook: Notebook) -> None:
     card = notebook.shell.user_ns["card"]
     assert card.status == "proven"
     assert zkp.verify("model.zkp")
-    for said in ("guess = whether age", "No patient of `scored` occurs in `train`", "accuracy about"):
+    for said in (" AS guess FROM ", "No patient of `scored` occurs in `train`", "accuracy about"):
         assert said in card.sentence
 
 
