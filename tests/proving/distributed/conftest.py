@@ -11,7 +11,7 @@ from zkp_nb.proving.distributed.tables import RemotePart
 ROWS = 45_000
 
 
-@pytest.fixture(scope="package")
+@pytest.fixture(scope="module")  # A cluster that outlives its tests can lose its event loop to another test.
 def client(own_folders, tmp_path_factory):
     """The workers have a cache of their own, as on other machines, so they must be sent the setup."""
     cache = tmp_path_factory.mktemp("workers")
