@@ -16,6 +16,7 @@ import pandas as pd
 import pytest
 
 from tests.server.conftest import RunningNode, Tls, bearer, body_of, make_record, token
+from tests.server.sockets import abandoned_sockets  # noqa: F401
 from tests.server.test_access import unsigned
 from tests.server.test_ledger_api import problem
 from tests.server.work import commit_request, loans, task_of

@@ -17,6 +17,7 @@ import trustme
 from click.testing import CliRunner
 
 from tests.server.conftest import RunningNode, Tls, bearer, body_of, make_record, token
+from tests.server.sockets import abandoned_sockets  # noqa: F401
 from zkp_nb.ledger import DatasetEntry, Ledger
 from zkp_nb.server.command import keys
 

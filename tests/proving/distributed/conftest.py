@@ -6,6 +6,7 @@ import pytest
 from distributed import Client, LocalCluster
 
 import zkp_nb as zkp
+from tests.server.sockets import abandoned_sockets  # noqa: F401
 from zkp_nb.proving.distributed.tables import RemotePart
 
 ROWS = 45_000
