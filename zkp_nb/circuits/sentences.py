@@ -29,7 +29,9 @@ def sentence_with_notes(
     """
     names = names or names_of(records)
     claims = statement.parts
-    notes = []
+    notes = [
+        f"{name_of(names, table)} has no rows." for table in statement.outputs if not records[table].n_rows
+    ]
     for dataset in statement.inputs:
         about = [each for each in claims if dataset in each.inputs]
         columns = {name: digits for each in about for name, digits in _rounded(each, dataset, records)}

@@ -156,7 +156,8 @@ class Worker:
         version = job.version
         if version.optional and self._versions.get(version.digest) is not version:
             return  # a variable got the same content meanwhile
-        known = project.dataset(job.frame)
+        is_empty = not len(job.frame)
+        known = None if is_empty else project.dataset(job.frame)
         name = known.name if known is not None else version.name
         receipt, parts = None, [] if version.optional else self._parts_beside(version, job.frame)
         if known is not None:
@@ -170,7 +171,8 @@ class Worker:
             receipt = self._derive(job, project, name, parts)
         elif receipt is None:
             receipt = project.commit(job.frame, name, written=job.written, progress=self._progress).receipt
-        version.dataset = project.dataset(job.frame)
+        # Empty tables are told apart by their names.
+        version.dataset = project.commit(job.frame, name) if is_empty else project.dataset(job.frame)
         version.receipt, version.state = receipt, receipt.status
         for part in parts:
             _tell_of_split(part, receipt)

@@ -256,9 +256,9 @@ def prove(
         made_from: Mapping[VariableAt, str] = {}
         query = None if wanted or named else queried(frame)
         if query is not None:
+            sources: dict[str, object] = {}
             datasets = {
-                each: project().dataset(table)
-                or project().commit(table, variable_of(table) or each, progress=progress)
+                each: _commit_source(table, variable_of(table) or each, sources, progress)
                 for each, table in query.tables.items()
             }
             asked = Query(query.query, {each: dataset.id for each, dataset in datasets.items()})
@@ -298,6 +298,19 @@ def prove(
                 raise
             _commit_beginnings(at_this_moment(variable), frame, progress)
             return proven()
+
+
+def _commit_source(frame: object, name: str, others: dict[str, object], progress: Progress | None) -> Dataset:
+    """The dataset of a frame that a query reads. Two frames with equal rows are two tables to the query's reader.
+
+    Args:
+        others: the frames of the query so far, by dataset id. This one is added.
+    """
+    dataset = project().dataset(frame)
+    if dataset is None or others.get(dataset.id, frame) is not frame:
+        dataset = project().commit(frame, name, progress=progress)
+    others[dataset.id] = frame
+    return dataset
 
 
 def _committed_variables(frames: Sequence[object]) -> Iterator[tuple[VariableAt, Dataset]]:

@@ -6,12 +6,14 @@ searches for the strongest statement that links it to the frames its code read. 
 logged as asserted.
 
 Provenance belongs to content, not to a variable: rerunning a cell that produces the same rows adds nothing, and a
-statement about older content is never applied to newer content.
+statement about older content is never applied to newer content. The exception is a frame without rows, whose content
+says nothing of the question that it answers.
 """
 
 from __future__ import annotations
 
 import atexit
+import os
 import weakref
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
@@ -98,6 +100,7 @@ class Tracker:
         self._held: dict[int, Held] = {}
         # Tables read in the current scan. A job keeps its table, so that the worker finds the columns in the cache.
         self._tables: dict[bytes, Table] = {}
+        self._empty: dict[int, tuple[weakref.ref[Any], bytes]] = {}
         self._exposed: set[Span] = set()
         self._bare = False  # some code writes to memory directly, so every frame must be hashed again
         self._troubles: dict[str, str] = {}
@@ -460,12 +463,19 @@ class Tracker:
         """The digest of a frame's content, or None and the reason why it cannot be hashed."""
         try:
             table = from_frame(frame)
-            self._tables[table.digest] = table
-            return table.digest, ""
+            digest = table.digest if table.n_rows else table.digest + self._identity(frame)
+            self._tables[digest] = table
+            return digest, ""
         except ZkpError as error:
             return None, f"not tracked. {error.what} {error.todo}".strip()
         except Exception as error:  # noqa: BLE001 - one odd frame must not hide the others
             return None, f"not tracked ({type(error).__name__})."
+
+    def _identity(self, frame: object) -> bytes:
+        """Tells a frame without rows from all others. Its `id` alone may be used again."""
+        if id(frame) not in self._empty or self._empty[id(frame)][0]() is not frame:
+            self._empty[id(frame)] = weakref.ref(frame), os.urandom(16)
+        return self._empty[id(frame)][1]
 
 
 def _says_more(made: Made | None, sources: Collection[Version], version: Version) -> bool:

@@ -36,6 +36,7 @@ class Claim:
         model: what that model predicts, which may be proven of other tables from then on.
         others: frames other than the parents that supply columns; those columns keep their types.
         sql: the text of a query, and the names that it gives to `others`.
+        allows_empty: it can be stated where the frame, or one of `others`, has no rows.
     """
 
     text: str
@@ -49,6 +50,7 @@ class Claim:
     others: tuple[object, ...] = ()
     sql: tuple[str, tuple[str, ...]] | None = None
     extends: Callable[[Composition], Composition] | None = None
+    allows_empty: bool = False
 
     def state(self, subject: BoundTable) -> Statement:
         """The statement, with its results computed from the data.

@@ -59,6 +59,8 @@ def confirm_query(
         raise _unconfirmed("Your table is not the result of the query.")
 
     notes = [f"{name_of(names_of(records), output.id)} is the result of your query."]
+    if not output.n_rows:
+        notes.append("It has no rows.")
     if weak := weaknesses(document.entries, records):
         notes += ["The proof is weak.", *weak]
     if statement.rounded or statement.floats:

@@ -441,7 +441,7 @@ def filter(predicate: str | Predicate) -> Claim:
     read = read_predicate(predicate) if isinstance(predicate, str) else predicate
     text = predicate if isinstance(predicate, str) else predicate_text(predicate)
     state = of_a_parent(lambda parent, child: state_filter(parent, child, read))
-    return Claim(call("filter", text), state, predicate=read)
+    return Claim(call("filter", text), state, predicate=read, allows_empty=True)
 
 
 def select() -> Claim:

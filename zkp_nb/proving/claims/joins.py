@@ -226,7 +226,7 @@ def _semi_join(name: str, right: object, on: Keys, right_on: Keys | None, *, ant
 
         return state_semi_join(left, other, child, ours, theirs, anti)
 
-    return _with_parent(f"{name}(<frame>, {on!r})", right, state)
+    return replace(_with_parent(f"{name}(<frame>, {on!r})", right, state), allows_empty=True)
 
 
 def _with_parent(

@@ -33,4 +33,5 @@ def query(sql: str, /, **tables: object) -> Claim:
         plan = plan_of(sql, {name: each.table.names for name, each in known.items()}, kinds)
         return state_plan(plan, {name: known[name] for name in tables_of(plan)}, subject)
 
-    return Claim(call("query", sql), state, others=tuple(tables.values()), sql=(sql, tuple(tables)))
+    others = tuple(tables.values())
+    return Claim(call("query", sql), state, others=others, sql=(sql, tuple(tables)), allows_empty=True)

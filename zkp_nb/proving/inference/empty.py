@@ -1,4 +1,4 @@
-"""Tables without rows. No circuit reads one, so the only thing proven of it is that no row of its parent matched."""
+"""Tables without rows. Only plans read one, and only plans and filters can make one."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ from zkp_nb.proving.inference.direct import tried
 
 _NO_FILTER: Final = (
     "It has no rows, and no filter of its parent was found that leaves none. "
-    'Name the condition: prove(zkp.filter("..."), parents=...).'
+    'Name the condition: prove(zkp.filter("..."), parents=...), or zkp.query("...").'
 )
 
 
 def check_provable(subject: BoundTable, claims: Sequence[Claim]) -> None:
-    """Refuses claims other than filters about a table without rows.
+    """Refuses the claims about a table without rows that need some.
 
     Raises:
         StatementError: there is such a claim.
     """
-    if not subject.table.n_rows and any(claim.predicate is None for claim in claims):
+    if not subject.table.n_rows and not all(claim.allows_empty for claim in claims):
         raise StatementError(
             f"`{subject.name}` has no rows, so there is nothing to prove about its values.",
-            todo='Prove that no row of its parent matches: prove(zkp.filter("..."), parents=...).',
+            todo="Prove why it is empty, with zkp.filter, zkp.query, zkp.anti_join or zkp.semi_join.",
         )
 
 

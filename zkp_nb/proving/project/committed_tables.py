@@ -275,6 +275,8 @@ class CommittedTables:
         Returns:
             The record, and the seconds that committing took; None if nothing had to be done.
         """
+        if name is None and variable and not content.table.n_rows:
+            name = variable.name  # All empty results with these columns are equal, whatever they answer.
 
         def is_meant(known: Known) -> bool:
             # A variable whose frame got a name of its own is not another table.

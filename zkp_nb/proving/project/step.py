@@ -208,6 +208,8 @@ class Step:
         parents = [parent for parent in candidates if self._tables[parent].table.n_rows]
         subject = workspace.subject(record.id, parents, self._frame)
         check_provable(subject, self._claims)
+        if self._claims and all(claim.allows_empty for claim in self._claims):
+            subject = replace(subject, resolve=lambda other: self._tables.bound(workspace.resolve(other)))
         return subject, sources
 
     def _code_planning(self, derivation: Derivation | None) -> Planning | None:

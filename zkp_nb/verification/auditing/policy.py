@@ -254,6 +254,7 @@ class TableRule(ErrorLimits):
     signed_by: Signers = ()
     committed_before: Moment | None = None
     min_rows: Count | None = None
+    max_rows: Count | None = None
     unchanged_columns: Annotated[tuple[str, ...] | bool, PlainValidator(_columns)] = False
     all_rows: bool = False
     query: Name | None = None
@@ -324,6 +325,13 @@ class AuditPolicy(_Section):
             raise ValueError("require.witnesses is more than the number of keys in trust.witnesses.")
         if self.require.timestamp and not self.trust.timestamp_authorities:
             raise ValueError("require.timestamp needs trust.timestamp_authorities.")
+        for name, rule in self.tables.items():
+            is_claimed = any(claim.tables[0] == name and claim.kind for claim in self.claims)
+            if rule.max_rows is not None and not (rule.id or rule.query or rule.all_rows or is_claimed):
+                raise ValueError(
+                    f"tables.{name} has max_rows, which any table meets after some filter. "
+                    "Say how it is made, with query or with a claim about it."
+                )
         dated = self.require.logged_before or any(each.committed_before for each in self.tables.values())
         if dated and not (self.trust.timestamp_authorities or self.trust.witnesses):
             raise ValueError("A deadline needs trust.timestamp_authorities or trust.witnesses.")

@@ -336,10 +336,11 @@ class _Auditor:
             yield Finding("table", False, str(error))
             return
         called, found = fenced(name), self._of_table.get(table.id, ())
-        ok = table.rows >= (rule.min_rows or 0)
         pinned = "the id that the policy gives, and " if rule.id else ""
-        fewer = "" if ok else f", fewer than {rule.min_rows:,}"
-        yield Finding("table", ok, f"{called} has {pinned}{count_of(table.rows, 'row')}{fewer}.")
+        missed = f", fewer than {rule.min_rows:,}" if table.rows < (rule.min_rows or 0) else ""
+        if rule.max_rows is not None and table.rows > rule.max_rows:
+            missed = f", more than {rule.max_rows:,}"
+        yield Finding("table", not missed, f"{called} has {pinned}{count_of(table.rows, 'row')}{missed}.")
         if sources:
             yield self._derivation("table", table.id, *sources)
             yield from check_unchanged(rule, table.id, sources[0], self._graph)
