@@ -56,7 +56,8 @@ def told(name: str, flags: str = "") -> tuple[dict[str, list[Any]], str]:
     """The table under the options of a command line, and the notes."""
     words, values = shlex.split(flags), {}
     for flag, value in zip(words[::2], words[1::2], strict=True):
-        values.setdefault("types" if flag == "--type" else flag[2:].replace("-", "_"), []).append(value)
+        option = flag[2:].replace("-", "_")
+        values.setdefault(f"{option}s" if option in ("type", "null_value") else option, []).append(value)
     reading = Reading(FileOptions(values).file(Path(name)))
     return read(reading).to_pydict(), " ".join([*reading.omitted, *reading.notes])
 
@@ -419,4 +420,79 @@ def test_no_column_of_a_later_part_is_lost() -> None:
     assert table == {"x": [1, 2], "y": [None, "a"]}
     assert "lack columns" in notes
     pq.write_table(pa.table({"x": ["a"]}), "parts/2.parquet")
-    assert "not parts of one table" in refusal("parts")
+    assert "Column 'x' is int64 in some and large_string in others" in refusal("parts")
+    assert told("parts", "--type x=text")[0]["x"] == ["1", "2", "a"]
+
+
+def parts(files):
+    for path, columns in files.items():
+        Path("parts", path).parent.mkdir(parents=True, exist_ok=True)
+        pq.write_table(pa.table(columns), Path("parts", path))
+    return "parts"
+
+
+@pytest.mark.parametrize(
+    ("written", "expected"),
+    [
+        (["1.1", "1.10"], ["1.1", "1.10"]),
+        (["1.10", "1.2"], ["1.10", "1.2"]),
+        (["1.0", "1"], ["1.0", "1"]),
+        (["1.10", "2.50"], [1.1, 2.5]),
+        (["1.0", "2.25"], [1, 2.25]),
+    ],
+)
+def test_folders_with_different_names_have_different_keys(written, expected):
+    assert told(parts({f"v={value}/a.parquet": {"x": [1]} for value in written}))[0]["v"] == expected
+
+
+@pytest.mark.parametrize(("stored", "given"), [(2024, 2023), ("2024", "2023")])
+def test_a_key_that_only_some_files_store(stored, given):
+    files = {"year=2023/a.parquet": {"x": [1]}, "year=2024/a.parquet": {"x": [2], "year": [stored]}}
+    assert told(parts(files)) == ({"x": [1, 2], "year": [given, stored]}, "")
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [
+        ([Decimal("1.000000000000000001")], [2.5], [Decimal("1.000000000000000001"), Decimal("2.5")]),
+        ([2**62 + 1], [0.5], [Decimal(2**62 + 1), Decimal("0.5")]),
+        ([1], [0.5], [1, 0.5]),
+        (pa.array([0.1], pa.float32()), [0.2], [0.1, 0.2]),
+        (pa.array([2**63], pa.uint64()), [1], pa.array([2**63, 1], pa.uint64())),
+        (pa.array([None], pa.float64()), ["a"], [None, "a"]),
+        (pa.array(["a"]).dictionary_encode(), pa.array(["b"], pa.large_string()), ["a", "b"]),
+        (
+            pa.array([1], pa.timestamp("ms")),
+            pa.array([1], pa.timestamp("us")),
+            pa.array([1000, 1], "timestamp[us]"),
+        ),
+    ],
+)
+def test_files_that_differ_harmlessly_keep_every_value(first, second, expected):
+    folder = parts({"a.parquet": {"x": first}, "b.parquet": {"x": second}})
+    assert from_frame(read_file(folder)).digest == from_frame(pa.table({"x": expected})).digest
+
+
+def test_numbers_that_no_type_holds_are_rounded_only_on_request():
+    folder = parts({"a.parquet": {"x": [Decimal("1.000000000000000001")]}, "b.parquet": {"x": [1e300]}})
+    assert "--type x=float" in refusal(folder)
+    assert told(folder, "--type x=float")[0] == {"x": [1.0, 1e300]}
+
+
+def test_markers_of_missing_values():
+    name = saved("month;births\nApril;:\nMay;10\nJune;7\nJuly; ... \nAugust;1\n")
+    assert "--null-value MARKER" in told(name)[1]
+    assert "--null-value MARKER" in refusal(name, "--type births=int")
+    flags = "--null-value ... --null-value :"
+    assert told(name, flags)[0]["births"] == [None, 10, 7, None, 1]
+    assert told(workbook(a=[["k", "n"], ["a", 2.5], ["b", "..."]]), flags)[0]["n"] == [2.5, None]
+    records = DataFile(saved('{"n": -999}\n{"n": 3}\n', "a.jsonl"), null_values="-999")
+    assert read_file(records)["n"].to_pylist() == [None, 3]
+    with pytest.raises(TableError, match="a list of strings"):
+        DataFile(name, null_values=[-999])
+
+
+@pytest.mark.parametrize("days", [[date(1850, 3, 4)], [date(2020, 1, 1), datetime(1899, 12, 30)]])
+def test_a_date_before_1900_does_not_become_a_time_of_day(days):
+    assert f"row {len(days) + 1} of" in refusal(workbook(a=[["k", "day"], *(["a", day] for day in days)]))
+    assert told(workbook(a=[["k", "day"], ["a", "1850-03-04"]]))[0]["day"] == [date(1850, 3, 4)]

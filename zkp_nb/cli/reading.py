@@ -26,6 +26,7 @@ _OPTIONS: Final = {
         "Read a column as text, int, decimal, float, bool, date, timestamp or duration; "
         "a date may have a format, day=date:%d/%m/%Y. May be repeated.",
     ),
+    "null_values": ("MARKER", "A marker of missing values, such as ... or -999. May be repeated."),
     "delimiter": ("CHAR", "The field delimiter: comma, semicolon, tab, bar, space, or a character."),
     "decimal": ("point|comma", "The decimal separator."),
     "thousands": ("CHAR", "The thousands separator: comma, point, space, apostrophe or none."),
@@ -38,6 +39,7 @@ _OPTIONS: Final = {
     "blank_rows": ("skip|keep", "Skip blank rows, or keep them as nulls."),
     "short_rows": ("refuse|pad", "Refuse rows with too few fields, or pad them with nulls."),
 }
+_REPEATED: Final = {"types": "--type", "null_values": "--null-value"}
 _COUNTS: Final = ("skip_rows", "header_rows", "skip_footer")
 
 
@@ -59,7 +61,7 @@ class FileOptions:
         from zkp_nb.table import DataFile
 
         files = {path, *among}
-        options: dict[str, Any] = {"types": {}}
+        options: dict[str, Any] = {"types": {}, "null_values": []}
         for name, values in self.values.items():
             scoped = [_scope(value, files) for value in values]
             # Those for one file come last, and so override those for all.
@@ -69,6 +71,8 @@ class FileOptions:
                     if not equals:
                         raise click.BadParameter("Write COLUMN=TYPE, such as zip=text.", param_hint="--type")
                     options[name][column] = kind
+                elif name == "null_values":
+                    options[name].append(value)
                 else:
                     options[name] = int(value) if name in _COUNTS and value.isdecimal() else value
         try:
@@ -140,7 +144,7 @@ def file_options(command: Callable[..., T]) -> Callable[..., T]:
 
     decorated: Callable[..., T] = bundled
     for name, (metavar, text) in reversed(_OPTIONS.items()):
-        flag = "--type" if name == "types" else f"--{name.replace('_', '-')}"
+        flag = _REPEATED.get(name, f"--{name.replace('_', '-')}")
         decorated = click.option(flag, f"read_{name}", multiple=True, metavar=metavar, help=text)(decorated)
     return decorated
 

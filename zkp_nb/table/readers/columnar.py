@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 from urllib.parse import unquote
@@ -19,6 +20,7 @@ from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table.extensions import with_interval_strings
 from zkp_nb.table.index import omitted_index, with_index_of_rows, with_pandas_index
 from zkp_nb.table.readers.fields import Fields, typed_columns
+from zkp_nb.table.readers.merging import merged
 from zkp_nb.table.readers.options import Reading
 
 _HIVE_NULL: Final = "__HIVE_DEFAULT_PARTITION__"
@@ -96,22 +98,51 @@ def parquet_ranges(reading: Reading) -> list[RowRange]:
         {unquote(key): unquote(value) for key, value in re.findall("([^/=]+)=([^/]*)/", relative)}
         for relative in (path.relative_to(root).as_posix() for path in paths)
     ]
-    footers = map(pq.read_metadata, paths)
-    sizes, names = zip(*((it.num_rows, it.schema.to_arrow_schema().names) for it in footers), strict=True)
-    if len({*map(frozenset, names)}) > 1:
+    footers = [*map(pq.read_metadata, paths)]
+    sizes, schemas = [it.num_rows for it in footers], [it.schema.to_arrow_schema() for it in footers]
+    if len({frozenset([*schema.names, *keys]) for schema, keys in zip(schemas, named, strict=True)}) > 1:
         reading.notes.append("Some files of the folder lack columns that others have; these are null there.")
-    stored, columns = {name for each in names for name in each}, {}
-    for key in dict.fromkeys(key for each in named for key in each if key not in stored):
-        values = [each.get(key, _HIVE_NULL) for each in named]
-        text = pa.array([None if each == _HIVE_NULL else each for each in values], pa.large_string())
-        is_number = all(re.fullmatch(rf"-?\d+(?:\.\d+)?|true|false|{_HIVE_NULL}", each) for each in values)
-        fields = Fields(key, text, range(1, len(values) + 1), "number" if is_number else "string")
-        columns[key] = typed_columns(reading, [fields], "")[0]
+    columns = {}
+    for key in dict.fromkeys(key for each in named for key in each):
+        stored = [schema.field(key).type for schema in schemas if key in schema.names]
+        if len(stored) < len(paths):
+            columns[key] = _key_column(reading, key, [each.get(key, _HIVE_NULL) for each in named], stored)
     keys = pa.table(columns)
     return [
         RowRange(path, range(size), size, keys.take([at]) if columns else keys)
         for at, (path, size) in enumerate(zip(paths, sizes, strict=True))
     ]
+
+
+def _key_column(reading: Reading, key: str, values: list[str], stored: Sequence[pa.DataType]) -> Any:
+    """The values that folders give to a key, one for each file.
+
+    Args:
+        stored: the types of the key in the files that store it.
+    """
+    text = pa.array([None if value == _HIVE_NULL else value for value in values], pa.large_string())
+    if stored and key not in reading.file.types:
+        with suppress(pa.ArrowException):
+            return text.cast(stored[0])
+    written = {*values} - {_HIVE_NULL}
+    is_number = all(re.fullmatch(r"-?\d+(?:\.\d+)?|true|false", value) for value in written)
+    if is_number and key not in reading.file.types and not _are_printed_numbers(written):
+        reading.notes.append(
+            f"Column {key!r} was read as text: as numbers, the names of its folders would lose zeros. "
+            f"To read numbers, add {reading.file.type_option(key, 'decimal')}."
+        )
+        return text
+    fields = Fields(key, text, range(1, len(values) + 1), "number" if is_number else "string")
+    return typed_columns(reading, [fields], "")[0]
+
+
+def _are_printed_numbers(values: set[str]) -> bool:
+    """Whether they have one scale, or are as short as floats are printed. Versions such as 1.2 and 1.10 are neither."""
+    fractions = [value.partition(".")[2] for value in values]
+    if len({*map(len, fractions)}) <= 1:
+        return True
+    is_short = all(digits == "0" or not digits.endswith("0") for digits in fractions)
+    return is_short and len({value.removesuffix(".0") for value in values}) == len(values)
 
 
 def read_ranges(reading: Reading, ranges: Sequence[RowRange]) -> pa.Table:
@@ -120,20 +151,14 @@ def read_ranges(reading: Reading, ranges: Sequence[RowRange]) -> pa.Table:
     Raises:
         TableError: their files do not fit together.
     """
-    parts = [_parquet_rows(reading, each) for each in ranges]
-    try:
-        table = pa.concat_tables([_indexed(reading, part) for part in parts], promote_options="permissive")
-    except (pa.ArrowInvalid, pa.ArrowTypeError):
-        raise TableError(
-            f"The files in the folder {reading.file.name!r} are not parts of one table.",
-            why="A column has different types in them.",
-            todo="Commit them one by one.",
-        ) from None
-    keys = pa.concat_tables([each.keys for each in ranges])
-    for key in (each for each in keys.column_names if each not in table.column_names):
-        part_of_row = np.repeat(np.arange(len(parts)), [part.num_rows for part in parts])
-        table = table.append_column(key, keys[key].take(part_of_row))
-    return _declared(reading, table, parts[0].column_names)
+    parts = [_declared(reading, _indexed(reading, _parquet_rows(reading, each))) for each in ranges]
+    keys = ranges[0].keys.column_names
+    names = dict.fromkeys([*(name for part in parts for name in part.column_names), *keys])
+    for at, each in enumerate(ranges):
+        for key in (key for key in keys if key not in parts[at].column_names):
+            parts[at] = parts[at].append_column(key, each.keys[key].take(np.zeros(len(parts[at]), np.int32)))
+    table = merged(reading.file, parts)
+    return table.select([*names]) if keys else table
 
 
 def _parts(root: Path, name: str) -> list[Path]:
@@ -229,10 +254,10 @@ def _indexed(reading: Reading, table: pa.Table) -> pa.Table:
     return table
 
 
-def _declared(reading: Reading, table: pa.Table, names: Sequence[str] | None = None) -> pa.Table:
+def _declared(reading: Reading, table: pa.Table) -> pa.Table:
     """With declared types, to which columns are converted by way of their text."""
     for at, field in enumerate(table.schema):
-        if field.name in reading.file.types and (names is None or field.name in names):
+        if field.name in reading.file.types:
             try:
                 text = table.column(at).cast(pa.large_string()).combine_chunks()
             except pa.ArrowException:

@@ -16,7 +16,7 @@ import pyarrow.compute as pc
 from zkp_nb.errors import TableError
 from zkp_nb.table.readers import numbers
 from zkp_nb.table.readers.numbers import all_match, any_match
-from zkp_nb.table.readers.options import WORDS, Reading
+from zkp_nb.table.readers.options import WORDS, DataFile, Reading
 
 NULL_WORDS: Final = frozenset(
     {
@@ -86,6 +86,11 @@ def typed_columns(reading: Reading, columns: Sequence[Fields], delimiter: str) -
         parser.column(delimiter, evidence).take(codes)
         for parser, (_, codes) in zip(parsers, distinct, strict=True)
     ]
+
+
+def marker_advice(file: DataFile) -> str:
+    """Names the option for markers of missing values. The marker is a cell, so no message quotes it."""
+    return f"If it is a marker of missing values, add {file.option('null_values', 'MARKER')}."
 
 
 def _distinct(fields: Fields) -> tuple[Fields, Any]:
@@ -260,7 +265,8 @@ class _Parser:
             f"Column {self.name!r} of {self.file.name!r} cannot be read as {self.declared}.",
             why=f"The value in row {self.fields.rows[good]:,} does not fit.",
             todo=f"Correct it, or declare {self.file.type_option(self.name, 'text')} instead."
-            + (formats if self.declared in ("date", "timestamp") else ""),
+            + (formats if self.declared in ("date", "timestamp") else "")
+            + (f" {marker_advice(self.file)}" if self.fields.kind is None else ""),
         )
 
     def _explain_text(self) -> None:
@@ -285,11 +291,13 @@ class _Parser:
                 return
         if self.fields.kind != "string" and pc.mean(pc.match_substring_regex(sample, _AMOUNT)).as_py() >= 0.5:
             odd = pc.index(pc.match_substring_regex(self.values, r"^[+-]?[\d.,' ]*\d$"), False).as_py()
-            self._stays_text(
-                f"row {self.fields.rows[odd]:,} is not a plain number"
-                if odd >= 0
-                else "its values are not numbers with the same separators"
-            )
+            if odd < 0:
+                self._stays_text("its values are not numbers with the same separators")
+            else:
+                self.reading.notes.append(
+                    f"Column {self.name!r} was read as text: row {self.fields.rows[odd]:,} is not a plain number. "
+                    + marker_advice(self.file)
+                )
 
 
 def _without(text: Any, nulls: frozenset[str] | set[str]) -> Any:

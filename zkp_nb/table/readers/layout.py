@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import Any, Final, TypeAlias
@@ -15,7 +15,7 @@ import pyarrow.compute as pc
 
 from zkp_nb.errors import TableError
 from zkp_nb.table.index import level_names
-from zkp_nb.table.readers.fields import NULL_WORDS, Fields, typed_columns
+from zkp_nb.table.readers.fields import NULL_WORDS, Fields, marker_advice, typed_columns
 from zkp_nb.table.readers.options import Reading, rows_words
 
 Row: TypeAlias = list[str]
@@ -123,6 +123,8 @@ def to_table(reading: Reading, grid: Grid) -> pa.Table:
     header = [grid.columns[at][0].as_py() if start else "" for at in kept]
     whole = len(rows) == len(blank[0]) - start
     cells = [grid.columns[at][start:] if whole else grid.columns[at].take(rows) for at in kept]
+    if file.null_values:
+        cells = [_without_markers(column, file.null_values) for column in cells]
     numbers = rows + grid.above + 1
     is_settled = len(rows) == reading.expected.n_rows
     if not len(rows) and file.header_rows is None and not is_settled:
@@ -149,6 +151,12 @@ def to_table(reading: Reading, grid: Grid) -> pa.Table:
         )
         reading.notes.append(f"To keep the first column, add {file.type_option(names[0], 'int')}.")
     return pa.table([columns[at] for at in order], names=[names[at] for at in order])
+
+
+def _without_markers(column: Any, markers: Collection[str]) -> Any:
+    """With empty cells in place of the markers of missing values."""
+    is_marker = pc.is_in(pc.utf8_trim_whitespace(column), pa.array([*markers], column.type))
+    return column.filter(pc.if_else(is_marker, None, True), null_selection_behavior="emit_null").fill_null("")
 
 
 def is_value(cell: str) -> bool:
@@ -222,7 +230,8 @@ def _check_header(reading: Reading, header: Row, cells: list[Any], above: int) -
             f"The first row below the header of {file.name!r} does not look like data.",
             why="It has text where the other rows have numbers or dates, like units or a second header.",
             todo=f"Add {file.option('header_rows', 2)} to leave it out, {file.option('skip_rows', above + 1)} "
-            f"if it holds the column names, or {file.option('header_rows', 1)} if it is data.",
+            f"if it holds the column names, or {file.option('header_rows', 1)} if it is data. "
+            + marker_advice(file),
         )
 
 

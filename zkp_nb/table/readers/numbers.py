@@ -11,7 +11,7 @@ import pyarrow.compute as pc
 from zkp_nb.table.readers.options import DataFile
 
 MAX_DIGITS: Final = 38
-_FLOAT_DIGITS: Final = 15
+FLOAT_DIGITS: Final = 15
 """Every decimal with this many digits round-trips through a float."""
 
 _MONEY_SCALE: Final = 8
@@ -75,7 +75,7 @@ def to_numbers(plain: Any, kind: str | None) -> tuple[Any, bool]:
     beyond = pc.or_(pc.is_inf(floats), pc.equal(floats, pa.scalar(0.0)))
     if any_match(plain.filter(beyond), r"^[^eE]*[1-9]"):  # such as the code 12E345
         return None, True
-    long = pc.greater(pc.binary_length(plain), pa.scalar(_FLOAT_DIGITS))
+    long = pc.greater(pc.binary_length(plain), pa.scalar(FLOAT_DIGITS))
     if not pc.any(long).as_py() and kind != "decimal":
         return floats, True
     # Most floats are printed in their shortest spelling, which Arrow can check; the others are checked one by one.

@@ -6,7 +6,7 @@ import codecs
 import os
 import re
 import shlex
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 from pathlib import Path
 from typing import Final
@@ -55,6 +55,7 @@ class DataFile:
         skip_footer: rows below the data.
         blank_rows: `skip`, or `keep` them as rows of nulls.
         short_rows: `refuse` lines that have fewer fields than the header, or `pad` them with nulls.
+        null_values: markers of missing values, such as `...` or `-999`, besides the usual ones.
         flag_prefix: None if advice in messages is for Python. Else it is for the command line, and this precedes the
             value of each flag.
 
@@ -76,6 +77,7 @@ class DataFile:
     skip_footer: int | None = None
     blank_rows: str | None = None
     short_rows: str | None = None
+    null_values: Collection[str] = ()
     flag_prefix: str | None = field(default=None, repr=False)
 
     def __post_init__(self) -> None:
@@ -98,6 +100,10 @@ class DataFile:
         for name in ("skip_rows", "header_rows", "skip_footer"):
             count = getattr(self, name)
             self._require(count is None or (type(count) is int and count >= 0), name, "a number from 0 up")
+        markers = [self.null_values] if isinstance(self.null_values, str) else self.null_values
+        are_strings = isinstance(markers, Collection) and all(isinstance(marker, str) for marker in markers)
+        self._require(are_strings, "null_values", "a string or a list of strings")
+        object.__setattr__(self, "null_values", tuple(marker.strip() for marker in markers))
         for declared in self.types.values():
             kind, colon, _ = str(declared).partition(":")
             known = kind in (("date", "timestamp") if colon else TYPES)
@@ -184,7 +190,7 @@ def rows_words(count: int) -> str:
 
 
 def _flag(name: str) -> str:
-    return "--type" if name == "types" else f"--{name.replace('_', '-')}"
+    return {"types": "--type", "null_values": "--null-value"}.get(name, f"--{name.replace('_', '-')}")
 
 
 def _shell_word(text: str) -> str:

@@ -86,6 +86,8 @@ def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
 
 
 def _column(reading: Reading, name: str, values: list[Any], rows: list[int]) -> Any:
+    if markers := reading.file.null_values:
+        values = [None if isinstance(value, str) and value.strip() in markers else value for value in values]
     kinds = {type(value) for value in values if value is not None}
     if kinds & {dict, list}:
         if reading.file.types.get(name) != "text":

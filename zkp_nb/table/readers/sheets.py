@@ -19,7 +19,8 @@ from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, skip_to_header, to_tabl
 from zkp_nb.table.readers.options import Reading
 
 _MAX_CELLS: Final = 200_000_000
-_ERROR_OR_FORMULA: Final = re.compile(rb"""t=["']e["']|<(?:\w+:)?f[ >/]""")
+_TO_CHECK: Final = re.compile(rb"""t=["']e["']|<(?:\w+:)?f[ >/]|v>-""")
+"""An error, a formula or a negative number."""
 
 
 def read_workbook(reading: Reading) -> pa.Table:
@@ -53,6 +54,8 @@ def read_workbook(reading: Reading) -> pa.Table:
     kinds = {}
     for at, column in enumerate(zip(*values[top + 1 :], strict=True)):
         stored = {type(value) for value in column if value != ""}
+        if dt.time in stored and stored & {dt.date, dt.datetime}:
+            raise _early_date(reading, top + 2 + [*map(type, column)].index(dt.time))
         # Whole numbers read alike under any separators, so text beside them is read as in a CSV file.
         if any(isinstance(value, float) and not value.is_integer() for value in column):
             kinds[at] = "number"
@@ -65,7 +68,20 @@ def read_workbook(reading: Reading) -> pa.Table:
     table = to_table(reading, Grid(columns, top, kinds=kinds))
     if not shows_errors and any(column.null_count for column in table.columns):
         reading.notes.append("In this format an error such as #DIV/0! is read as null; in .xlsx it is not.")
+    if not shows_errors and any(isinstance(value, dt.time) for row in values for value in row):
+        reading.notes.append(
+            "In this format a date before 1900 may be read as a time of day; in .xlsx it is not."
+        )
     return table
+
+
+def _early_date(reading: Reading, row: int) -> TableError:
+    """Calamine drops the day of a number below 1, and spreadsheet programs disagree on what it means."""
+    return TableError(
+        f"A date or time in row {row:,} of {reading.file.name!r} cannot be read.",
+        why="Workbooks store dates as numbers from 1900 on. This one is earlier, or it is a time without a date.",
+        todo="Store the column as text, in the form 1850-03-04.",
+    )
 
 
 def _sheet(reading: Reading, book: CalamineWorkbook) -> CalamineSheet:
@@ -126,7 +142,7 @@ def _restore_errors(reading: Reading, sheet: str, values: list[list[Any]]) -> bo
     """Puts errors such as #DIV/0! in their cells, which calamine leaves empty. False if the format is not .xlsx.
 
     Raises:
-        TableError: a formula was never calculated.
+        TableError: a formula was never calculated, or a date is a negative number.
     """
     if not zipfile.is_zipfile(reading.file):
         return False
@@ -134,10 +150,12 @@ def _restore_errors(reading: Reading, sheet: str, values: list[list[Any]]) -> bo
         if "xl/workbook.xml" not in archive.namelist():
             return False
         content = archive.read(_part(archive, sheet))
-    for row, column, cell in _cells(content) if _ERROR_OR_FORMULA.search(content) else ():
+    for row, column, cell in _cells(content) if _TO_CHECK.search(content) else ():
         value = cell.findtext("{*}v")
         if cell.get("t") == "e":
             values[row][column] = value or "#VALUE!"
+        elif value and value.startswith("-") and isinstance(values[row][column], dt.time):
+            raise _early_date(reading, row + 1)
         elif not value and cell.find("{*}f") is not None and cell.get("t") not in ("str", "inlineStr"):
             raise TableError(
                 f"A formula in row {row + 1:,} of {reading.file.name!r} has no stored result.",
