@@ -128,6 +128,11 @@ def _of_plan(plan: operators.Plan, tables: Mapping[str, Lineage]) -> Lineage:
         case operators.Window():
             partition = scope.read(columns_of(*plan.partition), "WINDOW")
             made = {each.name: measured(each, "WINDOW") | partition for each in plan.measures}
+        case operators.Predict():
+            model = tables[plan.model]
+            reads = scope.read(columns_of(*plan.features), "TRANSFORMATION")
+            reads |= model.read(model.columns, "TRANSFORMATION")
+            made = {output.name: reads for output in plan.outputs}
         case _:
             rows |= scope.read(
                 columns_of(*operators.expressions_of(plan)), _PLAN_ROLES.get(plan.op, "FILTER")

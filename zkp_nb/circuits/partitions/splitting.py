@@ -70,7 +70,7 @@ def _check_row_wise(plan: Plan, table: str) -> None:
                 raise _unsupported("a join with a subquery that has a limit, a window, first or last")
             return
     words = {"scan": "a row number", "sort": "a limit", "window": "a window function", "union": "a union"}
-    raise _unsupported(words[plan.op])
+    raise _unsupported(words.get(plan.op, "a tree model"))
 
 
 def _is_determined(plan: Plan) -> bool:

@@ -78,6 +78,11 @@ def deviation_of(plan: op.Plan, tables: Mapping[str, Deviation]) -> Deviation:
                 for measure in plan.measures
             }
             return replace(inputs[0], columns=known | measures)
+        case op.Predict():
+            model = tables[plan.model]
+            is_same = model.same_rows and model.same_order and {*model.columns.values()} == {EXACT}
+            bound = EXACT if is_same and _are_exact(plan.features, known) else UNLIMITED
+            return replace(inputs[0], columns=known | {output.name: bound for output in plan.outputs})
         case op.Union():
             stacked = zip(*(table.columns.values() for table in inputs), strict=True)
             columns = dict(zip(inputs[0].columns, (rules.hull(*bounds) for bounds in stacked), strict=True))

@@ -125,6 +125,11 @@ class Forms:
                     )
                     for each in plan.measures
                 }
+            case op.Predict():
+                model = plan.model, plan.forest, *(self._expr(feature, columns) for feature in plan.features)
+                columns = columns | {
+                    it.name: self._number("predict", it.score, *model) for it in plan.outputs
+                }
             case op.Sort() if plan.limit is not None or plan.offset:
                 rows = self._number("top", rows, self._order(plan.keys, columns), plan.limit, plan.offset)
         return rows, columns

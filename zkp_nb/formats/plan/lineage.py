@@ -71,6 +71,10 @@ class Tracer:
             case op.Window():
                 measures = {each.name: self.measured(plan, each, both) for each in plan.measures}
                 return Lineage({**both.columns, **measures}, both.rows)
+            case op.Predict():
+                model = {(plan.model, name) for name in (ORDER, *self.schemas[plan.model])}
+                predicted = dict.fromkeys((it.name for it in plan.outputs), both.of(*plan.features) | model)
+                return Lineage({**both.columns, **predicted}, both.rows)
             case op.Union():
                 stacked = zip(*(each.columns.values() for each in inputs), strict=True)
                 merged = (frozenset().union(*each) for each in stacked)

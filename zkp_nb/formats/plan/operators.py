@@ -105,6 +105,60 @@ class Window(Node):
     measures: tuple[Measure, ...]
 
 
+class Forest(Node):
+    """The public shape of a tree ensemble. Its table begins with the same numbers, so only one shape fits a table.
+
+    Attributes:
+        rounds: the trees of each group, rounded up.
+        groups: tree `t` adds to the scores of group `t mod groups`.
+        values: the numbers in each leaf, which are the scores of one group.
+        exponent: those numbers count units of `2^exponent`.
+        float32: a score is rounded to float32 after each tree.
+        labels: the type of the class labels; "none" for a regression.
+        strings: the rows for the strings that features can be, rounded up.
+    """
+
+    rounds: Annotated[int, Field(ge=1, le=2**24)]
+    groups: Annotated[int, Field(ge=1, le=128)] = 1
+    values: Annotated[int, Field(ge=1, le=128)] = 1
+    exponent: Annotated[int, Field(ge=-1200, le=1200)]
+    float32: bool = False
+    labels: Literal["none", "int", "bool", "string"] = "none"
+    strings: Annotated[int, Field(ge=0, le=2**24)] = 0
+
+    @property
+    def scores(self) -> int:
+        """The number of scores of each row."""
+        return self.groups * self.values
+
+    @property
+    def classes(self) -> int:
+        """The number of class labels. A single score decides between two."""
+        return 0 if self.labels == "none" else max(self.scores, 2)
+
+
+class Prediction(Node):
+    """An output column of a model: the score with this number, or for None the label of the predicted class."""
+
+    name: str
+    score: Annotated[int, Field(ge=0)] | None = None
+
+
+class Predict(Node):
+    """Every row of the input, with the predictions of a tree ensemble as further columns.
+
+    Attributes:
+        model: the table that holds the trees. The operator reads nothing else of it, and returns none of its rows.
+    """
+
+    op: Literal["predict"] = "predict"
+    input: Plan
+    model: str
+    forest: Forest
+    features: Annotated[tuple[Expr, ...], Field(min_length=1)]
+    outputs: tuple[Prediction, ...]
+
+
 class Join(Node):
     """A join of inputs that share no column name. `semi` and `anti` yield only the left columns."""
 
@@ -133,7 +187,7 @@ class Sort(Node):
 
 
 Plan: TypeAlias = Annotated[
-    Scan | Filter | Project | Aggregate | Window | Join | Union | Sort, Field(discriminator="op")
+    Scan | Filter | Project | Aggregate | Window | Predict | Join | Union | Sort, Field(discriminator="op")
 ]
 
 Schemas: TypeAlias = Mapping[str, Sequence[str]]
@@ -163,6 +217,8 @@ def expressions_of(plan: Plan) -> list[Expr]:
             return [*(each.expr for each in plan.keys), *(it for each in plan.measures for it in each.exprs)]
         case Window():
             return [*plan.partition, *(it for each in plan.measures for it in each.exprs)]
+        case Predict():
+            return [*plan.features]
         case Join():
             return [plan.on]
         case Sort():
@@ -179,7 +235,8 @@ def operators_of(plan: Plan) -> Iterator[Plan]:
 
 def tables_of(plan: Plan) -> tuple[str, ...]:
     """The tables that a plan reads, in the order of their first use."""
-    return tuple(dict.fromkeys(each.table for each in operators_of(plan) if isinstance(each, Scan)))
+    readers = (operator for operator in operators_of(plan) if isinstance(operator, Scan | Predict))
+    return tuple(dict.fromkeys(it.table if isinstance(it, Scan) else it.model for it in readers))
 
 
 def names_of(plan: Plan, schemas: Schemas) -> tuple[str, ...]:
@@ -201,6 +258,8 @@ def names_of(plan: Plan, schemas: Schemas) -> tuple[str, ...]:
             names = (*(each.name for each in plan.keys), *(each.name for each in plan.measures))
         case Window():
             names = (*known, *(each.name for each in plan.measures))
+        case Predict():
+            names = (*known, *(output.name for output in plan.outputs))
         case Union():
             if len({*map(len, inputs)}) > 1:
                 raise StatementError("The inputs of a union have different numbers of columns.")

@@ -160,7 +160,7 @@ def _is_never_null(plan: Plan, name: str) -> bool:
         case op.Project():
             sources = _determined(each.expr for each in plan.columns if each.name == name)
             return any(_is_never_null(plan.input, each) for each in sources)
-        case op.Filter() | op.Sort() | op.Window():
+        case op.Filter() | op.Sort() | op.Window() | op.Predict():
             return _is_never_null(plan.input, name)
     return False
 

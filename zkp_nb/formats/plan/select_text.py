@@ -15,6 +15,7 @@ from zkp_nb.formats.plan.operators import (
     Aggregate,
     Filter,
     Join,
+    Predict,
     Project,
     Sort,
     Window,
@@ -172,6 +173,23 @@ def applied(plan: Filter | Project | Aggregate | Window | Sort, select: Select) 
     order = tuple((printed(key.expr, columns), direction(key)) for key in plan.keys)
     result = replace(select, order=order, limit=plan.limit, offset=plan.offset)
     return applied(plan, select.nested()) if _captures_key(result) else result
+
+
+def predicted(plan: Predict, model: str, select: Select) -> Select:
+    """The SELECT with a model's outputs. SQL has no such functions, so no database can run this query."""
+    is_long = any(len(sql.text) > _LONGEST_INLINED for sql in select.columns.values())
+    if is_long or select.order or select.windowed or select.group is not None:
+        select = select.nested()
+    features = ", ".join(printed(feature, select.columns).text for feature in plan.features)
+    added = {
+        output.name: Sql(
+            f"predicted_class({model}, {features})"
+            if output.score is None
+            else f"predicted_score({model}, {features})[{output.score + 1}]"
+        )
+        for output in plan.outputs
+    }
+    return replace(select, columns={**select.columns, **added})
 
 
 def _captures_key(select: Select) -> bool:

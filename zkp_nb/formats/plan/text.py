@@ -15,6 +15,7 @@ from zkp_nb.formats.plan.operators import (
     Join,
     Named,
     Plan,
+    Predict,
     Project,
     Scan,
     Sort,
@@ -24,7 +25,7 @@ from zkp_nb.formats.plan.operators import (
     inputs_of,
     operators_of,
 )
-from zkp_nb.formats.plan.select_text import Select, applied, join_clause, joined, sorted_projection
+from zkp_nb.formats.plan.select_text import Select, applied, join_clause, joined, predicted, sorted_projection
 
 
 def describe(plan: Plan, names: Mapping[str, str], *, has_rowid: bool = False) -> str:
@@ -89,6 +90,8 @@ class _Printer:
                 branches = [*map(self._select, plan.inputs)]
                 text = " UNION ALL ".join(f"({it.text()})" if it.order else it.text() for it in branches)
                 return Select(f"({text})", union=text)
+            case Predict():
+                return predicted(plan, identifier(self._names[plan.model]), self._select(plan.input))
             case Project(input=Sort() as sort) if not self._is_step(sort):
                 return sorted_projection(plan, sort, self._select(sort.input))
         return applied(plan, self._select(plan.input))
@@ -161,9 +164,8 @@ def _with_named_scans(plan: Plan, read: set[str] | None) -> Plan:
             )
         case Project() | Aggregate():
             return plan.model_copy(update={"input": _with_named_scans(plan.input, own)})
-        case Filter() | Window() | Sort():
-            made = {each.name for each in plan.measures} if isinstance(plan, Window) else set()
-            below = None if read is None else read - made | own
+        case Filter() | Window() | Predict() | Sort():
+            below = None if read is None else read.difference(_added(plan)) | own
             return plan.model_copy(update={"input": _with_named_scans(plan.input, below)})
 
     def side(ours: Plan, theirs: Plan) -> Plan:
@@ -182,7 +184,7 @@ def _with_named_scans(plan: Plan, read: set[str] | None) -> Plan:
 
 def _mentioned(plan: Plan) -> set[str]:
     """The column names that one operator reads or makes, but for a scan's."""
-    made = [each.name for each in plan.measures] if isinstance(plan, Window) else _outputs(plan)
+    made = _added(plan) if isinstance(plan, Window | Predict) else _outputs(plan)
     return {*(made or ()), *columns_of(*expressions_of(plan))}
 
 
@@ -199,4 +201,11 @@ def _outputs(plan: Plan) -> list[str] | None:
             left, right = _outputs(plan.left), _outputs(plan.right)
             return None if left is None or right is None else left + right
     found = _outputs(inputs_of(plan)[0])
-    return found and [*found, *(each.name for each in plan.measures)] if isinstance(plan, Window) else found
+    return found and [*found, *_added(plan)]
+
+
+def _added(plan: Plan) -> list[str]:
+    """The columns that an operator appends to those of its input."""
+    if isinstance(plan, Predict):
+        return [output.name for output in plan.outputs]
+    return [measure.name for measure in plan.measures] if isinstance(plan, Window) else []

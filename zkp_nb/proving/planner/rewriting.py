@@ -34,6 +34,11 @@ def pruned(plan: Plan, needed: Collection[str], schemas: Schemas) -> Plan:
             if not measures and isinstance(plan, op.Window):
                 return pruned(plan.input, needed, schemas)
             plan = plan.model_copy(update={"measures": measures})
+        case op.Predict():
+            outputs = tuple(output for output in plan.outputs if output.name in needed)
+            if not outputs:
+                return pruned(plan.input, needed, schemas)
+            plan = plan.model_copy(update={"outputs": outputs})
     wanted = columns_of(*expressions_of(plan)).union(
         () if isinstance(plan, (op.Project, op.Aggregate)) else needed
     )

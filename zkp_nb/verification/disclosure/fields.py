@@ -50,6 +50,7 @@ _FIELDS: Final = {
         KeyFlagged.unknown ManyJoin.keeps_left Measure.distinct Melt.ordered Opaque.reason Part.row Part.seed
         Lowered.version Lowered.max_proof Lowered.hides_magnitudes
         PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded
+        Forest.exponent Forest.float32 Forest.groups Forest.rounds Forest.strings Forest.values Prediction.score
         Parsing.packed
         Proof.checksums Proof.claim Proof.sides Proof.totals Quotient.digits Rank.descending
         Replace.keep_others Root.digits RowsChecksum.copied RowsChecksum.factors RowsChecksum.types Rule.nullable
@@ -58,6 +59,7 @@ _FIELDS: Final = {
         TotalsChecksum.keys Variances.ddof Shape.bias""",
     Role.NAME: """Auc.score ColumnTypes.null_flags Dependency.dependents GroupExtremes.values Grouped.values
         Melt.kept Melt.value Melt.variable PlaceLag.place PlanStatement.renamed Quotient.left Quotient.right
+        Predict.model
         Regression.target Scan.position Scan.table Stratified.label Unstack.value WeightedMeans.weight""",
     Role.RESULT: "TotalsChecksum.listed",
     Role.CHOICE: """Filter.near FloatTerms.compact FloatTerms.floating FloatTerms.margins

@@ -79,6 +79,11 @@ def _flow(plan: op.Plan, tables: Mapping[str, DatasetRecord]) -> Flow:
                 if any(node.aspect is Aspect.DUPLICATES for node in groups):
                     measures[name] = replace(measures[name], first=groups)
             return replace(flow, columns={**flow.columns, **measures}, row_wise=False)
+        case op.Predict():
+            model = _scan(tables[plan.model], None)
+            read = [*model.columns.values(), *(_column(flow, feature) for feature in plan.features)]
+            predicted = {output.name: computed(read) for output in plan.outputs}
+            return replace(flow, columns={**flow.columns, **predicted})
         case op.Aggregate():
             exprs = [key.expr for key in plan.keys]
             keys, rows = _read(flow, exprs), flow.rows | _distinct_by(flow, exprs, tables)
