@@ -224,6 +224,7 @@ STRINGS = split("""
     (strptime (concat iso ' 10:30:00') '%Y-%m-%d %H:%M:%S'); (= s r); (!= s 'ab'); (< s r); (>= s 'b'); (in s 'ab' 'b')
     (in s 'ab' 'b' 'c' 'd' 'Né'); (map s 'a' 'A' 'b' 'B' 'c' 'C' 'd' 'D' 'ab' 'E' r); (case a s 'none'); (coalesce s r)
     (least s r); (not_distinct s r); (to_string s); (regexp_matches s 'a.{7}$'); (< s null)
+    (title s); (format_number (/ x 4) 2 ','); (format_float (/ x 4))
 """)
 
 PACKED = ("s", "r", "digits", "decimals", "iso", "out", "name")

@@ -53,7 +53,14 @@ def required(version: int) -> set[str]:
         *(f"open {decision}" for decision in get_args(Decision)),
         *("limit", "offset", "narrow", "rounded", "floating", "tolerances", "compact"),
     } - {
-        "function to_string with PackedMemory",  # It reads no string.
+        # These read no string.
+        *(f"function {name} with PackedMemory" for name in ("to_string", "format_number", "format_float")),
+        *(
+            f"function {name}{variant}"
+            for name in strings.SINCE_VERSION_2
+            for variant in ("", *(f" with {encoding}" for encoding in encodings))
+            if version == 1
+        ),
         "open output order" if version == 1 else "narrow",  # Only the other version has it.
         *(f"function {name}" for name in quantizing.FUNCTIONS if version == 1),
     }

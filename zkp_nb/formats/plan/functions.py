@@ -114,6 +114,8 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "to_float32": Function(1, "float64", template="CAST({} AS FLOAT)", keeps_null=True),
     "to_number": Function(1, "float64", template="TRY_CAST({} AS DOUBLE)", keeps_null=True),
     "to_string": Function(1, "text", template="CAST({} AS VARCHAR)"),
+    "format_float": Function(1, "text", template="CAST(CAST({} AS DOUBLE) AS VARCHAR)"),
+    "format_number": Function(3, "text", template="format_number({}, {}, {})", settings=_AFTER_FIRST),
     "strptime": Function(2, "timestamp", sql="strptime", template="try_strptime({}, {})", settings=_AFTER_FIRST),
     # Strings
     "like": Function(None, "bool", template="{:SUM} LIKE {:SUM}", level=Level.COMPARISON, settings=_AFTER_FIRST),
@@ -125,6 +127,7 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "length": Function(1, "int", sql="length"),
     "concat": Function(None, "text"),
     **{name: Function(1, "text", sql=name) for name in ("lower", "upper")},
+    "title": Function(1, "text", template="initcap({})"),
     **{name: Function(None, "text", sql=name, settings=_AFTER_FIRST) for name in ("trim", "ltrim", "rtrim")},
     "substring": Function(None, "text", sql="substring", settings=_AFTER_FIRST),
     "replace": Function(3, "text", sql="replace", settings=_AFTER_FIRST),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from datetime import date, datetime
 from functools import reduce
 from string import Formatter
@@ -13,6 +13,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic, strings, times
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.formatting import conversions_of
 from zkp_nb.frontends.pandas.scalars import Parts, Row, Scalar
 from zkp_nb.frontends.pandas.values import method
 from zkp_nb.frontends.symbolic import Symbolic
@@ -47,17 +48,21 @@ def _is_empty(value: Any) -> bool:
     return isinstance(value, str) and not value
 
 
-def _formatted(template: str, *args: Any, **named: Any) -> Scalar:
+def _formatted(fields: Iterable[Sequence[Any]], /, *args: Any, **named: Any) -> Scalar:
+    """Takes a template as `string.Formatter` parses it."""
     parts, following = [], iter(args)
-    for text, field, spec, _ in Formatter().parse(template):
+    for text, field, spec, *_ in fields:
         parts.append(text)
         if field is not None:
             value = named[field] if field in named else args[int(field)] if field else next(following)
-            parts.append(
-                value.as_argument_of("format", spec)
-                if isinstance(value, Symbolic)
-                else format(value, spec or "")
-            )
+            if not isinstance(value, Symbolic):
+                value = {"d": int, "s": str}.get(spec[-1:], lambda it: it)(value)
+                parts.append(format(value, spec))
+            else:
+                is_cut = spec.endswith("d") and value.col.kind == "float"
+                parts.append(
+                    (value.as_argument_of("int") if is_cut else value).as_argument_of("format", spec)
+                )
     return _joined(parts)
 
 
@@ -83,7 +88,9 @@ def passed_to(self: Scalar | Row, function: Any, *args: Any, **options: Any) -> 
     if getattr(function, "__module__", "") == "re":
         return _regular(name, *args, **options)
     if isinstance(owner, str) and name == "format":
-        return _formatted(owner, *args, **options)
+        return _formatted(Formatter().parse(owner), *args, **options)
+    if isinstance(owner, str) and name == "__mod__":
+        return _formatted(conversions_of(owner), *args, **options)
     if isinstance(owner, str) and name == "join":
         return _joined([part for each in args[0] for part in (owner, each)][1:])
     if owner is datetime and name == "strptime":

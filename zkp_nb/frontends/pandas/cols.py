@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 import typing
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import date, timedelta
+from functools import partial
 from typing import Any, Final, TypeAlias
 
 import numpy as np
@@ -115,6 +117,16 @@ def dtype_of(col: Col) -> Any:
         return pd.CategoricalDtype(list(col.categories) if col.categories else None)
     named = {"int": "int64", "float": "float64", "bool": "bool", "time": "M8[ns]", "duration": "m8[ns]"}
     return pd.Series([""]).dtype if col.kind == "string" else np.dtype(named.get(col.kind, object))
+
+
+def holds_objects(col: Col) -> bool:
+    """Whether its dtype is `object`, in which pandas leaves even numbers out of `describe` and `numeric_only`."""
+    return col.kind == "object" or (isinstance(col.dtype, np.dtype) and col.dtype.kind == "O")
+
+
+def holds_dates(col: Col) -> bool:
+    """Whether it is a column of Python's dates or times."""
+    return col.kind == "object" and isinstance(col.first(), date)
 
 
 def shown_dtype(col: Col) -> Any:
@@ -249,7 +261,15 @@ def text(col: Col) -> Col:
         return replace(computed("to_string", "string", col), values=lambda: _each(str, col.values()))
     if col.kind == "bool":
         return mapped(col, {True: "True", False: "False"})
-    return tabulated(col, str, "Turning floats and times into strings")
+    if col.kind == "float" and all(map(_is_short, col.values() or ())):
+        shown = partial(_each, lambda value: value if value is None else str(float(value)))
+        return replace(computed("format_float", "string", col), values=lambda: shown(col.values()))
+    return tabulated(col, str, "Turning times, and floats of more than 15 digits, into strings")
+
+
+def _is_short(value: Any) -> bool:
+    """Whether `format_float` can print it."""
+    return pd.isna(value) or bool(re.fullmatch(r"-?[0-9.]{3,16}", str(float(value))))
 
 
 def _each(function: Callable[[Any], Any], values: Sequence[Any] | None) -> list[Any] | None:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from decimal import Decimal
 from functools import cache, partial
-from typing import Any
+from typing import Any, Final
 
 import pandas as pd
 
@@ -20,6 +21,8 @@ from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Result, Source, Symbolic, Unknown
+
+_NUMBERS: Final[dict[type, c.Kind]] = {int: "int", float: "float", Decimal: "float"}
 
 
 def stand_in(source: Source) -> Table:
@@ -43,6 +46,8 @@ def stand_in(source: Source) -> Table:
 def _column(source: Source, name: str, dtype: Any) -> Col:
     categories, kind = getattr(dtype, "categories", None), c.kind_of(dtype)
     values, first = cache(partial(source.distinct, name)), cache(partial(source.first, name))
+    if kind == "object" and categories is None:
+        kind = _NUMBERS.get(type(first()), kind)
     # A column of nothing but nulls is committed as integers, whatever its dtype.
     is_empty = kind not in c.NUMERIC and name in source.nullable and first() is None and values() == [None]
     return Col(

@@ -26,8 +26,8 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
         return replace(col, dtype=real) if real.categories is None else categorical(col, real.categories)
     kind, masked = c.kind_of(real), getattr(real, "na_value", None) is pd.NA
     if kind == "string":
-        if col.kind in ("period", "time"):
-            col = times.period_text(col) if col.kind == "period" else times.strftime(col, "%Y-%m-%d")
+        if col.kind in ("period", "time") or c.holds_dates(col):
+            col = times.period_text(col) if col.kind == "period" else times.column_text(col)
         if col.kind == "bins":
             return col
         bins = [each for each in col.categories or () if re.fullmatch(r"[\[(]-?\d+, -?\d+[\])]", str(each))]

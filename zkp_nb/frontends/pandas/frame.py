@@ -83,7 +83,9 @@ class DataFrame(Table):
 
     def numeric(self, wanted: bool = True) -> Any:
         """What `numeric_only` leaves."""
-        numbers = [each.kind in c.NUMERIC and each.categories is None for each in self.cols]
+        numbers = [
+            it.kind in c.NUMERIC and it.categories is None and not c.holds_objects(it) for it in self.cols
+        ]
         return self.picked(self.ruler().loc[:, numbers]) if wanted else self
 
     def chosen_by_data(self) -> Any:

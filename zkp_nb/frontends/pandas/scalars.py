@@ -20,6 +20,7 @@ from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conversions, strings, times
 from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.formatting import formatted
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table
@@ -119,10 +120,8 @@ class Scalar(Values):
                     readable = c.not_null(c.number(col))
                     branches.raise_if(Scalar(c.logic("and", [c.not_null(col), c.negated(readable)])))
                 return self.each(conversions.cast, builtin)
-            case "str" | "format", () | ("",):
-                return Scalar(c.filled(conversions.cast(col, "str"), c.constant("nan")))
-            case "format", (str(spec),) if re.fullmatch(r"0\d+d?", spec) and col.kind == "int":
-                return Scalar(strings.applied("zfill", c.text(col), int(spec.removesuffix("d"))))
+            case "str" | "format", () | (str(),):
+                return Scalar(formatted(col, *args))
             case "len", ():
                 return Scalar(strings.applied("len", col))
             case "min" | "max", (_, *_) if not options:
@@ -140,7 +139,7 @@ class Scalar(Values):
             case "type", ():
                 return TypeOf(self)
             case "is", (None,):
-                return Scalar(c.is_null(col)) if col.kind == "object" and col.nullable else False
+                return Scalar(c.is_null(col)) if c.holds_objects(col) and col.nullable else False
             case "is", (other,) if (
                 other is pd.NA or other is pd.NaT or (isinstance(other, float) and pd.isna(other))
             ):

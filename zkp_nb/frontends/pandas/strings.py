@@ -14,6 +14,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
+from zkp_nb.frontends.symbolic import CONTEXT
 
 _WHITESPACE: Final = " \t\n\r\x0b\x0c\xa0"
 _DEFAULT: Final = object()
@@ -114,9 +115,25 @@ def _capitalize(col: Col) -> Col:
     return a.add(_string("upper", _slice(col, 0, 1)), _string("lower", _slice(col, 1)))
 
 
-def _zfill(col: Col, width: int, fillchar: str = "0") -> Col:
-    padding = c.mapped(_length(col), {size: fillchar * (width - size) for size in range(width)}, constant(""))
-    return a.add(padding, col)
+def padded(col: Col, width: int, side: str = "left", fillchar: str = " ") -> Col:
+    """Filled up to a width on one side or on `both`, where an odd character goes to the right."""
+    col, gaps = c.once(col), {size: width - size for size in range(width)}
+    before = {size: {"left": gap, "right": 0, "both": gap // 2}[side] for size, gap in gaps.items()}
+
+    def padding(counts: dict[int, int]) -> list[Col]:
+        fills = {size: fillchar * count for size, count in counts.items() if count}
+        return [c.mapped(_length(col), fills, constant(""))] if fills else []
+
+    parts = [*padding(before), col, *padding({size: gap - before[size] for size, gap in gaps.items()})]
+    return computed("concat", "string", *parts) if len(parts) > 1 else col
+
+
+def _zfill(col: Col, width: int) -> Col:
+    """The zeros follow a sign. That makes the plan longer, and so is a second reading."""
+    if CONTEXT.get().guess("no sign before zeros"):
+        return padded(col, width, "left", "0")
+    signed = a.add(_slice(col, 0, 1), padded(_slice(col, 1), width - 1, "left", "0"))
+    return c.case([(_test("regexp_matches", col, "^[-+]"), signed)], padded(col, width, "left", "0"))
 
 
 def _count(col: Col, pat: str) -> Col:
@@ -155,6 +172,7 @@ def part_count(col: Col, separator: str | None) -> Col:
 _METHODS: Final[dict[str, Callable[..., Col]]] = {
     **dict.fromkeys(("lower", "casefold"), partial(_string, "lower")),
     "upper": partial(_string, "upper"),
+    "title": partial(_string, "title"),
     "capitalize": _capitalize,
     "strip": partial(_strip, "trim"),
     "lstrip": partial(_strip, "ltrim"),
@@ -171,7 +189,8 @@ _METHODS: Final[dict[str, Callable[..., Col]]] = {
     "removeprefix": lambda col, prefix: replaced(col, f"^{re.escape(prefix)}", "", regex=True),
     "removesuffix": lambda col, suffix: replaced(col, f"{re.escape(suffix)}$", "", regex=True),
     "zfill": _zfill,
-    "rjust": lambda col, width, fillchar=" ": _zfill(col, width, fillchar),
+    "rjust": lambda col, width, fillchar=" ": padded(col, width, "left", fillchar),
+    "ljust": lambda col, width, fillchar=" ": padded(col, width, "right", fillchar),
     "count": _count,
     **dict.fromkeys(("isdigit", "isnumeric", "isdecimal"), lambda col: _fullmatch(col, "[0-9]+")),
     "isalpha": lambda col: _fullmatch(col, "[A-Za-z]+"),

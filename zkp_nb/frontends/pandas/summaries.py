@@ -198,7 +198,7 @@ def agg(self: Table, func: Any = None, axis: Any = 0, *args: Any, **options: Any
 def description(series: Series, percentiles: Any = None) -> dict[str, Col]:
     """The cells of `describe`."""
     col, over = series.col, series.over()
-    if col.kind not in ("int", "float") or col.categories is not None:
+    if col.kind not in ("int", "float") or col.categories is not None or c.holds_objects(col):
         top = constant(mode(series).iloc[0])
         frequency = reduced("sum", over, a.compare("=", col, top))
         return {

@@ -6,6 +6,7 @@ import calendar
 import re
 from collections.abc import Callable
 from dataclasses import replace
+from datetime import date, datetime, time
 from functools import partial, reduce
 from typing import Any, Final
 
@@ -17,6 +18,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
+from zkp_nb.frontends.symbolic import CONTEXT
 
 _DAY: Final = 86_400
 _MONTHS: Final = {"month": 1, "quarter": 3, "year": 12}
@@ -106,27 +108,80 @@ def to_period(col: Col, freq: str) -> Col:
     return replace(_start(unit, col), kind="period", unit=unit)
 
 
+def _digits(count: int, number: Col) -> Col:
+    """A number below 10 ** count, with leading zeros."""
+    return computed("substring", "string", c.text(a.add(_as_kind("int", number), constant(10**count))), 2)
+
+
+def _fraction(digits: int, col: Col) -> Col:
+    units = a.whole("floor", a.multiply(computed("epoch", "float", col), constant(10**digits)))
+    return _digits(digits, _floor_mod(units, constant(10**digits)))
+
+
+def _week_of_year(first_day: int, col: Col) -> Col:
+    """The days before the first such weekday are week 0."""
+    into_week = _floor_mod(a.subtract(_part("weekday", col), constant(first_day)), constant(7))
+    days = a.subtract(a.add(_part("day_of_year", col), constant(6)), into_week)
+    return _digits(2, _floor_div(days, constant(7)))
+
+
 _DIRECTIVES: Final[dict[str, Callable[[Col], Col]]] = {
     "Y": lambda col: c.text(_part("year", col)),
     "y": lambda col: computed("substring", "string", c.text(_part("year", col)), 3),
     "q": lambda col: c.text(_part("quarter", col)),
     "m": partial(_padded, "month", 13),
     "d": partial(_padded, "day", 32),
+    "e": partial(_named, "day", [f"{day:2}" for day in range(32)]),
+    "j": lambda col: _digits(3, _part("day_of_year", col)),
     "H": partial(_padded, "hour", 24),
+    "I": partial(_named, "hour", [f"{hour % 12 or 12:02}" for hour in range(24)]),
+    "p": partial(_named, "hour", ["AM"] * 12 + ["PM"] * 12),
     "M": partial(_padded, "minute", 60),
     "S": partial(_padded, "second", 60),
+    **{name: partial(_fraction, digits) for name, digits in {"f": 6, "3f": 3, "6f": 6}.items()},
     "B": partial(_named, "month", calendar.month_name),
     "b": partial(_named, "month", calendar.month_abbr),
     "A": partial(_named, "weekday", calendar.day_name),
     "a": partial(_named, "weekday", calendar.day_abbr),
+    "u": partial(_named, "weekday", "1234567"),
+    "w": partial(_named, "weekday", "1234560"),
+    "U": partial(_week_of_year, 6),
+    "W": partial(_week_of_year, 0),
+    "V": lambda col: _digits(2, _iso_week(col)),
+    "G": lambda col: c.text(_part("year", _iso_thursday(col))),
+    "%": lambda _: constant("%"),
 }
+_SHORTHANDS: Final = {"%F": "%Y-%m-%d", "%T": "%H:%M:%S", "%R": "%H:%M", "%D": "%m/%d/%y", "%h": "%b"}
 
 
 def strftime(col: Col, date_format: str) -> Col:
     """Times as strings."""
-    pieces = filter(None, re.split("(%.)", date_format))
-    parts = [_DIRECTIVES[each[1]](col) if each[0] == "%" else constant(each) for each in pieces]
+    col = c.once(col)
+
+    def part(piece: str) -> Col:
+        if piece[0] != "%":
+            return constant(piece)
+        if piece.startswith("%-"):
+            return computed("regexp_replace", "string", part(f"%{piece[2:]}"), r"^0*(\d)", r"\1")
+        if piece[1:] not in _DIRECTIVES:
+            raise Unsupported("A directive of this format of times is not supported.")
+        return _DIRECTIVES[piece[1:]](col)
+
+    expanded = re.sub("%.", lambda found: _SHORTHANDS.get(found[0], found[0]), date_format)
+    parts = [*map(part, filter(None, re.split("(%[-36]?.)", expanded)))]
     return parts[0] if len(parts) == 1 else computed("concat", "string", *parts)
+
+
+def isoformat(col: Col, sep: str = "T") -> Col:
+    """Whole seconds, or dates, as Python prints them."""
+    return strftime(col, "%F" if type(col.first()) is date else f"%F{sep}%T")
+
+
+def column_text(col: Col) -> Col:
+    """Times as `astype(str)` prints them: without a clock if all are at midnight."""
+    first = col.first()
+    has_clock = isinstance(first, datetime) and first.time() != time()
+    return strftime(col, "%F %T" if has_clock or not CONTEXT.get().guess("all at midnight") else "%F")
 
 
 def period_text(col: Col) -> Col:
@@ -213,6 +268,7 @@ METHODS: Final[dict[str, Callable[..., Col]]] = {
     "tz_localize": _localized,
     "tz_convert": _converted,
     "strftime": strftime,
+    "isoformat": isoformat,
     "to_period": to_period,
     "to_timestamp": partial(_as_kind, "time"),
     "total_seconds": lambda col: _as_kind("float", c.number(col)),

@@ -73,9 +73,12 @@ def cast(col: Col, dtype: Any, *, strict: bool = True) -> Col:
         col = col if was == "bool" else computed("!=", "bool", col, 0)
     elif kind == "string" and was == "bool":
         col = c.mapped(col, {True: "true", False: "false"})
-    elif kind == "string" and dtype_of(col) == pl.Date:
-        col = times.strftime(col, "%Y-%m-%d")
-    elif kind == "string" and was in ("string", "int"):
+    elif kind == "string" and was == "time":
+        fraction = {"ms": "%3f", "ns": "%6f000"}.get(getattr(dtype_of(col), "time_unit", ""), "%6f")
+        col = times.strftime(col, "%F" if dtype_of(col) == pl.Date else f"%F %T.{fraction}")
+    elif kind == "string" and dtype_of(col) == pl.Decimal:
+        col = computed("format_number", "string", col, dtype_of(col).scale, "")
+    elif kind == "string" and was in ("string", "int", "float"):
         col = c.text(col)
     elif kind == "time" and was in ("time", "string"):
         col = times.to_datetime(col, "raise" if strict else "coerce")

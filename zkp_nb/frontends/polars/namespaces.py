@@ -79,8 +79,8 @@ def _month_start(col: Col) -> Col:
     return replace(computed("add_days", "time", col, days), dtype=col.dtype)
 
 
-def _strftime(col: Col, format: str) -> Col:
-    return times.strftime(col, _expanded(format))
+def _strftime(col: Col, format: str = "iso") -> Col:
+    return cast(col, pl.String) if format == "iso" else times.strftime(col, format)
 
 
 def _expanded(format: str) -> str:
@@ -191,6 +191,7 @@ STR: Final[dict[str, Callable[..., Col]]] = {
             "to_lowercase": "lower", "to_uppercase": "upper", "to_titlecase": "title", "len_chars": "len",
             "strip_chars": "strip", "strip_chars_start": "lstrip", "strip_chars_end": "rstrip", "zfill": "zfill",
             "strip_prefix": "removeprefix", "strip_suffix": "removesuffix", "pad_start": "rjust",
+            "pad_end": "ljust",
         }.items()
     },
     "contains": _contains,

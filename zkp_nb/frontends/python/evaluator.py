@@ -310,6 +310,13 @@ def _imported(library: Library, name: str) -> Any:
 def operated(name: str, *operands: Any) -> Any:
     """The result of an operator, by the name of its special method."""
     _require_known(operands)
+    if name == "mod" and isinstance(template := operands[0], str):
+        # A string would print the stand-ins themselves.
+        given = operands[1]
+        named = given if isinstance(given, dict) else {}
+        args = [] if named else [*given] if isinstance(given, tuple) else [given]
+        if any(isinstance(each, Symbolic) for each in (*args, *named.values())):
+            return _called(template.__mod__, args, named)
     return getattr(operator, f"__{name}__")(*operands)
 
 

@@ -16,6 +16,7 @@ FRONT_ENDS: Final = {
     "numpy": "numpy.api",
     "math": "numpy.math_api",
     "scipy": "numpy.scipy_api",
+    "urllib": "pandas.urls",
     "polars": "polars.api",
     "polars.selectors": "polars.selectors",
     "sklearn": "sklearn.api",

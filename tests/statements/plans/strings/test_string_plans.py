@@ -250,6 +250,37 @@ def test_another_result_than_the_run_writes(result, monkeypatch):
     assert violated(REPLACED, table(a=[result]), {"t": table(s=["ax"])}) == [Balance]
 
 
+FIXED = select(T, a=call("format_number", K, number(2), string(",")))
+SHORTEST = select(T, a=call("format_float", K))
+
+
+def test_both_verifiers_accept_titles_and_printed_numbers(monkeypatch):
+    plan = select(T, a=call("title", S), b=FIXED.columns[0].expr, c=SHORTEST.columns[0].expr)
+    rows = {"t": table(s=["éa b"], k=[-1234.5])}
+    result = table(a=["Éa B"], b=["-1,234.50"], c=["-1234.5"])
+    forger = Forger(plan, rows, result, choices=circuit_of(plan, rows, result).choices)
+    verify_all(*proven(plan, forger, monkeypatch), verifier="both")
+
+
+@pytest.mark.parametrize(
+    ("plan", "text"), [(FIXED, "1.51"), (FIXED, "-1.50"), (SHORTEST, "15.0"), (SHORTEST, "1.6")]
+)
+def test_the_string_of_another_number(plan, text, monkeypatch):
+    monkeypatch.setattr("zkp_nb.circuits.plans.strings.functions._spelled", lambda *_: text)
+    assert violated(plan, table(a=[text]), {"t": table(k=[1.5])}) == [Zero]
+
+
+def test_another_spelling_beside_the_run_of_the_true_one(monkeypatch):
+    monkeypatch.setattr("zkp_nb.circuits.plans.strings.functions._spelled", lambda *_: "01.50")
+    with_steps(monkeypatch, lambda run, _: run([b"1.50"]))
+    assert violated(FIXED, table(a=["01.50"]), {"t": table(k=[1.5])}) == [Balance]
+
+
+def test_a_number_is_not_rounded_when_it_is_printed():
+    with pytest.raises(Unsupported, match="more places than are printed"):
+        circuit_of(FIXED, {"t": table(k=[0.125])}, table(a=["0.12"]))
+
+
 def test_a_list_that_does_not_ascend(monkeypatch):
     steps = order._steps
     monkeypatch.setattr(order, "sorted", lambda texts: sorted(texts, reverse=True), raising=False)

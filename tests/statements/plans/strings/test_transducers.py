@@ -7,6 +7,7 @@ from collections import defaultdict
 from datetime import datetime, timedelta
 from decimal import Decimal
 from functools import cache
+from itertools import product
 
 import duckdb
 import pytest
@@ -27,6 +28,8 @@ def compiled(name, *args):
         "number": parsing.number,
         "time": parsing.time,
         "integer": parsing.integer,
+        "fixed_point": parsing.fixed_point,
+        "shortest": parsing.shortest,
     }
     make = programs.TESTS.get(name) or other.get(name) or programs.REWRITES[name][0]
     transducer, leaving = make(*args), defaultdict(list)
@@ -100,6 +103,7 @@ TESTS = [
 REWRITES = [
     ("lower", (), str.lower),
     ("upper", (), str.upper),
+    ("title", (), str.title),
     ("trim", (), lambda text: text.strip(" ")),
     ("trim", ("aé\0",), lambda text: text.strip("aé\0")),
     ("ltrim", ("a€",), lambda text: text.lstrip("a€")),
@@ -177,6 +181,23 @@ def test_a_character_is_mapped_as_in_python_or_refused(name):
     assert transducer.run([b"a", "aǅ".encode()]) is None
 
 
+def test_every_character_begins_continues_or_ends_a_word_as_in_python():
+    codes = [
+        *range(0x180),
+        *range(0x386, 0x460, 3),
+        *range(0x2070, 0x20B0),
+        *range(0x1F128, 0x1F190, 7),
+        0x1C5,
+        0x3A3,
+    ]
+    texts = [text for each in map(chr, codes) for text in (f"{each}A", f"a{each}A")]
+    refused = {each for each in texts if not all_runs("title", (), each)}
+    mapped = [each for each in texts if each not in refused]
+    assert [text for text, _ in results("title", (), mapped)] == [each.title() for each in mapped]
+    assert refused.isdisjoint(["ΣA", "aßA", "éA", "a'A", "aĸA", "a€A"])
+    assert refused >= {"aΣA", "ßA", "aªA", "aⁿA", "ǅA"}
+
+
 @settings(max_examples=30)
 @given(st.lists(st.text("0019.-+ x", max_size=6), min_size=20, max_size=40))
 def test_numbers(texts):
@@ -204,6 +225,45 @@ def test_an_integer_has_one_string():
         (0, 10**18 - 1),
     ]
     assert not any(all_runs("integer", (), each) for each in ("", "-0", "01", "+1", "1 ", "1" * 19))
+
+
+@pytest.mark.parametrize(
+    ("name", "args", "spell"),
+    [
+        ("fixed_point", (0, ","), "{:,.0f}".format),
+        ("fixed_point", (2, ""), "{:.2f}".format),
+        ("shortest", (0,), lambda number: str(float(number))),
+        ("shortest", (5,), lambda number: str(float(number))),
+    ],
+)
+def test_a_number_has_one_string(name, args, spell):
+    """Among all short strings, and some long ones."""
+    short = ("".join(each) for size in range(6) for each in product("-01.,", repeat=size))
+    texts = [
+        *short,
+        "0.00001",
+        "0.0001",
+        "-0.00012",
+        "1.10",
+        "-1,000,001",
+        "1,0000",
+        "1000,000",
+        "1" * 16 + ".0",
+    ]
+    step = Decimal(10) ** -args[0]
+    for text in texts:
+        try:
+            number = Decimal(text.replace(",", "")) + 0
+        except ArithmeticError:
+            number = None
+        is_printed = (
+            number is not None and not number % step and abs(number) < 10**15 and spell(number) == text
+        )
+        runs = [
+            (1 - 2 * minus) * (whole + part * step)
+            for _, (_, minus, whole, part) in all_runs(name, args, text)
+        ]
+        assert runs == [number] * is_printed, text
 
 
 @pytest.mark.parametrize("form", ["%Y-%m-%d %H:%M:%S.%f", "%a, %d %b %y %I%p", "%B %d%%", "%Y%m%d"])
@@ -249,6 +309,8 @@ def test_times(form, moment, cut, put):
         ("substring", (10**30,), "larger automaton"),
         ("time", ("%Y %z",), "unknown directive"),
         ("time", ("%d %d",), "twice"),
+        ("fixed_point", (19, ""), "0 to 18 places"),
+        ("fixed_point", (2, "1"), "between its thousands"),
     ],
 )  # fmt: skip
 def test_what_is_not_supported_is_refused(name, args, message):

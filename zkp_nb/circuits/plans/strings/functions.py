@@ -7,7 +7,7 @@ from dataclasses import replace
 from fractions import Fraction
 from functools import cache, lru_cache, partial
 from inspect import signature
-from typing import Final
+from typing import Final, cast
 
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.integers import Places
@@ -29,6 +29,8 @@ from zkp_nb.util.arrays import np
 MAX_CONSTANT: Final = 1000
 """The maximum length of a pattern, a separator or a replacement, in characters."""
 
+SINCE_VERSION_2: Final = ("title", "format_number", "format_float")
+
 _MAX_PLAN_WORK: Final = 8_000_000
 """Bounds the compiler's steps for all patterns of a plan. One with few transitions can still take seconds."""
 
@@ -45,6 +47,13 @@ _NULL: Final = Value("null", ZERO, ONE, clean=True)
 _NO_NUMBER: Final = (
     f"Numbers in strings can have {parsing.DIGITS} digits before the point and {parsing.DIGITS} after it, "
     "and can neither have an exponent nor be infinite."
+)
+_TOO_LONG: Final = (
+    f"Only numbers of at most {parsing.DIGITS} digits before the point can be converted to strings."
+)
+_NO_SHORT_FLOAT: Final = (
+    f"Floats can be converted to strings if they are 0 or at least 0.0001 in magnitude, and their column has at most "
+    f"{parsing.FLOAT_DIGITS} digits."
 )
 
 
@@ -215,27 +224,67 @@ def _to_number(rows: Rows, value: Value) -> Value:
     return Value("number", number, 1 - read, Fraction(1, 10**scale), clean=True)
 
 
-def _to_string(rows: Rows, value: Value) -> Value:
-    """The one string that reads as the integer."""
-    if value.kind == "text":
-        return value
+def _printed(
+    rows: Rows, value: Value, reader: Transducer, places: int, spell: Callable[[int], str], limit: str
+) -> Value:
+    """The one string that the transducer reads as the number.
+
+    Args:
+        spell: prints a number that is given in units of the last place.
+    """
     if value.kind != "number" or value.divisor != ONE:
         raise Unsupported(
-            f"Only integers can be converted to strings, and not {described(value)} or quotients."
+            f"Only integers and decimals can be converted to strings, and not {described(value)} or quotients.",
+            todo="Round them first.",
         )
-    present, unit = rows.where(value.present), value.unit
+    present, unit = rows.where(value.present), value.unit * 10**places
 
     @cache
     def distinct() -> tuple[list[bytes], Places]:
-        numbers, places = np.unique(present.values(value.number)[present.mask], return_inverse=True)
-        return [str(each * unit).encode() for each in numbers.tolist()], places
+        numbers, of_rows = np.unique(present.values(value.number)[present.mask], return_inverse=True)
+        scaled = [each * unit for each in numbers.tolist()]
+        if any(each.denominator != 1 for each in scaled):
+            raise Unsupported("A number has more places than are printed.", todo="Round it first.")
+        return [spell(each.numerator).encode() for each in scaled], of_rows
 
     memory = (PackedMemory if packs_labels(rows.circuit) else HashedMemory).of(rows.circuit)
     result, made = memory.made(present, lambda: distinct()[0], lambda: distinct()[1])
-    limit = f"Only integers of at most {parsing.DIGITS} digits can be converted to strings."
-    _, negative, whole = _read(made, _compiled(parsing.integer), [_BIT, _BIT, _DIGITS], limit)
-    present.zero((1 - 2 * negative) * whole * unit.denominator - value.number * unit.numerator)
+    bounds = [_BIT, _BIT, _DIGITS, (0, 10**places - 1)][: reader.registers]
+    _, negative, whole, *fraction = _read(made, reader, bounds, limit)
+    size = whole * 10**places + fraction[0] if places else whole
+    present.zero((1 - 2 * negative) * size * unit.denominator - value.number * unit.numerator)
     return replace(result, null=value.null)
+
+
+def _spelled(places: int, separator: str, number: int) -> str:
+    whole, fraction = divmod(abs(number), 10**places)
+    return "-" * (number < 0) + f"{whole:{separator}}" + (f".{fraction:0{places}}" if places else "")
+
+
+def _to_string(rows: Rows, value: Value) -> Value:
+    if value.kind == "text":
+        return value
+    return _printed(rows, value, _compiled(parsing.integer), 0, str, _TOO_LONG)
+
+
+def _format_number(rows: Rows, value: Value, places: Value, separator: Value) -> Value:
+    reader = _transducer(rows, "format_number", parsing.fixed_point, (int, str), (places, separator))
+    count = cast("int", _constant("format_number", int, places))
+    spell = partial(_spelled, count, cast("str", _constant("format_number", str, separator)))
+    return _printed(rows, value, reader, count, spell, _TOO_LONG)
+
+
+def _format_float(rows: Rows, value: Value) -> Value:
+    enough = (it for it in range(parsing.FLOAT_DIGITS + 1) if (value.unit * 10**it).denominator == 1)
+    places = next(enough, parsing.FLOAT_DIGITS)
+
+    def spell(number: int) -> str:
+        if number and not Fraction(10**places, 10**4) <= abs(number) < 10**parsing.FLOAT_DIGITS:
+            raise Unsupported(_NO_SHORT_FLOAT)
+        whole, _, fraction = _spelled(places, "", number).partition(".")
+        return f"{whole}.{fraction.rstrip('0') or 0}"
+
+    return _printed(rows, value, _compiled(parsing.shortest, places), places, spell, _NO_SHORT_FLOAT)
 
 
 def _strptime(rows: Rows, value: Value, form: Value) -> Value:
@@ -256,6 +305,8 @@ def _strptime(rows: Rows, value: Value, form: Value) -> Value:
 
 
 def _with_arity(name: str, function: Callable[..., Value], rows: Rows, *args: Value) -> Value:
+    if name in SINCE_VERSION_2 and rows.circuit.version == 1:
+        raise Unsupported(f"The function {name!r} is not supported.")
     try:
         signature(function).bind(rows, *args)
     except TypeError:
@@ -271,6 +322,8 @@ _FUNCTIONS: Final[dict[str, Callable[..., Value]]] = {
     "concat": _concat,
     "to_number": _to_number,
     "to_string": _to_string,
+    "format_number": _format_number,
+    "format_float": _format_float,
     "strptime": _strptime,
 }
 FUNCTIONS: Final[dict[str, Callable[..., Value]]] = {

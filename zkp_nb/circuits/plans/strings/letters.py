@@ -17,6 +17,9 @@ _CASELESS: Final = (
 )  # fmt: skip
 """Hebrew, Arabic, Indic scripts and Thai; punctuation, currencies and symbols; CJK and Hangul; emoji."""
 
+_CASED_SYMBOLS: Final = ((0x2071, 0x2071), (0x207F, 0x207F), (0x2090, 0x209C), (0x1F130, 0x1F189))
+"""Raised, lowered and enclosed letters. Libraries differ in whether these, ª and º are part of a word."""
+
 LIMIT: Final = "Case is mapped for Latin, Greek and Cyrillic letters, except for a few such as ß, İ and Σ."
 
 
@@ -30,19 +33,36 @@ def _mapping(upper: bool) -> dict[str, str]:
 
 def case_mapped(*, upper: bool) -> m.Piece:
     """Copies a string in upper or lower case. It is not defined for characters whose mapping is not known here."""
+    return m.repeat(m.either(*_mapped(_mapping(upper)), m.character(_CASELESS, copy=True)))
+
+
+def title_cased() -> m.Piece:
+    """Copies a string with the first of each run of cased letters in upper case, and the others in lower case."""
+    cased = {each for each in _mapping(False) | _mapping(True) if each.islower() or each.isupper()}
+    first, later = (
+        m.either(*_mapped({old: new for old, new in _mapping(upper).items() if old in cased - {*"ªº"}}))
+        for upper in (True, False)
+    )
+    uncased = m.codes_of("".join(_mapping(False).keys() - cased))
+    caseless = m.complement([*m.complement(_CASELESS), *_CASED_SYMBOLS])
+    other = m.character(m.merged([*uncased, *caseless]), copy=True)
+    return m.repeat(m.either(other, m.sequence(first, m.repeat(later), m.either(other, m.check("end")))))
+
+
+def _mapped(mapping: dict[str, str]) -> list[m.Piece]:
+    """Alternatives that read one key and write its value."""
     tails: dict[tuple[bytes, bytes], dict[int, list[tuple[int, int]]]] = {}
-    for old, new in _mapping(upper).items():
+    for old, new in mapping.items():
         before, after = old.encode(), new.encode()
         shifts = tails.setdefault((before[:-1], after[:-1]), {})
         shifts.setdefault(after[-1] - before[-1], []).append((before[-1], before[-1]))
-    options = [
+    return [
         m.sequence(
             *(m.byte((old, old), shift=new - old) for old, new in zip(*leads, strict=True)),
             m.either(*(m.byte(*ranges, shift=shift) for shift, ranges in shifts.items())),
         )
         for leads, shifts in tails.items()
     ]
-    return m.repeat(m.either(*options, m.character(_CASELESS, copy=True)))
 
 
 def in_any_case(codes: m.Ranges) -> m.Ranges:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable
+from functools import partial
 from itertools import accumulate
 from typing import Final
 
@@ -14,6 +15,9 @@ from zkp_nb.formats.plan.expressions import Unsupported
 
 DIGITS: Final = 18
 """The maximum number of digits on each side of the decimal point."""
+
+FLOAT_DIGITS: Final = 15
+"""A decimal of at most this many digits is the shortest one that gives its float."""
 
 READ, NEGATIVE, WHOLE, FRACTION = range(4)
 """The registers of a number. The first is set if a number was read."""
@@ -36,10 +40,12 @@ def _digit(register: int, place: int, least: int = 0) -> m.Piece:
     return m.either(*(m.sequence(m.add(register, it * place), m.literal(str(it))) for it in range(least, 10)))
 
 
-def _whole(machine: m.Machine, then: int) -> int:
-    """Digits without a leading zero."""
+def _whole(machine: m.Machine, then: int, digits: int = DIGITS, separator: str = "") -> int:
+    """Digits without a leading zero, with a separator between groups of three."""
     options = []
-    for place in range(DIGITS):
+    for place in range(digits):
+        if place and not place % 3:
+            then = m.literal(separator)(machine, then)
         options.append(_digit(WHOLE, 10**place, 1)(machine, then))
         then = _digit(WHOLE, 10**place)(machine, then)
     return machine.add(m.Choice(options))
@@ -61,6 +67,32 @@ def integer() -> Transducer:
     """Reads an integer as it is printed, and accepts no other string."""
     negative = m.sequence(m.add(NEGATIVE), m.literal("-"))
     return Transducer(m.either(m.literal("0"), m.sequence(m.either(negative, m.NOTHING), _whole)), 3)
+
+
+def fixed_point(places: int, separator: str) -> Transducer:
+    """Reads a number as it is printed with so many places, and accepts no other string."""
+    if not 0 <= places <= DIGITS or separator not in ("", ",", "_"):
+        raise Unsupported(
+            f"A number can be printed with 0 to {DIGITS} places, and with a comma, an underscore or nothing "
+            "between its thousands."
+        )
+    digits = (_digit(FRACTION, 10**place) for place in reversed(range(places)))
+    fraction = m.sequence(m.literal("."), *digits) if places else m.NOTHING
+    return _printed(partial(_whole, separator=separator), fraction, r"-0(?:\.0*)?")
+
+
+def shortest(places: int) -> Transducer:
+    """Reads a number of at most so many places as Python prints its float, unless that has an exponent."""
+    fraction = m.sequence(m.literal("."), _places(FRACTION, places) if places else m.literal("0"))
+    others = r"-0\.0|-?0\.0000\d*|-?\d+\.\d+0"
+    return _printed(partial(_whole, digits=FLOAT_DIGITS - places), fraction, others)
+
+
+def _printed(whole: m.Piece, fraction: m.Piece, refused: str) -> Transducer:
+    """`refused` matches the second spellings of a number, such as that of 0 with a sign."""
+    sign = m.either(m.sequence(m.add(NEGATIVE), m.literal("-")), m.NOTHING)
+    other = m.sequence(m.refuse, regular_expression(refused).piece)
+    return Transducer(m.either(other, m.sequence(sign, m.either(m.literal("0"), whole), fraction)), 4)
 
 
 def number(scale: int) -> Transducer:

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Final
 
 from zkp_nb.circuits.plans.strings import machines as m
-from zkp_nb.circuits.plans.strings.letters import case_mapped
+from zkp_nb.circuits.plans.strings.letters import case_mapped, title_cased
 from zkp_nb.circuits.plans.strings.patterns import like, regular_expression
 from zkp_nb.circuits.plans.strings.transducers import Transducer
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -130,6 +130,7 @@ def _substring(start: int, size: int | None = None) -> Transducer:
 REWRITES: Final[dict[str, tuple[Callable[..., Transducer], tuple[type, ...]]]] = {
     "lower": (lambda: _rewrite(case_mapped(upper=False)), ()),
     "upper": (lambda: _rewrite(case_mapped(upper=True)), ()),
+    "title": (lambda: _rewrite(title_cased()), ()),
     "trim": (_trim(True, True), (str,)),
     "ltrim": (_trim(True, False), (str,)),
     "rtrim": (_trim(False, True), (str,)),
