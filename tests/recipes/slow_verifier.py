@@ -23,6 +23,21 @@ def run(*command: object, code: int = 0) -> str:
     return done.stdout + done.stderr
 
 
+def check_the_github_action(wheel, monkeypatch):
+    Path("a policy.toml").write_text("[allow]\nuntrusted_setup = true\n")
+    Path("zkp_nb.py").write_text("")  # a repository's own files must not stand in for the verifier
+    variables = {"PYTHON": sys.executable, "PACKAGE": wheel, "POLICY": "a policy.toml", "JUNIT": "audit.xml"}
+    with monkeypatch.context() as patch:
+        for name, value in (variables | {"GITHUB_STEP_SUMMARY": "summary.md"}).items():
+            patch.setenv(name, value)
+        for receipts, code, verdict in (("receipts", 0, "passed"), ("receipts\nforged.zkp\n", 1, "FAILED")):
+            patch.setenv("RECEIPTS", receipts)
+            run(ROOT / ".github" / "actions" / "audit" / "audit.sh", code=code)
+            assert f"The audit {verdict}" in Path("summary.md").read_text("utf-8")
+            assert ("<failure" in Path("audit.xml").read_text("utf-8")) == bool(code)
+    Path("zkp_nb.py").unlink()
+
+
 def test_the_verifier_is_small_and_verifies(
     project: zkp.Project, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -63,6 +78,8 @@ def test_the_verifier_is_small_and_verifies(
     run(program, "verify", *stored, "--allow-asserted", "--json")
     assert run(python, "-c", "import zkp_nb; print(zkp_nb.trace('receipts').ok)") == "True\n"
     assert "pip install zkp-nb" in run(program, "commit", "loans.csv", code=1)
+
+    check_the_github_action(wheel, monkeypatch)
 
     both = ("verify", "receipts/totals.zkp", "--query", "query.sql", "--verifier", "both")
     assert "zkp-nb-verifier[" in run(program, *both, code=1)

@@ -11,6 +11,7 @@ import click
 
 from zkp_nb.cli.output import data_file, say
 from zkp_nb.cli.verify import verifier_option
+from zkp_nb.util.files import save
 
 if TYPE_CHECKING:
     from zkp_nb.verification.verdict import Verifier
@@ -27,10 +28,18 @@ if TYPE_CHECKING:
 @click.option(
     "--report", type=data_file, metavar="FILE", help="Also write an HTML report that holds the receipts."
 )
+@click.option("--junit", type=data_file, metavar="FILE", help="Also write the findings as JUnit XML.")
+@click.option("--markdown", type=data_file, metavar="FILE", help="Also write the findings as Markdown.")
 @verifier_option
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
 def audit(
-    paths: Sequence[Path], policy: Path | None, report: Path | None, verifier: Verifier, as_json: bool
+    paths: Sequence[Path],
+    policy: Path | None,
+    report: Path | None,
+    junit: Path | None,
+    markdown: Path | None,
+    verifier: Verifier,
+    as_json: bool,
 ) -> int:
     """Decide whether to believe a set of receipts.
 
@@ -48,6 +57,13 @@ def audit(
         from zkp_nb.notebook.views.report import write_report
 
         say(f"Wrote {write_report(result, report)}.", err=as_json)
+    if junit or markdown:
+        from zkp_nb.integrations import ci
+
+        if junit:
+            save(junit, ".xml", ci.junit_xml(result), "The JUnit file")
+        if markdown:
+            save(markdown, ".md", ci.markdown(result).encode(), "The Markdown file")
     if as_json:
         click.echo(json.dumps(result.to_json(), indent=2))
     else:

@@ -60,21 +60,21 @@ def section(evidence: Evidence, tables: Sequence[Table], folder: str) -> str:
         f"This text is only a summary. To check them without the data, install `zkp-nb` and run `zkp audit {folder}`.",
     ]
     if evidence.caveats:
-        lines += ["", "**Limits**", "", *(f"- {_escaped(each)}" for each in evidence.caveats)]
+        lines += ["", "**Limits**", "", *(f"- {escaped(each)}" for each in evidence.caveats)]
     for table in tables:
         lines += [
             "",
-            f"### {_escaped(fenced(table.name))}",
+            f"### {escaped(fenced(table.name))}",
             "",
             f"{shape_of(table.record)}; id `{table.id}`.",
             "",
         ]
         if not table.steps:
             lines.append("- A source: nothing is proven about where it came from.")
-        lines += (f"- *{status_of(it)}:* {_escaped(it.sentence)}" for it in (*table.steps, *table.facts))
+        lines += (f"- *{status_of(it)}:* {escaped(it.sentence)}" for it in (*table.steps, *table.facts))
     return "\n".join(lines) + "\n"
 
 
-def _escaped(text: str) -> str:
+def escaped(text: str) -> str:
     """Text that renders as written, with its code spans as code."""
     return _CODE_OR_MARKUP.sub(lambda found: f"\\{found[2]}" if found[2] else found[0], printable(text))

@@ -1,0 +1,53 @@
+"""An audit as JUnit XML and as Markdown, which CI systems show."""
+
+from __future__ import annotations
+
+from collections import Counter
+from xml.etree.ElementTree import Element, SubElement, indent, tostring
+
+from zkp_nb.integrations.cards import escaped
+from zkp_nb.util.text import printable
+from zkp_nb.verification.auditing import Audit, Finding
+
+
+def junit_xml(audit: Audit) -> bytes:
+    """One test case for each check. A failure that the policy allows is a skipped test."""
+    counts = {
+        "tests": str(len(audit.findings)),
+        "failures": str(len(audit.failures)),
+        "errors": "0",
+        "skipped": str(sum(finding.waived for finding in audit.findings)),
+    }
+    root = Element("testsuites")
+    suite = SubElement(root, "testsuite", counts, name=printable(f"zkp audit {audit.policy_name}".strip()))
+    seen = Counter[str]()
+    for finding in audit.findings:
+        seen[finding.rule] += 1
+        case = SubElement(
+            suite, "testcase", classname="zkp.audit", name=f"{finding.rule} {seen[finding.rule]}"
+        )
+        if finding.waived or not finding.ok:
+            body = SubElement(
+                case, "skipped" if finding.waived else "failure", message=printable(finding.detail)
+            )
+        else:
+            body = SubElement(case, "system-out")
+        # XML cannot hold control characters.
+        body.text = "\n".join(map(printable, (str(finding), *finding.steps)))
+    indent(root)
+    return bytes(tostring(root, encoding="utf-8", xml_declaration=True))
+
+
+def markdown(audit: Audit) -> str:
+    """The verdict, then the checks that failed, those that the policy excepts, and those that passed."""
+    groups: dict[str, list[Finding]] = {"Failed": [], "Allowed by the policy": [], "Passed": []}
+    for finding in audit.findings:
+        groups["Allowed by the policy" if finding.waived else "Passed" if finding.ok else "Failed"].append(
+            finding
+        )
+    lines = [f"## {'✓' if audit.ok else '✗'} {escaped(audit.summary)}"]
+    for title, findings in groups.items():
+        if findings:
+            lines += ["", f"### {title}", ""]
+            lines += (f"- **{finding.rule}:** {escaped(finding.detail)}" for finding in findings)
+    return "\n".join(lines) + "\n"
