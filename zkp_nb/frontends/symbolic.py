@@ -158,6 +158,7 @@ class Context:
         published: the predictions of the models that the user has disclosed, as JSON.
 
     Attributes:
+        mask: gives the values of the running session as the translation may see them; see `masking`.
         computed: a constant was taken from the data or the running session, and so is not public by itself.
         codes: the numbers in dictionaries of the running session. They may number labels in the order of the rows.
         places: numbers that tell nothing of the data where they meet a rank: those of one-hot columns, and the 1
@@ -176,6 +177,7 @@ class Context:
     ) -> None:
         self.variable, self.guess, self.published = variable, guess, published
         self.result_labels, self.real_of, self._add_source = result_labels, real_of, add_source
+        self.mask: Callable[[Any], Any] = lambda value: value
         self.computed = False
         self.codes: set[Expr] = set()
         self.places: set[Expr] = set()

@@ -115,7 +115,9 @@ class FromCode:
                 found += (each for each in tried if each.result.plan.op != "scan")
         found = found or translate(code, self.expression, self.labels, added)
         return [
-            Reading(each.result, each.computed or run_time, each.codes, each.places, each.disclosed)
+            Reading(
+                each.result, each.computed or run_time, each.codes, each.places, each.disclosed, each.masked
+            )
             for each in found
         ]
 

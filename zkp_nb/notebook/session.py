@@ -5,6 +5,7 @@ The project is the folder `.zkp` of the working directory, or `$ZKP_NB_PROJECT`.
 
 from __future__ import annotations
 
+import linecache
 import os
 import re
 import sys
@@ -29,7 +30,7 @@ from zkp_nb.notebook.code.lineage import (
     loop_variables,
     written_by,
 )
-from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
+from zkp_nb.notebook.code.literals import all_literals, has_own_header, query_literals, read_written
 from zkp_nb.notebook.derivations import forget_layouts, from_code, remember_layout
 from zkp_nb.notebook.shell import cells, current_shell, is_cell, script_arguments, variables
 from zkp_nb.notebook.sql.calls import with_tables
@@ -258,7 +259,7 @@ def prove(
         if query is not None:
             sources: dict[str, object] = {}
             datasets = {
-                each: _commit_source(table, variable_of(table) or each, sources, progress)
+                each: _commit_source(table, variable_of(table) or each, query, sources, progress)
                 for each, table in query.tables.items()
             }
             asked = Query(query.query, {each: dataset.id for each, dataset in datasets.items()})
@@ -300,7 +301,9 @@ def prove(
             return proven()
 
 
-def _commit_source(frame: object, name: str, others: dict[str, object], progress: Progress | None) -> Dataset:
+def _commit_source(
+    frame: object, name: str, query: Queried, others: dict[str, object], progress: Progress | None
+) -> Dataset:
     """The dataset of a frame that a query reads. Two frames with equal rows are two tables to the query's reader.
 
     Args:
@@ -308,7 +311,7 @@ def _commit_source(frame: object, name: str, others: dict[str, object], progress
     """
     dataset = project().dataset(frame)
     if dataset is None or others.get(dataset.id, frame) is not frame:
-        dataset = project().commit(frame, name, progress=progress)
+        dataset = project().commit(frame, name, written=_written_table(query, frame), progress=progress)
     others[dataset.id] = frame
     return dataset
 
@@ -419,7 +422,8 @@ def _watch(changed: Callable[[], None]) -> Callable[[], None]:
 def written_for(variable: str | None, parents: Collection[VariableAt] = ()) -> Written:
     """The literals in the code that derived a variable from its parents; for None, those in the running cell."""
     if current_shell() is None:
-        return Written()
+        source = "".join(linecache.getlines(variables().get("__file__") or ""))
+        return Written(header=variable is not None and has_own_header(variable, source))
     earlier = [each for each in parents if each.name != variable or each < at_this_moment(each.name)]
     return read_written(variable, cells(), variables(), earlier, script_arguments())
 
@@ -428,6 +432,13 @@ def _written_query(query: Queried) -> Written:
     """The literals of a query whose result no variable holds."""
     written = written_for(None, [at_this_moment(each) for each in query.tables])
     return written if written.known else query_literals(query.query, sys._getframe())
+
+
+def _written_table(query: Queried, table: object) -> Written | None:
+    """For a table of a query in a plain script: the query, which makes public the columns that it names."""
+    if current_shell() is not None:
+        return None
+    return replace(_written_query(query), header=written_for(variable_of(table)).header)
 
 
 def _made_from(

@@ -86,7 +86,7 @@ class Evaluator:
         holder = scope.holder(name)
         value = holder.values.get(name, BUILTINS.get(name, Unknown(f"`{name}` is not a committed table.")))
         if holder.outer is None and isinstance(value, Unknown) and name in self._session:
-            found = live.copied(self._session[name])
+            found = live.read(self._session[name])
             if not isinstance(found, Unknown):
                 CONTEXT.get().computed |= not isinstance(found, Library)
                 return found
@@ -140,7 +140,8 @@ class Evaluator:
 
         match node:
             case ast.Constant(value=constant):
-                return constant
+                # It may be a cell of a typed-in frame, or a value that a followed script had at run time.
+                return constant and CONTEXT.get().mask(constant)
             case ast.Name(id=name):
                 return self.variable(name, scope)
             case ast.Attribute(value=base, attr=name):
@@ -300,7 +301,7 @@ def _imported(library: Library, name: str) -> Any:
     """A member of a module; of one without a stand-in, the plain value that it has in the session."""
     found = library.member(name)
     if isinstance(found, Unknown) and name in getattr(sys.modules.get(library.name), "__dict__", ()):
-        real = live.copied(vars(sys.modules[library.name])[name])
+        real = live.read(vars(sys.modules[library.name])[name])
         if not isinstance(real, (Symbolic, Library)):
             CONTEXT.get().computed = True
             return real

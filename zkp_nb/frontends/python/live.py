@@ -28,13 +28,19 @@ class Settings(Symbolic):
         self._real = real
 
     def __getattr__(self, name: str) -> Any:
-        found = copied(inspect.getattr_static(self._real, name, ...), depth=1)
+        found = read(inspect.getattr_static(self._real, name, ...), depth=1)
         if isinstance(found, Unknown):
             raise Unsupported(f"`{name}` is not supported.")
         return found
 
 
-def copied(value: Any, depth: int = 3) -> Any:
+def read(value: Any, depth: int = 3) -> Any:
+    """A value of the session as the translation may see it."""
+    found = copied(value, depth)
+    return found if isinstance(found, Library | Settings) else CONTEXT.get().mask(found)
+
+
+def copied(value: Any, depth: int) -> Any:
     """A copy of plain data, which the interpreter may change; `Unknown` for anything else."""
     if isinstance(value, _SCALARS):
         return value

@@ -6,16 +6,17 @@ import ast
 from collections import defaultdict
 from collections.abc import Callable, Container, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
-from functools import cache
+from dataclasses import dataclass, field, replace
+from functools import cache, partial
 from typing import Any, Final
 
 from zkp_nb.formats.plan.expressions import Expr, Unsupported
+from zkp_nb.frontends.masking import Mask
 from zkp_nb.frontends.python.evaluator import Evaluator, Site
 from zkp_nb.frontends.python.interpreter import Interpreter
 from zkp_nb.frontends.python.libraries import stand_in
 from zkp_nb.frontends.python.slicing import Moment, Statement, analyzed_statements, needed
-from zkp_nb.frontends.symbolic import CONTEXT, Context, Result, Source, Symbolic
+from zkp_nb.frontends.symbolic import CONTEXT, Context, Result, Source, Symbolic, Unknown
 
 _GUESSES: Final = ((), (False,), (True, False), (False, False))
 """Outcomes to try for the first two conditions that depend on the data."""
@@ -58,6 +59,7 @@ class Translation:
     Attributes:
         computed: it may have constants that do not follow from the code's literals.
         codes, places, disclosed: see `Context`.
+        masked: repeats it behind a mask.
     """
 
     result: Result
@@ -65,6 +67,7 @@ class Translation:
     codes: frozenset[Expr]
     places: frozenset[Expr]
     disclosed: frozenset[Expr]
+    masked: Callable[[Mask], Result] = field(repr=False, compare=False)
 
 
 def translate(
@@ -94,8 +97,8 @@ def translate(
 
 
 class _Run:
-    def __init__(self, code: Code, guesses: Sequence[bool]) -> None:
-        self._code = code
+    def __init__(self, code: Code, guesses: Sequence[bool], mask: Mask | None = None) -> None:
+        self._code, self._guesses, self._mask = code, guesses, mask
         sources = [
             *(each.source for each in code.anchors),
             *(it for each in code.captured.values() for it in each),
@@ -114,8 +117,15 @@ class _Run:
     def translated(
         self, expression: str, labels: Sequence[Any], add_source: Callable[[Any, str], Source]
     ) -> Translation:
+        added: list[Source] = []
+
+        def add(frame: Any, name: str) -> Source:
+            added.append(add_source(frame, name))
+            return added[-1]
+
         guess = cache(lambda _: self.interpreter.guess())
-        context = Context(labels, add_source, self._real_of, self._variable, guess, self._code.published)
+        context = Context(labels, add, self._real_of, self._variable, guess, self._code.published)
+        context.mask = self._mask or context.mask
         token = CONTEXT.set(context)
         try:
             (last,) = analyzed_statements(expression)
@@ -126,7 +136,8 @@ class _Run:
                 raise Unsupported("The code does not compute it from a committed table.")
             result = value.as_result()
             codes, places, disclosed = map(frozenset, (context.codes, context.places, context.disclosed))
-            return Translation(result, context.computed, codes, places, disclosed)
+            masked = partial(_masked, self._code, self._guesses, expression, labels, added)
+            return Translation(result, context.computed, codes, places, disclosed, masked)
         finally:
             CONTEXT.reset(token)
 
@@ -175,10 +186,35 @@ class _Run:
 
     def _real_of(self, value: Symbolic) -> Any:
         names = (name for name, each in self.interpreter.globals.values.items() if each is value)
-        return next((self._code.variables[name] for name in names if name in self._code.variables), None)
+        real = next((self._code.variables[name] for name in names if name in self._code.variables), None)
+        return None if isinstance(real := CONTEXT.get().mask(real), Unknown) else real
 
     def _variable(self, name: str) -> Any:
         return self._evaluator.variable(name, self._evaluator.scope)
+
+
+def _masked(
+    code: Code,
+    guesses: Sequence[bool],
+    expression: str,
+    labels: Sequence[Any],
+    added: Sequence[Source],
+    mask: Mask,
+) -> Result:
+    """A translation that sees no value of the data.
+
+    Args:
+        added: the tables that the real translation added, which stand for those of this one.
+    """
+    code = replace(
+        code,
+        anchors=[replace(anchor, source=mask.source(anchor.source)) for anchor in code.anchors],
+        captured={site: [*map(mask.source, sources)] for site, sources in code.captured.items()},
+        any_file=code.any_file and mask.source(code.any_file),
+    )
+    sources = map(mask.source, added)
+    run = _Run(code, guesses, mask)
+    return run.translated(expression, [*map(mask, labels)], lambda *_: next(sources)).result
 
 
 def _result_of(value: Symbolic | None) -> Result | None:

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import json
-import re
 import secrets
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict
 from typing import TYPE_CHECKING, Any
@@ -22,8 +21,8 @@ from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.disclosure import counting
-from zkp_nb.proving.disclosure.names import Naming, may_be_spread_from, naming
-from zkp_nb.proving.disclosure.plans import PlanConstants, private_argument
+from zkp_nb.proving.disclosure.names import Naming, is_spread_from, may_be_spread_from, naming
+from zkp_nb.proving.disclosure.plans import PlanConstants, private_argument, unnumbered
 from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.disclosure.screen import Judged, Screen, claim_key
 from zkp_nb.proving.disclosure.search import HIDDEN_COLUMNS, Found, public_origin
@@ -78,16 +77,35 @@ class Gate:
 
     # -- names --------------------------------------------------------------------------------
 
-    def name_columns(self, table: Table, written: Written, parents: Sequence[BoundTable]) -> Naming:
+    def name_columns(
+        self,
+        table: Table,
+        written: Written,
+        parents: Sequence[BoundTable],
+        independent: Container[object] = (),
+    ) -> Naming:
         """Which column names of a new table are private.
 
         Args:
             parents: the tables that it is known to be made from. If there are none and no code is known, all that fit.
+            independent: names that are known not to come from the data.
         """
-        if not parents and not written.known:
-            parents = [each for each in self._at_hand() if may_be_spread_from(table, each.table)]
+        is_guess = not parents and not written.known
+        parents = (
+            [it for it in self._at_hand() if self._may_name(it, table, written)] if is_guess else parents
+        )
         inherited = [self.naming_of(each.dataset_id) for each in parents]
-        return naming(table, self.screen(written, parents), inherited)
+        if is_guess:  # A name that the user wrote need not be that of a possible parent.
+            chosen = [name for name in table.names if name in written or name in written.words]
+            inherited = [parent.without(chosen) for parent in inherited]
+        return naming(table, self.screen(written, parents), inherited, independent)
+
+    def _may_name(self, other: BoundTable, table: Table, written: Written) -> bool:
+        """Whether the column names of a table of unknown origin may come from the cells of another."""
+        if not may_be_spread_from(table, other.table):
+            return False
+        shares_hidden = not self.naming_of(other.dataset_id).hidden.keys().isdisjoint(table.names)
+        return not written.header or shares_hidden or is_spread_from(table, other.table)
 
     def release_claimed(
         self, chosen: Naming, table: Table, state: Callable[[Table], Sequence[Statement]]
@@ -145,27 +163,32 @@ class Gate:
             self._clear(statement, judged, found.withheld)
         return found
 
-    def names_private_values(self, planned: Planned, written: Written) -> bool:
-        """Whether a name in a plan is a private value."""
-        screen = self.screen(written, [*planned.tables.values()])
-        # Front ends and hidden columns number their names.
-        names = {re.sub(r"#\d+|^hidden \d+$", "", name) for name in planned.names - {*planned.tables}}
-        # A join adds a suffix to a public name.
-        names = {
-            name.removeprefix(max(filter(name.startswith, screen.public), key=len, default=""))
-            for name in names
-        } - {""}
-        return "values" not in self.policy.publish and any(
-            not screen.is_chosen(name) and screen.holds_private(name, names) for name in names
-        )
+    def private_names(self, planned: Planned, written: Written, independent: Container[object]) -> set[str]:
+        """The names in a plan that may hold a private value.
 
-    def check_arguments(self, planned: Planned, written: Written) -> None:
+        Args:
+            independent: what is known not to come from the data; see `Provenance`.
+        """
+        if "values" in self.policy.publish:
+            return set()
+        screen = self.screen(written, [*planned.tables.values()])
+        stems = {name: unnumbered(name) for name in planned.names - {*planned.tables}}
+        siblings = {*stems.values()}
+        return {
+            name
+            for name, stem in stems.items()
+            if not screen.is_chosen(stem)
+            and (screen.hidden or screen.holds_private(stem, siblings))
+            and name not in independent
+        }
+
+    def check_arguments(self, planned: Planned, written: Written, independent: Container[object]) -> None:
         """Refuses a plan with a private constant that is no literal, and so cannot be moved into a table.
 
         Raises:
             StatementError: a quantile, shift, window, limit or offset does not follow from the code.
         """
-        if "values" not in self.policy.publish and (noun := private_argument(planned, written)):
+        if "values" not in self.policy.publish and (noun := private_argument(planned, written, independent)):
             raise StatementError(
                 f"The {noun} is not written in the code, and may be a private cell value.",
                 todo="Write it as a literal to publish it.",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import calendar
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Container, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import count
@@ -45,6 +45,10 @@ class Naming:
     def __bool__(self) -> bool:
         return bool(self.hidden or self.labels)
 
+    def without(self, names: Collection[str]) -> Naming:
+        """The same, with some names not hidden."""
+        return Naming({real: alias for real, alias in self.hidden.items() if real not in names}, self.labels)
+
     def apply(self, table: Table) -> Table:
         """The table as it is committed. Hidden columns follow the labels, in the order that they have in the frame."""
         if not self:
@@ -68,8 +72,14 @@ def _sort_key(text: str) -> tuple[int, float, str]:
     return 1, 0, text
 
 
-def naming(table: Table, screen: Screen, inherited: Sequence[Naming]) -> Naming:
-    """Decides on the column names of a new table, given the naming of its parents."""
+def naming(
+    table: Table, screen: Screen, inherited: Sequence[Naming], independent: Container[object] = ()
+) -> Naming:
+    """Decides on the column names of a new table, given the naming of its parents.
+
+    Args:
+        independent: names that are known not to come from the data.
+    """
     names = {*table.names}
     hidden: dict[str, str] = {}
     for real, alias in (pair for each in inherited for pair in each.hidden.items()):
@@ -80,6 +90,9 @@ def naming(table: Table, screen: Screen, inherited: Sequence[Naming]) -> Naming:
     if "values" in screen.policy.publish:
         new = []  # Those of a parent stay hidden: a step is proven between columns of the same name.
     verdicts = {each.name: _verdict(each, table, screen) for each in new}
+    verdicts = {
+        name: verdict for name, verdict in verdicts.items() if verdict != "plain" and name not in independent
+    }
     taken = {*names, *(alias for each in inherited for alias in each.hidden.values())}
     free = (name for name in map(hidden_name, count(1)) if name not in taken)
     hidden |= {name: next(free) for name, verdict in verdicts.items() if verdict == "private"}
@@ -121,6 +134,8 @@ def _verdict(column: Column, table: Table, screen: Screen) -> str:
         ]
         is_label = _covered(name, [*chosen, *labels, *coarse]) or _has_support(column, screen)
         return "label" if is_label else "private"
+    if screen.hidden and written.known:
+        return "private"  # the code may have changed a hidden name
     return "private" if rows and all(map(screen.is_rare, rows)) else "plain"
 
 
@@ -154,6 +169,24 @@ def _has_support(column: Column, screen: Screen) -> bool:
         return True
     filled = cells.astype(np.bool_) if cells.ndim == 1 else cells.any(axis=1)
     return int(np.count_nonzero(filled)) >= screen.policy.label_rows
+
+
+def is_spread_from(table: Table, other: Table) -> bool:
+    """Whether a header is made of one column of another table, as after a spread frame was saved and read again."""
+    new = [name for name in table.names if name not in other.names]
+    for column in other.columns:
+        prefix = f"{column.name}_"
+        if any(
+            counting.rows_with(column, name.removeprefix(prefix)) for name in new if name.startswith(prefix)
+        ):
+            return True
+        # The name of a value column may come first, as in `sum_flu`.
+        cells = sum(
+            any(counting.rows_with(column, it) for it in {name, name.partition("_")[2]}) for name in new
+        )
+        if cells >= max(2, len(new) / 2):
+            return True
+    return False
 
 
 def may_be_spread_from(table: Table, other: Table) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Container, Iterator
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
@@ -22,13 +22,18 @@ if TYPE_CHECKING:
 _PATTERN_SYNTAX: Final = re.compile(r"\\[A-Za-z]|%[A-Za-z]|\(\?[a-z]+[:)]")
 
 
-def private_argument(planned: Planned, written: Written) -> str:
+def unnumbered(name: str) -> str:
+    """A name without the number that makes it unique in a translation."""
+    return re.sub(r"#\d+", "", name)
+
+
+def private_argument(planned: Planned, written: Written, independent: Container[object]) -> str:
     """What the first private constant that is no `Literal` is used as; "" if there is none."""
     for use in uses_in(planned.plan):
         if use.role is Role.ARGUMENT:
-            if not _argument_basis(use, planned, written):
+            if not _argument_basis(use, planned, written) and use not in independent:
                 return NOUNS[use.key]
-        elif use.key != "Literal.value" and use.value not in written:
+        elif use.key != "Literal.value" and use.value not in written and use not in independent:
             return f"value of {use.key}"
     return ""
 

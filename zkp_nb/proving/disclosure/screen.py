@@ -205,7 +205,7 @@ class Screen:
             piece = text[start:end]
             if self.is_chosen(piece) or (not self.is_rare(rows := self.rows_of_string(piece)) and rows):
                 allowed.append((start, end))
-            elif rows:
+            elif rows or piece in self.hidden:
                 rare.append((start, end))
         return any(not any(low <= start and end <= high for low, high in allowed) for start, end in rare)
 

@@ -39,6 +39,7 @@ class Written:
         quantiles: it takes a median or another quantile, or fits a scaler or an imputer to some rows.
         formats: it formats a value into a string, and that value does not follow from literals.
         spreads: it turns values into column names.
+        header: the column names are the header of a file, or were typed in.
         frames: those that it reads, by variable; they need not be committed.
     """
 
@@ -53,6 +54,7 @@ class Written:
     spreads: frozenset[Spread] = frozenset()
     frames: tuple[object, ...] = field(default=(), repr=False, compare=False)
     formats: bool = False
+    header: bool = False
 
     @classmethod
     def of(cls, literals: Iterable[object]) -> Written:

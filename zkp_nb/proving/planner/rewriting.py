@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any, cast
 
@@ -86,6 +86,29 @@ def with_ranked_flags(plan: Plan, private: Collection[Literal], schemas: Schemas
         return plan
     rows = _before_sort(plan.input, lambda rows: op.Window(input=rows, measures=tuple(ranks)))
     return _with_inputs(_with_expressions(plan, partial(_replaced, new=tests)), [rows])
+
+
+def column_names(plan: Plan) -> Iterator[str]:
+    """The names of the columns that the operators of a plan add."""
+    for operator in op.operators_of(plan):
+        for _, value in operator:
+            parts = value if isinstance(value, tuple) else ()
+            yield from (part.name for part in parts if isinstance(part, Named | op.Measure))
+        if isinstance(operator, op.Scan) and operator.position:
+            yield operator.position
+
+
+def with_names(node: Any, names: Mapping[str, str]) -> Any:
+    """A plan, or a part of one, with some of its own columns renamed."""
+    if isinstance(node, tuple):
+        return tuple(with_names(part, names) for part in node)
+    if not isinstance(node, Node):
+        return node
+    fields = {
+        field: names.get(value, value) if field in ("name", "position") else with_names(value, names)
+        for field, value in node
+    }
+    return node.model_copy(update=fields)
 
 
 def _joined(rows: Plan, table: str) -> Plan:

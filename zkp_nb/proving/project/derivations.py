@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from decimal import Decimal
 from functools import cached_property
+from itertools import count
 from typing import Any, Final, Protocol
 
 import pyarrow as pa
@@ -21,14 +22,22 @@ from zkp_nb.frontends.symbolic import Result
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim, resolved
 from zkp_nb.proving.disclosure.gate import Gate
+from zkp_nb.proving.disclosure.provenance import Masked, Provenance
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.composition import Composition
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.planner.hints import completed, composed
-from zkp_nb.proving.planner.rewriting import with_constants_from, with_ranked_flags, with_sorted_lists
+from zkp_nb.proving.planner.rewriting import (
+    column_names,
+    with_constants_from,
+    with_names,
+    with_ranked_flags,
+    with_sorted_lists,
+)
 from zkp_nb.proving.planner.search import Fit, Search
 from zkp_nb.proving.planner.selection import filter_of, is_composite, prefers_operator
 from zkp_nb.table import Table, from_frame
+from zkp_nb.table.hidden_names import is_hidden
 
 MAX_CONSTANTS: Final = 64
 """Private constants of one step."""
@@ -49,6 +58,7 @@ class Reading:
         codes: constants that are private even if the code has the same number as a literal.
         places: constants that are public where they only meet a rank; see `Context`.
         disclosed: constants of published models.
+        masked: see `Provenance`.
     """
 
     result: Result | Plan
@@ -56,6 +66,7 @@ class Reading:
     codes: frozenset[Expr] = frozenset()
     places: frozenset[Expr] = frozenset()
     disclosed: frozenset[Expr] = frozenset()
+    masked: Masked | None = None
 
 
 class _Private(Exception):
@@ -185,6 +196,17 @@ class Planning:
             return ()
 
     @cached_property
+    def _provenances(self) -> dict[int, Provenance]:
+        """By the `id` of each reading."""
+        readings, tables = self.readings, self._inputs.tables
+        public = {*tables, *(name for bound in tables.values() for name in bound.table.names)}
+        return {id(it): Provenance(it.result, it.masked, self._written, public) for it in readings}
+
+    def __contains__(self, name: object) -> bool:
+        """Whether the code makes a column of this name, whatever the data."""
+        return any(name in provenance for provenance in self._provenances.values())
+
+    @cached_property
     def filters(self) -> list[Claim]:
         """The readings that only filter a table, as hints for the search."""
         claims = (filter_of(reading.result, self._written.__contains__) for reading in self.readings)
@@ -277,21 +299,29 @@ class Planning:
         return Fit(fitted(Planned(result, {it: tables[it] for it in tables_of(result)}), table))
 
     def _public(self, planned: Planned, reading: Reading, table: Table, name: str) -> Planned:
-        """The plan, with ranks in place of its private constants, or else with these in a table of their own.
+        """The plan, without private names, and with ranks or a table of their own in place of private constants.
 
         Raises:
             StatementError: as `Gate.check_arguments`.
         """
-        computed = reading.computed or self._written.outside or not self._written.known
+        # The code sees the real names of hidden columns, and can make constants of them.
+        sees_hidden = any(is_hidden(it) for bound in planned.tables.values() for it in bound.table.names)
+        computed = reading.computed or sees_hidden or self._written.outside or not self._written.known
+        independent = self._provenances[id(reading)]
         if computed:
-            self._gate.check_arguments(planned, self._written)
-        if self._gate.names_private_values(planned, self._written):
-            raise _Private("Some columns are named after private cell values, which a plan would publish.")
+            self._gate.check_arguments(planned, self._written, independent)
+        # The names of the result are public already, and those in between have no meaning.
+        if names := self._gate.private_names(planned, self._written, independent) - {*table.names}:
+            free = (f"column {number}" for number in count(1) if f"column {number}" not in planned.names)
+            defined = (it for it in dict.fromkeys(column_names(planned.plan)) if it in names)
+            planned = replace(planned, plan=with_names(planned.plan, dict(zip(defined, free, strict=False))))
         private = self._gate.private_literals(
             planned, self._written, computed=computed, codes=reading.codes, places=reading.places
         )
         private = [
-            literal for literal in private if literal not in reading.disclosed or literal in reading.codes
+            literal
+            for literal in private
+            if literal in reading.codes or not (literal in reading.disclosed or literal in independent)
         ]
         if computed:
             planned = replace(planned, plan=with_sorted_lists(planned.plan, self._written.__contains__))

@@ -2,11 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass
+from decimal import Decimal
+from functools import partial
 from typing import TYPE_CHECKING
 
+from zkp_nb.proving.disclosure.written import EMBEDDED
+
 if TYPE_CHECKING:
+    from zkp_nb.formats.plan.operators import Plan
+    from zkp_nb.frontends.masking import Mask
     from zkp_nb.proving.project.derivations import Inputs, Reading
 
 
@@ -31,7 +38,21 @@ class Query:
         kinds = {
             name: {it.name: it.type.kind for it in inputs.tables[name].table.columns} for name in schemas
         }
-        plans = (
-            translated(self.text, schemas, kinds, polars=it, nulls_largest=it)[0] for it in (False, True)
-        )
-        return [*map(Reading, dict.fromkeys(plans))]
+
+        def plan_of(polars: bool, mask: Mask | None = None) -> Plan:
+            text = EMBEDDED.sub(partial(_masked, mask), self.text) if mask else self.text
+            return translated(text, schemas, kinds, polars=polars, nulls_largest=polars)[0]
+
+        dialects = {plan_of(polars): polars for polars in (False, True)}
+        return [Reading(plan, masked=partial(plan_of, polars)) for plan, polars in dialects.items()]
+
+
+def _masked(mask: Mask, token: re.Match[str]) -> str:
+    """A token of a query, which may have been formatted into it at run time."""
+    text = token[0]
+    if token["word"]:
+        return mask.word(text)
+    if token["number"]:
+        number = int(text) if text.isdecimal() else Decimal(text)
+        return text if mask(number) == number else str(mask(number))
+    return f"{text[0]}{mask(text[1:-1])}{text[-1]}"

@@ -68,7 +68,9 @@ class Step:
             written = Written.of_claims(claim.text for claim in claims)
         if written is None:
             written = (
-                Written.of_claims(hint.text for hint in hints) if hints else workspace.written(self._variable)
+                Written.of_claims(hint.text for hint in hints)
+                if hints
+                else workspace.written(self._variable, frame)
             )
         self._written = written
         self._code: tuple[Derivation, Planning] | None = None
@@ -198,7 +200,8 @@ class Step:
         """The committed table with its possible parents, and the ids of those that it is known to come from."""
         workspace, parentage = self._workspace, self._workspace.parentage
         content = workspace.rounded(self._content, self._sources, self._claims, self._hints)
-        content = workspace.screened(content, self._sources, self._written, self._claims)
+        independent = self._code[1] if self._code else ()
+        content = workspace.screened(content, self._sources, self._written, self._claims, independent)
         record = workspace.commit_with_step(content, self._name, self._variable, self._progress)
         sources = self._named or parentage.tracked(record.id).parents or self._sources
         origins = [source for source in sources if source != record.id]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING
@@ -89,11 +89,11 @@ class Workspace:
         sources = self.parentage.said(variable)
         content = self.tables.read(self.streams.rows(frame), scales, widths, sources, variable)
         name = name or (None if content.known else file_name(frame))
-        return self.screened(content, sources, written or self.written(variable)), name, variable
+        return self.screened(content, sources, written or self.written(variable, frame)), name, variable
 
-    def written(self, variable: VariableAt | None) -> Written:
-        """The literals in the code that produced a variable."""
-        return Written() if variable is None else self.written_of(variable)
+    def written(self, variable: VariableAt | None, frame: object) -> Written:
+        """The literals in the code that produced a variable, which holds a frame or a path."""
+        return Written(header=bool(file_name(frame))) if variable is None else self.written_of(variable)
 
     def rounded(
         self, content: Content, sources: Sequence[str], claims: Sequence[Claim], hints: Sequence[Claim]
@@ -106,14 +106,19 @@ class Workspace:
         return replace(content, table=rounded_for(state, table, parents))
 
     def screened(
-        self, content: Content, sources: Sequence[str], written: Written, claims: Sequence[Claim] = ()
+        self,
+        content: Content,
+        sources: Sequence[str],
+        written: Written,
+        claims: Sequence[Claim] = (),
+        independent: Container[object] = (),
     ) -> Content:
         """The content under column names that may be public, and the datasets that have it under these."""
         table, parents = content.table, [*map(self.tables.bound, sources)]
         if content.known and "values" not in self.gate.policy.publish:
             naming = self.gate.naming_of(content.known[0].record.id)
         else:
-            naming = self.gate.name_columns(table, written, parents)
+            naming = self.gate.name_columns(table, written, parents, independent)
         if claims and naming.hidden and (others := parents or self.tables.all_bound()):
             naming = self.gate.release_claimed(
                 naming, table, partial(self._tried, parents=others, claims=claims)
