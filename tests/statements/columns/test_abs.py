@@ -27,7 +27,7 @@ def test_numbers_without_their_sign() -> None:
     case = case_of(ERRORS)
     assert case.holds()
     assert case.sizes == [928]
-    assert case.sentence == "`out` has the rows of `in` in the same order, with size = e without its sign."
+    assert case.sentence == "`out` has the rows of `in` in the same order, with size = abs(e)."
     (output,) = (case.subjects[each] for each in case.statement.outputs)
     for row, value in ((0, -125), (0, 124), (1, -300), (2, 1), (3, 5), (0, R - 125)):
         assert forged(case, (output, "size", "value", row, value)), (row, value)

@@ -42,7 +42,7 @@ def test_values_cut_off(low: float | None, high: float | None) -> None:
 
 def test_what_is_cut_off_is_said() -> None:
     assert clipped(2, 4).sentence == (
-        "`out` has the rows of `in` in the same order, with v cut off to at least 2 and at most 4."
+        "`out` has the rows of `in` in the same order, with v clipped to at least 2 and at most 4."
     )
 
 
@@ -82,7 +82,7 @@ def test_a_bound_may_have_more_digits_than_the_numbers() -> None:
     claim = claims.clip("n", -1.25, 2.5)
     case = Case(claim, committed(frame.clip(-1.25, 2.5), "out", [committed(frame, "in")], aligned=False))
     assert case.holds()
-    assert case.sentence.endswith("with n cut off to at least -1.25 and at most 2.5.")
+    assert case.sentence.endswith("with n clipped to at least -1.25 and at most 2.5.")
     (output,) = (case.subjects[each] for each in case.statement.outputs)
     cells = output.table.column("n").data[0].tolist()
     assert cells == [-125, 0, 200, 250, 250, 250]

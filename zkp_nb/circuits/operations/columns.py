@@ -18,14 +18,13 @@ from zkp_nb.circuits.expressions.values import member_of
 from zkp_nb.circuits.naming import spelled
 from zkp_nb.circuits.operations.formulas import constant_of, of_formula, of_predicate, result_of, truth_of
 from zkp_nb.circuits.operations.operation import register
-from zkp_nb.circuits.operations.row_wise import RowWise
+from zkp_nb.circuits.operations.row_wise import RowWise, check_flag
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import DocumentModel
 from zkp_nb.circuits.traits import Nulls
 from zkp_nb.circuits.wording import listed, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.plan.expressions import NULL, Column, Expr, Literal, call
-from zkp_nb.formats.plan.operators import Filter, Plan, Project, Sort
 
 MAX_CASES: Final = 12
 """The most conditions of a choice, pairs of a mapping, or bins."""
@@ -188,11 +187,7 @@ class Flagged(RowWise):
     unknown: bool
 
     def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
-        if (type_ := output.column(self.into).type).kind not in ("bool", "int"):
-            raise StatementError(
-                f"Column {self.into!r} is {type_.describe()}, and not true or false.",
-                todo=f"Make it one: df[{self.into!r}].astype(bool).",
-            )
+        check_flag(output, self.into)
         check_size([self.predicate])
         names = dict.fromkeys(formula.columns_of(self.predicate) if self.unknown else ())
         nulls = [(call("is_null", Column(name=name)), NULL) for name in names]
@@ -222,7 +217,7 @@ class Abs(RowWise):
         return {self.into: call("abs", Column(name=self.column))}
 
     def changes(self) -> str:
-        return f"{quoted(self.into)} = {quoted(self.column)} without its sign"
+        return f"{quoted(self.into)} = abs({quoted(self.column)})"
 
 
 class Clipped(DocumentModel):
@@ -255,7 +250,7 @@ class Clipped(DocumentModel):
             for side, bound in (("least", self.low), ("most", self.high))
             if bound is not None
         )
-        return f"{quoted(self.column)} cut off to {listed(sides)}"
+        return f"{quoted(self.column)} clipped to {listed(sides)}"
 
 
 @register
@@ -401,17 +396,12 @@ class Cut(RowWise):
             edges, labels = _halved(Column(name=self.column), edges, labels, right=self.right)
         return {self.into: binned(Column(name=self.column), edges, labels, right=self.right)}
 
-    def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
-        plan = super().plan(inputs, output)
+    def precondition(self, source: Source, output: Source) -> Expr | None:
+        """A nullable output could hold the null of a value outside of all bins."""
         if not output.column(self.into).nullable or self.edges[0] is self.edges[-1] is None:
-            return plan
-        # The output could hold the null of a value outside of all bins. It has all rows, so this filter drops none.
-        assert isinstance(plan, Project)
-        assert isinstance(plan.input, Sort)
-        label = next(column.expr for column in plan.columns if column.name == self.into)
-        is_inside = call("=", call("is_null", label), call("is_null", Column(name=self.column)))
-        rows = Sort(input=Filter(input=plan.input.input, predicate=is_inside), keys=plan.input.keys)
-        return Project(input=rows, columns=plan.columns)
+            return None
+        label = self.computed(source, output)[self.into]
+        return call("=", call("is_null", label), call("is_null", Column(name=self.column)))
 
     def changes(self) -> str:
         last, bins = len(self.labels) - 1, []

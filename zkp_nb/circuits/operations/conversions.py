@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping
 from decimal import Decimal
 from fractions import Fraction
 from typing import Annotated, Any, ClassVar, Final, Literal, Self
@@ -16,13 +16,12 @@ from zkp_nb.circuits.expressions.time_units import TimePart, TimeUnit
 from zkp_nb.circuits.expressions.values import member_of
 from zkp_nb.circuits.operations.formulas import constant, constant_of
 from zkp_nb.circuits.operations.operation import register
-from zkp_nb.circuits.operations.row_wise import RowWise
+from zkp_nb.circuits.operations.row_wise import RowWise, check_flag
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import DocumentModel
 from zkp_nb.circuits.wording import listed, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.plan.expressions import Column, Expr, call
-from zkp_nb.formats.plan.operators import Filter, Plan, Project, Sort
 
 MAX_FLAGS: Final = 120
 MAX_OTHERS: Final = 12
@@ -256,26 +255,21 @@ class OneHot(RowWise):
 
     def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
         for flag in self.flags:
-            if (type_ := output.column(flag.into).type).kind not in ("bool", "int"):
-                raise StatementError(f"Column {flag.into!r} is {type_.describe()}, and holds no flags.")
+            check_flag(output, flag.into)
         column = source.column(self.column)
         return {flag.into: is_value(self.column, constant_of(flag.value, column)) for flag in self.flags}
 
     def dropped(self, source: Source, output: Source) -> Collection[str]:
         return () if self.column in output.names else (self.column,)
 
-    def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
-        """The output has as many rows as the input, so a filter shows that there are no other values."""
-        column, value = inputs[0].column(self.column), Column(name=self.column)
+    def precondition(self, source: Source, output: Source) -> Expr:
+        """The column has no other values."""
+        column, value = source.column(self.column), Column(name=self.column)
         values = [*(flag.value for flag in self.flags), *self.others]
         if len({member_of(known, column) for known in values}) != len(values):
             raise StatementError("A value is named twice.")
         is_known = call("in", value, *(constant_of(known, column) for known in values))
-        plan = super().plan(inputs, output)
-        assert isinstance(plan, Project)
-        assert isinstance(plan.input, Sort)
-        rows = Filter(input=plan.input.input, predicate=call("or", call("is_null", value), is_known))
-        return Project(input=Sort(input=rows, keys=plan.input.keys), columns=plan.columns)
+        return call("or", call("is_null", value), is_known)
 
     def changes(self) -> str:
         flags = listed(f"{quoted(flag.into)} for {value_text(flag.value)}" for flag in self.flags)

@@ -11,7 +11,8 @@ from zkp_nb.circuits.expressions.columns import Name, Names, distinct
 from zkp_nb.circuits.joins.left import JoinColumns
 from zkp_nb.circuits.operations.building import check_copies, numbered, ordered, renamed, selected
 from zkp_nb.circuits.operations.operation import Operation, register, table_name
-from zkp_nb.circuits.operations.rows import Together
+from zkp_nb.circuits.operations.row_wise import check_columns, check_flag
+from zkp_nb.circuits.operations.rows import RowSelection
 from zkp_nb.circuits.programs.sources import Source, common_units
 from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import listed, quoted, taken_text
@@ -35,7 +36,7 @@ def _matching(
     return rows, columns, all_of(call("=", Column(name=name), columns[other]) for name, other in keys)
 
 
-class Keyed(Operation):
+class KeyLookup(Operation):
     """An operation that looks for the keys of the first input in the second.
 
     Attributes:
@@ -61,7 +62,7 @@ class Keyed(Operation):
 
 
 @register
-class SemiJoin(Keyed, Together):
+class SemiJoin(KeyLookup, RowSelection):
     """The rows of the first input whose key occurs in the second.
 
     Attributes:
@@ -85,7 +86,7 @@ class SemiJoin(Keyed, Together):
 
 
 @register
-class KeyFlagged(Keyed):
+class KeyFlagged(KeyLookup):
     """The rows of the first input in the same order, with a column that is true, or 1, where the second has their key.
 
     Attributes:
@@ -103,18 +104,9 @@ class KeyFlagged(Keyed):
     unknown: bool
 
     def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
-        source, type_ = inputs[0], output.column(self.into).type
-        if type_.kind not in ("bool", "int"):
-            raise StatementError(
-                f"Column {self.into!r} is {type_.describe()}, and not true or false.",
-                todo=f"Make it one: df[{self.into!r}].astype(bool).",
-            )
-        if {*output.names} != {*source.names, self.into}:
-            raise StatementError(
-                f"`{output.record.name}` does not have the columns of `{source.record.name}` and {self.into!r}.",
-                todo="Prove selected and renamed columns in a step of their own.",
-            )
-        check_copies(source, output, ((name, name) for name in source.names if name != self.into))
+        source = inputs[0]
+        check_flag(output, self.into)
+        check_columns(source, output, [self.into])
         other, columns, on = _matching(inputs, self.on, self.other_on)
         keys = Aggregate(input=other, keys=tuple(Named(name=key.name, expr=key) for key in columns.values()))
         is_missing = call("is_null", columns[self.other_on[0]])

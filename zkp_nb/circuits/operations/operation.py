@@ -24,7 +24,6 @@ class Operation(DocumentModel):
     strength: ClassVar[int] = 10
     row_order: ClassVar[RowOrder] = RowOrder.OPEN
     null_rule: ClassVar[Nulls | None] = None
-    reads_only_nulls: ClassVar[bool] = False
     commutes_with_rounding: ClassVar[bool] = False
 
     def plan(self, inputs: Sequence[Source], output: Source) -> Plan:

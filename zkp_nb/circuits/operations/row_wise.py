@@ -29,6 +29,10 @@ class RowWise(Operation):
         """The columns of the input that the output lacks."""
         return ()
 
+    def precondition(self, source: Source, output: Source) -> Expr | None:
+        """A predicate that every row of the input must satisfy. Raises as `plan`."""
+        return None
+
     def changes(self) -> str:
         """The end of its sentence, after "with"."""
         raise NotImplementedError
@@ -42,7 +46,8 @@ class RowWise(Operation):
         _refuse_string_order(source, computed.values())
         check_columns(source, output, computed, self.dropped(source, output))
         columns = {name: computed.get(name) or Column(name=name) for name in output.names}
-        return row_by_row(columns, source.names)
+        # The output has as many rows as the input, so a filter that dropped one would make the statement false.
+        return row_by_row(columns, source.names, self.precondition(source, output))
 
     def sentence(self, inputs: Sequence[str], output: str) -> str:
         return f"{output} has the rows of {inputs[0]} in the same order, with {self.changes()}."
@@ -66,6 +71,15 @@ def check_rows(source: Source, output: Source) -> None:
         raise StatementError(
             f"`{output.record.name}` has {count_of(output.extent.rows, 'row')} and `{source.record.name}` "
             f"has {count_of(source.extent.rows, 'row')}, so that they cannot be compared row by row."
+        )
+
+
+def check_flag(output: Source, name: str) -> None:
+    """Raises `StatementError` unless the column can hold true and false, or 1 and 0."""
+    if (type_ := output.column(name).type).kind not in ("bool", "int"):
+        raise StatementError(
+            f"Column {name!r} is {type_.describe()}, and not true or false.",
+            todo=f"Make it one: df[{name!r}].astype(bool).",
         )
 
 

@@ -29,7 +29,7 @@ from zkp_nb.formats.plan.operators import (
 )
 
 
-class Together(Operation):
+class RowSelection(Operation):
     """An operation whose output is made of whole rows of its inputs.
 
     Attributes:
@@ -52,7 +52,7 @@ class Together(Operation):
 
 
 @register
-class Slice(Together):
+class Slice(RowSelection):
     """A contiguous range of the input's rows, in order.
 
     Attributes:

@@ -82,10 +82,6 @@ class OperationStatement(PlanStatement):
         return self.operation.null_rule
 
     @property
-    def reads_only_nulls(self) -> bool:  # type: ignore[override]
-        return self.operation.reads_only_nulls
-
-    @property
     def commutes_with_rounding(self) -> bool:  # type: ignore[override]
         return self.operation.commutes_with_rounding
 
@@ -109,7 +105,7 @@ class OperationStatement(PlanStatement):
     def traced_plan(self) -> Plan:
         match self.operation, self.plan:
             case RowWise(), Project(input=Sort(input=Filter(input=rows), keys=keys), columns=columns):
-                # The output has all rows, so the filter only asserts its predicate.
+                # The output has all rows, so the filter only states the operation's precondition.
                 return Project(input=Sort(input=rows, keys=keys), columns=columns)
         return self.plan
 

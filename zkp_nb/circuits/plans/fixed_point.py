@@ -12,17 +12,19 @@ from typing import Final
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.formats.plan.expressions import Column as Read
 from zkp_nb.formats.plan.expressions import Expr
-from zkp_nb.formats.plan.operators import Named, Project, Scan, Sort, SortKey
+from zkp_nb.formats.plan.operators import Filter, Named, Project, Scan, Sort, SortKey
 from zkp_nb.formats.records import DatasetRecord
 
 SUFFIX: Final = " as decimals"
 """Appended to the name of a copy."""
 
 
-def row_by_row(columns: Mapping[str, Expr], names: Collection[str]) -> Project:
+def row_by_row(columns: Mapping[str, Expr], names: Collection[str], where: Expr | None = None) -> Project:
     """The plan of these columns, in the order of the table `t`, which has those names. Rows are compared in place."""
     position = "row" + "_" * max((len(name) for name in names if name.startswith("row")), default=0)
-    rows = Sort(input=Scan(table="t", position=position), keys=(SortKey(expr=Read(name=position)),))
+    scan = Scan(table="t", position=position)
+    kept = scan if where is None else Filter(input=scan, predicate=where)
+    rows = Sort(input=kept, keys=(SortKey(expr=Read(name=position)),))
     return Project(input=rows, columns=tuple(Named(name=name, expr=expr) for name, expr in columns.items()))
 
 

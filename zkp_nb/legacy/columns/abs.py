@@ -37,7 +37,7 @@ class Abs(OneColumn):
         return {self.into: tables[self.inputs[0]][self.column]}
 
     def rule(self, names: Mapping[str, str]) -> str:
-        return f"{quoted(self.column)} without its sign"
+        return f"abs({quoted(self.column)})"
 
     def sides(self, source: Source, output: Source) -> tuple[SourceColumn, SourceColumn]:
         theirs, ours = source.column(self.column), output.column(self.into)

@@ -116,7 +116,7 @@ class Clip(Rewriting):
         for each in self.columns:
             sides = [f"at least {each.low}"] if each.low is not None else []
             sides += [f"at most {each.high}"] if each.high is not None else []
-            bounds.append(f"{quoted(each.column)} cut off to {listed(sides)}")
+            bounds.append(f"{quoted(each.column)} clipped to {listed(sides)}")
         return f"{output} has the rows of {source} in the same order, with {listed(bounds)}."
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
