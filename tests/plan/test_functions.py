@@ -50,7 +50,10 @@ def test_duckdb_and_numpy_have_the_declared_names():
         known = {
             name for (name,) in connection.sql("SELECT function_name FROM duckdb_functions()").fetchall()
         }
-    assert {f.sql for f in FUNCTIONS.values() if f.sql} - known == {"coalesce"}  # It is syntax.
+    assert {f.sql for f in FUNCTIONS.values() if f.sql} - known == {
+        "coalesce",
+        "shuffled",
+    }  # syntax, and ours
     for function in FUNCTIONS.values():
         assert not function.numpy or getattr(np, function.numpy).nin == function.arity
 

@@ -13,6 +13,7 @@ from zkp_nb.circuits.plans.floats.functions import extreme
 from zkp_nb.circuits.plans.functions import Function, apply, is_true
 from zkp_nb.circuits.plans.keys import chain, constants, match
 from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.shuffles import shuffled
 from zkp_nb.circuits.plans.strings.encodings import as_labels
 from zkp_nb.circuits.plans.terms import ONE, ZERO, all_bits, any_bit
 from zkp_nb.circuits.plans.values import Value, are_inexact, key_of, unified
@@ -110,5 +111,6 @@ FUNCTIONS: Final[dict[str, Function]] = {
     "least": partial(_extreme, "<="),
     "greatest": partial(_extreme, ">="),
     "map": _map,
+    "shuffled": shuffled,
     **times.FUNCTIONS,
 }

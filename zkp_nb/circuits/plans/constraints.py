@@ -93,6 +93,11 @@ class PublicRows(tuple[Side, ...]):
     @lru_cache(maxsize=64)
     def of(table: tuple[tuple[int, ...], ...]) -> PublicRows:
         """The sides of a table of integers."""
+        return PublicRows.uncached(table)
+
+    @staticmethod
+    def uncached(table: Sequence[tuple[int, ...]]) -> PublicRows:
+        """Like `of`, for a table that is too large to keep."""
         lifted = cache(lift)
         rows = PublicRows(Side(1, ONE, (*map(lifted, row),)) for row in table)
         rows.entries = [((1,), row) for row in table]

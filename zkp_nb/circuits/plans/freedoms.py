@@ -9,6 +9,7 @@ from zkp_nb.circuits.plans.floats.leeway import FloatTerms, margin_text
 from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.operators import Plan, Schemas
+from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.formats.plan.ties import numbered, open_ties
 
 
@@ -37,6 +38,15 @@ def margin_freedoms(plan: Plan, floats: FloatTerms | None, output: str) -> Itera
     if margins:
         clauses = listed(margin_text(*margin) for margin in margins)
         yield Freedom(Cause.MARGIN, f"In {output}, {clauses}: the prover could pick.")
+
+
+def shuffle_notes(plan: Plan) -> list[str]:
+    """What the owner chose of a plan's shuffles. That is public or committed, so it does not make the step weak."""
+    seeds = [*dict.fromkeys(str(shuffle.seed) for shuffle in shuffles_of(plan))]
+    if not seeds:
+        return []
+    chosen = f"the {'seed' if len(seeds) == 1 else 'seeds'} {listed(seeds)} of numpy's shuffle"
+    return [f"the owner chose {chosen}, and the order of the source's rows unless that was pinned before"]
 
 
 def _reads_order(plan: Plan) -> bool:

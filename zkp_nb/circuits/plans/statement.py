@@ -23,7 +23,7 @@ from zkp_nb.circuits.plans.constraints import (
     wires_of,
 )
 from zkp_nb.circuits.plans.floats.leeway import FloatTerms, cast_notes, leeway_of
-from zkp_nb.circuits.plans.freedoms import margin_freedoms, tie_freedoms
+from zkp_nb.circuits.plans.freedoms import margin_freedoms, shuffle_notes, tie_freedoms
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.quantizing import quantized, settings_of
 from zkp_nb.circuits.plans.terms import Wire
@@ -213,6 +213,7 @@ class PlanStatement(Lowered):
             notes.insert(0, f"nothing is proven about {listed(map(quoted, self.unproven))}")
         if self.renamed:
             notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
+        notes += shuffle_notes(self.plan)
         inexact = self._float_notes()
         notes += [*self._rounding_notes(), *inexact]
         is_open = has_ties or self._quantized("nearest")

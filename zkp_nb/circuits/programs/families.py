@@ -6,7 +6,7 @@ Sum over the left of weight / (gamma + value) = the same over the right, at a ra
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.programs.expr import Entry, Expr
 from zkp_nb.circuits.programs.sources import Placed, Source
@@ -14,6 +14,9 @@ from zkp_nb.formats.cells.encoding import Cells
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.programs.builder import Builder
+
+_MAX_LIST: Final = 2**16
+"""Entries of one list of a program."""
 
 
 class Family:
@@ -96,7 +99,9 @@ class Family:
             if all(len(amount) == 1 for amount, _ in entries):
                 delta = gamma
             assert delta
-            self.public = self.public + self._builder.fractions(gamma, alpha, delta, entries)
+            for start in range(0, len(entries), _MAX_LIST):
+                listed = entries[start : start + _MAX_LIST]
+                self.public = self.public + self._builder.fractions(gamma, alpha, delta, listed)
 
     def among(self, source: Placed, value: Expr, label: str, counts: Callable[[], Cells]) -> Expr:
         """A lookup: every value on the left is a value of this table, with any multiplicity.

@@ -134,6 +134,8 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "split_part": Function(3, "text", template="string_split({}, {})[{}]", settings=_AFTER_FIRST),
     "regexp_extract": Function(None, "text", template="regexp_extract_all({}, {}, {})[1]", settings=_AFTER_FIRST),
     "regexp_replace": Function(3, "text", template="regexp_replace({}, {}, {}, 'g')", settings=_AFTER_FIRST),
+    # Row numbers
+    "shuffled": Function(None, "int", sql="shuffled", in_queries=False, discrete=True),
     # Times
     **{name: Function(1, "int", sql=name, keeps_null=True) for name in ("year", "quarter", "month", "day")},
     **{name: Function(1, "int", sql=name) for name in ("hour", "minute", "second")},

@@ -53,7 +53,7 @@ def _determined(exprs: Iterable[Expr]) -> set[str]:
         match expr:
             case Column(name=name):
                 found.add(name)
-            case Call(function="neg", args=(arg,)):
+            case Call(function="neg", args=(arg,)) | Call(function="shuffled", args=(arg, *_)):
                 found |= _determined([arg])
             case Call(function="+" | "-", args=(Column(name=name), Literal(type="number", value=value))):
                 found |= set() if value.endswith("inf") else {name}

@@ -21,6 +21,7 @@ from zkp_nb.frontends.pandas.scalars import Cursor, Row, Scalar, grid_of
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import Values, labels_index, method
+from zkp_nb.frontends.relations.drawing import Draw
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 
 
@@ -40,7 +41,10 @@ def _is_all(key: Any) -> bool:
 
 
 def _is_several(key: Any) -> bool:
-    return isinstance(key, Table | slice | list | range | np.ndarray | pd.Index | Unknown) or key is Ellipsis
+    return (
+        isinstance(key, Table | slice | list | range | np.ndarray | pd.Index | Unknown | Draw)
+        or key is Ellipsis
+    )
 
 
 def _place(self: Table, at: Any) -> Col:
@@ -81,6 +85,8 @@ def condition(self: Table, key: Any, by_place: bool) -> Col:
     """Which rows a key selects."""
     if isinstance(key, Unknown):
         return replace(constant(key), kind="bool")
+    if isinstance(key, Draw):
+        return Col(key.condition(self.rows), "bool", False)
     if _is_current(self, key, by_place):
         return c.definite(self.brought(key.table.as_type(Series, cols=[constant(True)])).col)
     if _is_mask(key):
@@ -153,6 +159,8 @@ def _looked_up(self: Table, keys: tuple[Any, ...], by_place: bool) -> Any:
 def _rows(self: Table, key: Any, by_place: bool) -> Any:
     if _is_all(key):
         return self.but()
+    if isinstance(key, Draw):  # As labels, it fits the data only if the index is 0, 1, 2, ...
+        return self.with_rows(key.of(self.rows))
     if isinstance(key, slice) and (by_place or key.start is key.stop is None):
         return sliced(self, key)
     if isinstance(key, slice) and self.levels[0].col.kind == "string" and len(self.levels) == 1:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import operator
 from typing import Any
 
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -15,6 +16,7 @@ from zkp_nb.frontends.pandas.reductions import across
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
+from zkp_nb.frontends.relations.drawing import Draw, count_of, seeded
 
 
 def _keys(self: Table, labels: Any) -> list[Col]:
@@ -153,10 +155,22 @@ def _without_null_columns(self: Table, every: bool) -> Any:
 
 @method(Table)
 def sample(
-    self: Table, n: Any = None, frac: Any = None, random_state: Any = None, ignore_index: bool = False
+    self: Table,
+    n: Any = None,
+    frac: Any = None,
+    replace: bool = False,
+    random_state: Any = None,
+    ignore_index: bool = False,
 ) -> Any:
-    """A shuffle keeps the rows, in an order that cannot be proven."""
-    if frac != 1:
-        raise Unsupported("Which rows a random sample has cannot be proven.")
-    order = sort_keys([c.opaque("The order of shuffled rows cannot be proven.")])
-    return self.with_rows(self.rows.sort(order)).renumbered(ignore_index)
+    """Without a seed, a shuffle still keeps the rows, in an order that cannot be proven."""
+    if replace:
+        raise Unsupported("Which rows a sample with replacement has cannot be proven.")
+    try:
+        total = count_of(self)
+        size = round(frac * total) if frac is not None else 1 if n is None else n
+        rows = Draw(total, seeded(total, random_state), 0, operator.index(size)).of(self.rows)
+    except Unsupported:
+        if frac != 1:
+            raise
+        rows = self.rows.sort(sort_keys([c.opaque("The order of shuffled rows cannot be proven.")]))
+    return self.with_rows(rows).renumbered(ignore_index)

@@ -46,7 +46,7 @@ _WRITES: Final = re.compile(
 BUILTINS: Final[dict[str, Any]] = {
     name: getattr(builtins, name)
     for name in """abs all any bool chr dict divmod enumerate filter float format frozenset int isinstance len list map
-    max min object ord pow range reversed round set slice sorted str sum tuple zip""".split()  # noqa: SIM905
+    max min next object ord pow range reversed round set slice sorted str sum tuple zip""".split()  # noqa: SIM905
 }
 BUILTINS["type"] = lambda value: value.as_argument_of("type") if isinstance(value, Symbolic) else type(value)
 ASKED_OF_STAND_INS: Final[dict[Any, str]] = {

@@ -132,12 +132,15 @@ class PlanConstants:
                 yield from (each for each in given if self._is_harmless(part.function, each))
 
     def _beside_ranks(self) -> Iterator[Expr]:
-        """Each use of a constant as `rank - 1` or as what `column - 1` is compared with."""
+        """Each use of a constant as `rank - 1` or as what `column - 1` is compared with; and as a row count or a bound
+        of the places that a split takes.
+        """
         from zkp_nb.formats.plan.expressions import Call, Column, Literal
-        from zkp_nb.formats.plan.operators import Window, operators_of
+        from zkp_nb.formats.plan.operators import Scan, Window, operators_of
 
         windows = (each for each in operators_of(self._planned.plan) if isinstance(each, Window))
         ranks = {it.name for each in windows for it in each.measures if it.function == "dense_rank"}
+        positions = {step.position for step in operators_of(self._planned.plan) if isinstance(step, Scan)}
         for part in self._planned.expressions:
             match part:
                 case Call(function="-", args=(Column(name=name), Literal(value="1") as one)) if name in ranks:
@@ -146,6 +149,12 @@ class PlanConstants:
                     function="=", args=(Call(function="-", args=(Column(), Literal(value="1"))), place)
                 ):
                     yield place
+                case Call(function="shuffled", args=(_, rows, _, *draw)):
+                    yield from (rows, *draw)
+                case Call(function="<" | ">=", args=(Call(function="shuffled"), bound)):
+                    yield bound
+                case Call(function="<" | ">=", args=(Column(name=name), bound)) if name in positions:
+                    yield bound
 
     def _is_harmless(self, function: str, literal: Literal) -> bool:
         if literal.type != "string":

@@ -1,0 +1,147 @@
+"""Stands for `train_test_split`, `shuffle` and the splitters whose rows follow from a seed and the row count."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import KW_ONLY, dataclass, replace
+from itertools import pairwise
+from math import ceil, floor
+from numbers import Integral
+from typing import Any, Final
+
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.shuffles import Shuffle
+from zkp_nb.frontends.relations.drawing import Draw, count_of, seeded
+from zkp_nb.frontends.symbolic import Symbolic, Unknown
+
+
+def _sizes(total: int, train_size: Any, test_size: Any, default: float) -> tuple[int, int]:
+    """The numbers of training and test rows, rounded as in scikit-learn."""
+    if isinstance(train_size, Symbolic) or isinstance(test_size, Symbolic):
+        raise Unsupported("The size of a split depends on the data.")
+
+    def rows(size: Any, rounded: Any) -> int:
+        return int(size if isinstance(size, Integral) else rounded(size * total))
+
+    if train_size is None:
+        test = rows(default if test_size is None else test_size, ceil)
+        return total - test, test
+    train = rows(train_size, floor)
+    return train, total - train if test_size is None else rows(test_size, ceil)
+
+
+def _taken(table: Any, draw: Draw) -> Any:
+    if not isinstance(table, Symbolic) or isinstance(table, Unknown):
+        return table if isinstance(table, Unknown) else Unknown("The values are in no committed table.")
+    return table.with_rows(draw.of(table.rows))
+
+
+def train_test_split(
+    *tables: Any,
+    test_size: Any = None,
+    train_size: Any = None,
+    random_state: Any = None,
+    shuffle: bool = True,
+    stratify: Any = None,
+) -> list[Any]:
+    """The training and the test part of each table."""
+    total = count_of(*tables)
+    train, test = _sizes(total, train_size, test_size, 0.25)
+    if stratify is not None:
+        raise Unsupported("Which rows a stratified split has cannot be proven.")
+    if shuffle:
+        order = seeded(total, random_state)
+        draws = Draw(total, order, test, test + train), Draw(total, order, 0, test)
+    else:
+        draws = Draw(total, None, 0, train), Draw(total, None, train, train + test)
+    return [_taken(table, draw) for table in tables for draw in draws]
+
+
+def shuffle(*tables: Any, random_state: Any = None, n_samples: Any = None) -> Any:
+    """`sklearn.utils.shuffle`."""
+    total = count_of(*tables)
+    draw = Draw(total, seeded(total, random_state), 0, total if n_samples is None else int(n_samples))
+    return [_taken(table, draw) for table in tables] if len(tables) > 1 else _taken(tables[0], draw)
+
+
+@dataclass
+class _Splitter(Symbolic):
+    n_splits: int = 5
+
+    def get_n_splits(self, X: Any = None, y: Any = None, groups: Any = None) -> int:
+        return self.n_splits
+
+    def split(self, X: Any, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
+        return iter([*self._draws(count_of(X, y))])
+
+    def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
+        """The training and the test rows of each split."""
+        raise NotImplementedError
+
+
+@dataclass
+class KFold(_Splitter):
+    _: KW_ONLY
+    shuffle: bool = False
+    random_state: Any = None
+
+    def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
+        return _folds(total, self.n_splits, seeded(total, self.random_state) if self.shuffle else None)
+
+
+@dataclass
+class RepeatedKFold(_Splitter):
+    _: KW_ONLY
+    n_repeats: int = 10
+    random_state: Any = None
+
+    def get_n_splits(self, X: Any = None, y: Any = None, groups: Any = None) -> int:
+        return self.n_splits * self.n_repeats
+
+    def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
+        for repeat in range(self.n_repeats):
+            yield from _folds(total, self.n_splits, seeded(total, self.random_state, repeat))
+
+
+def _folds(total: int, count: int, order: Shuffle | None) -> Iterator[tuple[Draw, Draw]]:
+    for start, stop in pairwise(
+        fold * (total // count) + min(fold, total % count) for fold in range(count + 1)
+    ):
+        test = Draw(total, order, start, stop, is_sorted=False)
+        yield replace(test, is_rest=True), test
+
+
+@dataclass
+class ShuffleSplit(_Splitter):
+    n_splits: int = 10
+    _: KW_ONLY
+    test_size: Any = None
+    train_size: Any = None
+    random_state: Any = None
+
+    def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
+        train, test = _sizes(total, self.train_size, self.test_size, 0.1)
+        for draw in range(self.n_splits):
+            order = seeded(total, self.random_state, draw)
+            yield Draw(total, order, test, test + train), Draw(total, order, 0, test)
+
+
+@dataclass
+class TimeSeriesSplit(_Splitter):
+    _: KW_ONLY
+    max_train_size: int | None = None
+    test_size: int | None = None
+    gap: int = 0
+
+    def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
+        size = self.test_size or total // (self.n_splits + 1)
+        for start in range(total - self.n_splits * size, total, size):
+            end = start - self.gap
+            first = max(end - self.max_train_size, 0) if self.max_train_size else 0
+            yield Draw(total, None, first, end), Draw(total, None, start, start + size)
+
+
+MEMBERS: Final[dict[str, Any]] = {
+    member.__name__: member
+    for member in (train_test_split, shuffle, KFold, RepeatedKFold, ShuffleSplit, TimeSeriesSplit)
+}
