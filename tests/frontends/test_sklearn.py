@@ -15,9 +15,48 @@ from sklearn.compose import ColumnTransformer, make_column_selector, make_column
 from sklearn.impute import SimpleImputer
 from sklearn.linear_model import LinearRegression, LogisticRegression, RidgeClassifier
 from sklearn.metrics import f1_score
-from sklearn.pipeline import Pipeline, make_pipeline
+from sklearn.pipeline import Pipeline, make_pipeline, make_union
 from sklearn.tree import DecisionTreeRegressor
 N = ["x", "p"]
+from sklearn.base import BaseEstimator, TransformerMixin
+
+class Centre(BaseEstimator, TransformerMixin):
+    def __init__(self, factor=1):
+        super().__init__()
+        self.factor = factor
+    def _scaled(self, X):
+        return X * self.factor
+    def fit(self, X, y=None):
+        self.means_ = X.mean(axis=0)
+        return self
+    def transform(self, X):
+        return self._scaled(X - self.means_)
+
+class Ratio(TransformerMixin, BaseEstimator):
+    def fit(self, X, y=None):
+        self.fitted_ = True
+        return self
+    def transform(self, X):
+        return np.c_[X, X[:, 0] / X[:, 1]]
+
+class Fill(BaseEstimator, TransformerMixin):
+    def __init__(self, columns):
+        self.columns = columns
+    def fit(self, X, y=None):
+        self._medians = {name: X[name].median() for name in self.columns}
+        return self
+    def transform(self, X):
+        X = X[self.columns].copy()
+        for name, median in self._medians.items():
+            X[name] = X[name].fillna(median)
+        return X
+
+class TargetMean(BaseEstimator, TransformerMixin):
+    def fit(self, X, y):
+        self.means_ = y.groupby(X["g"]).mean()
+        return self
+    def transform(self, X):
+        return X.assign(g=X["g"].map(self.means_))
 """
 
 
@@ -48,6 +87,13 @@ pre.PolynomialFeatures(2).set_output(transform="pandas").fit_transform(t[N])
 pd.DataFrame(make_pipeline(pre.FunctionTransformer(np.abs), pre.Normalizer("l1"), pre.Binarizer(threshold=0.3)).fit_transform(t[N]))
 c = ColumnTransformer([("n", make_pipeline(SimpleImputer(), pre.MinMaxScaler()), ["y"]), ("c", pre.OneHotEncoder(sparse_output=False), ["k"])], remainder="passthrough"); c.set_output(transform="pandas").fit(t); c.transform(u)
 pd.DataFrame(make_column_transformer((pre.MinMaxScaler(), make_column_selector("^[xp]$")), ("passthrough", [4])).fit_transform(t))
+Centre().set_params(factor=2).fit_transform(t[N])
+f = Fill(["y", "x"]); f.fit(u); f.transform(t)
+m = make_pipeline(Fill(["y", "p"]), SimpleImputer(), Ratio(), Centre(3), pre.MaxAbsScaler()); m.fit(t); pd.DataFrame(m.transform(u))
+pd.DataFrame(make_pipeline(Ratio(), pre.FunctionTransformer(lambda X: X[:, 1:])).fit_transform(t[N].to_numpy()))
+c = Centre(); pd.DataFrame(make_column_transformer((c, ["x"]), (c, ["p"])).fit(t).transform(u))
+pd.DataFrame(make_union(Fill(["y"]), make_pipeline(Fill(N), pre.MinMaxScaler())).fit(t).transform(u))
+Pipeline([("mean", TargetMean())]).fit(t[["g"]], t.x).transform(u[["g"]])
 """.strip().splitlines()
 
 MODELS = """

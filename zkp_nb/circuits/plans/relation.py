@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import replace
 
 from zkp_nb.circuits.plans.calls import evaluate
-from zkp_nb.circuits.plans.floats.reals import fixed
+from zkp_nb.circuits.plans.floats.reals import commensurable, fixed
 from zkp_nb.circuits.plans.functions import is_true
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.encodings import as_labels, same_encoding
@@ -68,6 +68,7 @@ def union(first: Relation, second: Relation) -> Relation:
     def paired(a: Value, b: Value) -> list[Value]:
         if are_inexact(a, b):
             a, b = fixed(first.rows, a, 120), fixed(second.rows, b, 120)
+            a, b = commensurable([a, b]) if first.rows.circuit.version > 1 else (a, b)
         return unified(*same_encoding([first.rows, second.rows], as_labels(first.rows, [a, b])))
 
     pairs = {name: paired(value, second.columns[name]) for name, value in first.columns.items()}

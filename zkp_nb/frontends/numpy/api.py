@@ -10,7 +10,8 @@ from typing import Any, Final
 import numpy as np
 
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array, matrix_of
+from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array, has_stand_in, matrix_of
+from zkp_nb.frontends.numpy.arrays import with_item as with_item
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cellwise import chosen
@@ -23,19 +24,22 @@ from zkp_nb.frontends.pandas.values import elementwise
 from zkp_nb.frontends.symbolic import Symbolic
 
 
-def has_stand_in(value: Any) -> bool:
-    """Whether an argument is or holds one."""
-    return any(map(has_stand_in, value)) if isinstance(value, list | tuple) else isinstance(value, Symbolic)
-
-
 def or_real(real: Any, function: Callable[..., Any]) -> Callable[..., Any]:
     """The function for stand-ins, and the real one for constants."""
 
     def called(*args: Any, **options: Any) -> Any:
-        return (function if has_stand_in([*args, *options.values()]) else real)(*args, **options)
+        if not has_stand_in([*args, *options.values()]):
+            return real(*args, **options)
+        return function(*map(_as_row, args), **options)
 
     called.__name__ = real.__name__
     return called
+
+
+def _as_row(value: Any) -> Any:
+    """The stand-in for a real vector that holds scalars of the data."""
+    is_vector = isinstance(value, np.ndarray) and value.ndim == 1
+    return _array([*value]) if is_vector and has_stand_in(value) else value
 
 
 def _array(value: Any, dtype: Any = None) -> Any:
@@ -223,6 +227,7 @@ _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "arange": _arange,
     "zeros": partial(_filled, 0),
     "ones": partial(_filled, 1),
+    "full": lambda shape, fill_value, dtype=float: _filled(fill_value, shape, dtype),
     "size": lambda value: value.size,
     "ptp": lambda value: value.max() - value.min(),
     "count_nonzero": lambda value, axis=None: _reduction("sum", value != 0, axis),
@@ -245,6 +250,7 @@ _NAMES: Final[dict[str, Any]] = {
     "c_": _Columns(),
     "vectorize": _vectorize,
 }
+_NAMES["empty"] = _NAMES["zeros"]
 for _name in ("logical_and", "logical_or", "minimum", "maximum", "add"):
     _NAMES[_name].reduce = partial(reduce, _NAMES[_name])
 __all__ = sorted(_NAMES)

@@ -6,16 +6,19 @@ from collections.abc import Iterable
 from functools import reduce
 from typing import Any, ClassVar
 
+import numpy as np
+
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.frontends.pandas import arithmetic
+from zkp_nb.frontends.pandas import arithmetic, conversions
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
-from zkp_nb.frontends.pandas.scalars import Row
+from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, refusal
 
 
 class _Positional(Table):
@@ -83,6 +86,34 @@ def as_array(value: Any, cls: type | None = None) -> Any:
         return value.values if isinstance(value, Row) else value
     cls = cls or (Matrix if isinstance(value, DataFrame) else Array)
     return value.as_type(cls, columns=labels_index(range(len(value.cols)) if cls is Matrix else [None]))
+
+
+def has_stand_in(value: Any) -> bool:
+    """Whether an argument is or holds one."""
+    if isinstance(value, np.ndarray) and value.dtype == object:
+        return any(map(has_stand_in, value.flat))
+    return any(map(has_stand_in, value)) if isinstance(value, list | tuple) else isinstance(value, Symbolic)
+
+
+def with_item(array: Any, key: Any, value: Any) -> Any:
+    """Assigns into a real array, and returns it. For scalars of the data, it is a copy that holds objects."""
+    if not has_stand_in(value):
+        array[key] = value
+        return array
+    # The second reading takes the numbers from the session, since a plan may have no room for all statistics.
+    if not CONTEXT.get().guess("statistics in arrays are followed"):
+        raise Unsupported("The array holds values of the data.")
+    dtype = (array.dtype.metadata or {}).get("dtype", array.dtype)
+    if array.dtype != object:
+        array = array.astype(np.dtype(object, metadata={"dtype": dtype}))
+    given = [*value] if isinstance(value, Row | list | tuple | np.ndarray) else [value]
+    cells = np.empty(len(given), object)
+    for at, col in enumerate(map(c.constant, given)):
+        if not c.is_known(col):
+            raise refusal(given[at], "The array holds a value that cannot be proven.")
+        cells[at] = Scalar(conversions.cast(col, dtype))
+    array[key] = cells if isinstance(array[key], np.ndarray) else cells.item()
+    return array
 
 
 @method(Table, names="tolist to_list")

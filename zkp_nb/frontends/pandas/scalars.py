@@ -13,6 +13,7 @@ from datetime import date
 from functools import partial, reduce
 from typing import Any, ClassVar
 
+import numpy as np
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Call, Expr, Literal, Unsupported
@@ -133,8 +134,8 @@ class Scalar(Values):
                 return self.isin(other if other.by_position else other.index)
             case "in", (container,):
                 return Scalar(a.is_in(col, container))
-            case "getitem" | "get", (Mapping() | Sequence() | pd.Series() as table, *default):
-                pairs = dict(enumerate(table) if isinstance(table, Sequence) else table.items())
+            case "getitem" | "get", (Mapping() | Sequence() | np.ndarray() | pd.Series() as table, *default):
+                pairs = dict(enumerate(table) if isinstance(table, Sequence | np.ndarray) else table.items())
                 return Scalar(c.mapped(col, pairs, *map(c.constant, default)))
             case "type", ():
                 return TypeOf(self)

@@ -3,26 +3,32 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Final
 
 import numpy as np
 import pandas as pd
 
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import TRUE, Unsupported
 from zkp_nb.frontends.numpy.arrays import as_array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cellwise import attempted
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
-from zkp_nb.frontends.pandas.reductions import REDUCTIONS, UNPROVEN, across, covariance, reduced
+from zkp_nb.frontends.pandas.reductions import REDUCTIONS, UNPROVEN, Over, across, covariance, reduced
 from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
-from zkp_nb.frontends.pandas.table import Table, is_columns, listed, sort_keys
+from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
+from zkp_nb.frontends.relations import combining
+from zkp_nb.frontends.symbolic import CONTEXT, literal
 
 MAX_PAIRED: Final = 16
-"""Columns of a correlation matrix. Its proof grows with their square."""
+"""Columns of a correlation matrix whose cells are scalars, of which only those that the result needs are proven."""
+
+MAX_PAIRED_SHOWN: Final = 6
+"""Those among them that the result may have. The plan grows with the square of their number."""
 
 _SET_ORDER: Final = "The order of a set cannot be proven."
 
@@ -92,6 +98,8 @@ def as_argument_of(self: Table, builtin: str, *args: Any, **options: Any) -> Any
     if builtin == "isinstance":
         labelled = pd.DataFrame if isinstance(self, DataFrame) else pd.Series
         return issubclass(self.container or (np.ndarray if self.by_position else labelled), *args)
+    if builtin == "getitem" and isinstance(args[0], np.ndarray) and self.col.kind == "int":
+        return as_array(self.each(c.mapped, dict(enumerate(args[0]))))
     if self.container is dict:
         return self.index.as_argument_of(builtin, *args, **options)
     if isinstance(self, DataFrame) and builtin in ("list", "sorted", "set") and not self.by_position:
@@ -272,14 +280,52 @@ def _paired(table: Table, x: Col, y: Col, name: str, method: str = "pearson") ->
     return covariance(table.over(), x, y, normalised=name == "corr")
 
 
+def _null_if_constant(col: Col, over: Over) -> Col:
+    """A constant has no correlation, but an approximate variance cannot be proven to be exactly 0."""
+    values = col.values()
+    if values is None or sum(not pd.isna(each) for each in values) > 1:
+        return col
+    varies = a.compare("<", *(reduced(name, over, c.number(col)) for name in ("min", "max")))
+    return c.case([(varies, col)], constant(None))
+
+
+def _by_groups(frame: DataFrame, name: str, method: str = "pearson") -> DataFrame:
+    """The matrix with one group for each of its rows, so that the cells of a column share their constraints."""
+    if method == "spearman" and not any(each.nullable for each in frame.cols):
+        frame = frame.rank()
+    elif method != "pearson":
+        raise Unsupported(
+            "Of so many columns, only the correlations of Pearson, and without nulls those of Spearman, are supported."
+        )
+    count, given = len(frame.cols), [c.number(each) for each in frame.cols]
+    one = frame.rows.group(())
+    places, (place,) = combining.union(["column"], [(one, [literal(at)]) for at in range(count)])
+    named = [(str(label), col.expr) for label, col in zip(frame.columns, given, strict=True)]
+    rows, exprs, (place,) = combining.join(
+        "inner", frame.rows, named, places, [("column", place)], lambda *_: TRUE
+    )
+    cols = [col.moved(expr) for col, expr in zip(given, exprs, strict=True)]
+    own = c.once(c.mapped(Col(place, "int", False), dict(enumerate(cols[:-1])), cols[-1]))
+    groups = rows.group([place])
+    label = c.mapped(Col(groups.key[0], "int", False), dict(enumerate(frame.columns)))
+    over = Over(groups.measure, (), label)
+    cells = [c.guarded(covariance, over, own, each, normalised=name == "corr") for each in cols]
+    return DataFrame(
+        groups, [Level(frame.columns.name, replace(label, nullable=False, exact=True))], frame.columns, cells
+    )
+
+
 def _pairwise(name: str) -> Callable[..., Any]:
     def operation(self: Table, *args: Any, numeric_only: bool = False, **options: Any) -> Any:
         if isinstance(self, Series):
             other = self.column_from(args[0] if args else options.pop("other"))
             return Scalar(c.guarded(_paired, self, self.col, other, name, *args[1:], **options))
-        cols = (frame := self.numeric(numeric_only)).cols
-        if len(cols) > MAX_PAIRED:
-            raise Unsupported(f"`{name}` can be proven for at most {MAX_PAIRED} columns.")
+        frame = self.numeric(numeric_only)
+        frame = frame.each(_null_if_constant, frame.over()) if name == "corr" else frame
+        cols = frame.cols
+        shown = sum(label in frame.columns for label in CONTEXT.get().result_labels)
+        if len(cols) > MAX_PAIRED or shown > MAX_PAIRED_SHOWN:
+            return _by_groups(frame, name, *args, **options)
         places = range(len(cols))
         records = [
             [

@@ -13,10 +13,19 @@ from functools import reduce
 from itertools import islice
 from typing import Any, Final, TypeAlias
 
+import numpy as np
+
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python import live
 from zkp_nb.frontends.python.files import reads_a_file
-from zkp_nb.frontends.python.libraries import ASKED_OF_STAND_INS, BUILTINS, Library, attribute, stand_in
+from zkp_nb.frontends.python.libraries import (
+    ASKED_OF_STAND_INS,
+    BUILTINS,
+    Library,
+    attribute,
+    front_end,
+    stand_in,
+)
 from zkp_nb.frontends.python.scopes import Function, Scope
 from zkp_nb.frontends.symbolic import CONTEXT, Source, Symbolic, Unknown
 
@@ -112,13 +121,19 @@ class Evaluator:
                 for part, each in zip(parts, self._unpacked(target, parts, value), strict=True):
                     self.assign(part.value if isinstance(part, ast.Starred) else part, each, scope)
             case ast.Subscript(value=base, slice=key):
-                self.change(
-                    target,
-                    scope,
-                    lambda: operator.setitem(self.value(base, scope), self.value(key, scope), value),
-                )
+                self.change(target, scope, lambda: self._set_item(base, key, value, scope))
             case ast.Attribute(value=base, attr=name):
                 self.change(target, scope, lambda: _set_attribute(self.value(base, scope), name, value))
+
+    def _set_item(self, base: ast.expr, key: ast.expr, value: Any, scope: Scope) -> None:
+        """An array of numbers cannot hold stand-ins, so one of objects takes its place."""
+        held = self.value(base, scope)
+        if not isinstance(held, np.ndarray):
+            held[self.value(key, scope)] = value
+        elif (changed := front_end("numpy").with_item(held, self.value(key, scope), value)) is not held:
+            scope.replace(held, changed)
+            if not isinstance(base, ast.Name):
+                self.assign(base, changed, scope)
 
     def change(self, target: ast.expr, scope: Scope, apply: Callable[[], object]) -> None:
         """Changes an object in place. If that fails, the variable that holds it is no longer followed."""

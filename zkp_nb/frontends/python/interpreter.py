@@ -219,4 +219,4 @@ class Interpreter:
             body.values |= vars(base)["_members"] if isinstance(base, Class) else {}
         self._block(node.body, body)
         fields = [ast.unparse(each.target) for each in node.body if isinstance(each, ast.AnnAssign)]
-        return Class(body.values | {"__fields__": fields})
+        return Class(body.values | {"__fields__": fields, "__name__": node.name})

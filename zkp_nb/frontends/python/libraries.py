@@ -9,6 +9,7 @@ from importlib import import_module
 from typing import Any, Final
 
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.frontends.python.scopes import Instance
 from zkp_nb.frontends.symbolic import Source, Symbolic, Unknown
 
 FRONT_ENDS: Final = {
@@ -96,6 +97,8 @@ def attribute(value: Any, name: str) -> Any:
     """An attribute of a stand-in, or one of a constant that has no side effects."""
     if isinstance(value, Library):
         return value.member(name)
+    if isinstance(value, Instance) and value.defines(name):
+        return getattr(value, name)
     module = (value if isinstance(value, type) else type(value)).__module__
     is_pure = module.partition(".")[0] in _PURE_TYPES and not _WRITES.match(name)
     if name.startswith("_") or not (is_pure or module.startswith("zkp_nb.frontends.")):

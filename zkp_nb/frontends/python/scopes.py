@@ -6,6 +6,7 @@ import ast
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
+from types import FunctionType
 from typing import Any
 
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -28,6 +29,12 @@ class Scope:
     def holder(self, name: str) -> Scope:
         """The scope in which a name is looked up."""
         return self if name in self.values or self.outer is None else self.outer.holder(name)
+
+    def replace(self, old: Any, new: Any) -> None:
+        """Gives every visible variable that holds an object another one."""
+        self.values |= {name: new for name, value in self.values.items() if value is old}
+        if self.outer:
+            self.outer.replace(old, new)
 
     def set(self, name: str, value: Any) -> None:
         """Assigns a variable."""
@@ -77,10 +84,20 @@ class Instance(Symbolic):
 
     def __getattr__(self, name: str) -> Any:
         found = self._members[name] if name in self._members else super().__getattr__(name)
-        return partial(found, self) if isinstance(found, Function) else found
+        return partial(found, self) if isinstance(found, Function | FunctionType) else found
 
     def __call__(self, *args: Any, **options: Any) -> Any:
         return self.__getattr__("__call__")(*args, **options)
+
+    def defines(self, name: str) -> bool:
+        """Whether the user's code has given it this attribute, which may then be read even if it is private."""
+        return name != "_members" and (name in vars(self) or name in self._members)
+
+    def copied(self) -> Instance:
+        """Another object with the same attributes."""
+        found = Instance(self._members)
+        vars(found).update(vars(self))
+        return found
 
 
 class Class(Symbolic):

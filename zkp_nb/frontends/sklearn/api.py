@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Final
 
-from zkp_nb.frontends.sklearn import composing, encoding, models, scaling, splitting
+from zkp_nb.frontends.sklearn import composing, custom, encoding, models, scaling, splitting
 from zkp_nb.frontends.sklearn.base import Estimator
 
 _CLASSES: Final[dict[str, type[Estimator]]] = {
@@ -19,9 +19,11 @@ _CLASSES: Final[dict[str, type[Estimator]]] = {
 _MEMBERS: Final[dict[str, Any]] = {
     **_CLASSES,
     **splitting.MEMBERS,
+    **custom.BASES,
     **{each.__name__: each for each in models.METRICS},
     "make_pipeline": composing.make_pipeline,
     "make_column_transformer": composing.make_column_transformer,
+    "make_union": composing.make_union,
     "make_column_selector": composing.make_column_selector,
     "clone": lambda estimator: estimator.cloned(),
 }

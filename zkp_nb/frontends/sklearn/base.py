@@ -32,6 +32,13 @@ def features(value: Any) -> DataFrame:
     return found
 
 
+def container_of(value: Any) -> Callable[[DataFrame], Any]:
+    """The inverse of `features` for such values."""
+    if isinstance(value, PolarsTable):
+        return polars.converted
+    return matrix_of if isinstance(value, Table) and value.by_position else DataFrame.but
+
+
 def holding(frame: DataFrame, columns: Iterable[tuple[Any, Col]]) -> DataFrame:
     """Other columns over the same rows."""
     pairs = list(columns)
@@ -47,6 +54,7 @@ class Estimator(Symbolic):
         defaults: the parameters that matter, in the order of the positional ones.
         harmless: those that do not change what is proven. None for all, where it is read from the real estimator.
         training: the table that it was fitted on, if that is known.
+        received: gives a frame in the container in which it gets its input, for code of the user's.
         locate: gives its real counterpart where no variable holds it, as inside a pipeline.
     """
 
@@ -58,6 +66,7 @@ class Estimator(Symbolic):
         self.set_params(**params)
         self.training: DataFrame | None = None
         self.locate: Callable[[], Any] = lambda: None
+        self.received: Callable[[DataFrame], Any] = container_of(None)
         self._output: str | None = None
         self._tables: dict[str, list[Col]] = {}
 
@@ -81,6 +90,7 @@ class Estimator(Symbolic):
         # With weights or the like, the table alone does not tell what it learns.
         known = isinstance(X, Table | PolarsTable) and (not options or self.harmless is None)
         self.training, self._tables = features(X) if known else None, {}
+        self.received = self.received if type(X) is DataFrame else container_of(X)
         return self
 
     def real(self) -> Any:

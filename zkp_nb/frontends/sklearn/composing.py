@@ -10,7 +10,9 @@ from typing import Any, ClassVar, Self
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.python.scopes import Instance
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
+from zkp_nb.frontends.sklearn.custom import Custom
 from zkp_nb.frontends.sklearn.models import Regressor, published_output
 from zkp_nb.frontends.sklearn.scaling import FunctionTransformer
 from zkp_nb.frontends.symbolic import Unknown, ignore, refusal
@@ -19,8 +21,10 @@ from zkp_nb.frontends.symbolic import Unknown, ignore, refusal
 def _estimator(step: Any) -> Estimator:
     if step is None or isinstance(step, str):
         return FunctionTransformer()
+    if isinstance(step, Instance):
+        return Custom.of(step)
     if not isinstance(step, Estimator):
-        raise refusal(step, "A transformer of your own is not supported.")
+        raise refusal(step, "This transformer is not supported.")
     return step
 
 
@@ -41,6 +45,7 @@ class Pipeline(Estimator):
         steps = [_estimator(step) for _, step in self.params["steps"]]
         for at, step in enumerate(steps):
             step.locate = partial(self._real_step, at)
+            step.received = steps[at - 1].formatted if at else self.received
         return steps
 
     def _real_step(self, at: int) -> Any:
@@ -71,10 +76,11 @@ class Pipeline(Estimator):
         return self
 
     def fit(self, X: Any, y: Any = None, **options: Any) -> Self:
+        super().fit(X)
         *transformers, last = self.steps_of()
         ignore(options, " ".join(each for each in options if self._is_for_the_model(each)))
-        last.fit(reduce(lambda frame, step: _attempted(step.fit(frame), frame), transformers, X))
-        return super().fit(X)
+        last.fit(reduce(lambda frame, step: _attempted(step.fit(frame, y), frame), transformers, X), y)
+        return self
 
     def _is_for_the_model(self, option: str) -> bool:
         """Whether an option goes to a last step of which all is read from the real estimator."""
@@ -131,16 +137,16 @@ class ColumnTransformer(Estimator):
             ("remainder", self.params["remainder"], [at for at in range(len(frame.cols)) if at not in used])
         )
         self.parts = [
-            (name, self._fitted(name, step, frame.iloc[:, places]), list(frame.columns[places]))
+            (name, self._fitted(name, step, frame.iloc[:, places], y), list(frame.columns[places]))
             for name, step, places in listed
             if places and not (isinstance(step, str) and step == "drop")
         ]
         return self
 
-    def _fitted(self, name: str, step: Any, frame: DataFrame) -> Estimator:
+    def _fitted(self, name: str, step: Any, frame: DataFrame, y: Any) -> Estimator:
         found = _estimator(step).cloned()
-        found.locate = partial(self._real_part, name)
-        return found.fit(frame)
+        found.locate, found.received = partial(self._real_part, name), self.received
+        return found.fit(frame, y)
 
     def _real_part(self, name: str) -> Any:
         parts = () if self.real() is None else self.learned("transformers_")
@@ -161,6 +167,20 @@ class ColumnTransformer(Estimator):
                 (f"{prefix}{label}", col) for label, col in zip(found.columns, found.cols, strict=True)
             ]
         return holding(frame, columns)
+
+
+class FeatureUnion(ColumnTransformer):
+    """Each transformer takes all columns."""
+
+    defaults: ClassVar = {"transformer_list": (), "verbose_feature_names_out": True}
+
+    def fit(self, X: Any, y: Any = None, **options: Any) -> Self:
+        parts = [(name, step, slice(None)) for name, step in self.params["transformer_list"]]
+        self.params = self.params | {"transformers": parts, "remainder": "drop"}
+        return super().fit(X, y, **options)
+
+    def _real_part(self, name: str) -> Any:
+        return None if self.real() is None else dict(self.learned("transformer_list"))[name]
 
 
 def _places(frame: DataFrame, columns: Any) -> list[int]:
@@ -192,7 +212,10 @@ def make_column_selector(
 
 def _names(steps: Sequence[Any]) -> list[str]:
     """The classes in lower case, numbered where one occurs twice."""
-    names = [each if isinstance(each, str) else type(each).__name__.lower() for each in steps]
+    classes = (each if isinstance(each, Instance) else type(each) for each in steps)
+    names = [
+        it if isinstance(it, str) else cls.__name__.lower() for it, cls in zip(steps, classes, strict=True)
+    ]
     counts = Counter(names)
     return [
         name if counts[name] == 1 else f"{name}-{names[: at + 1].count(name)}"
@@ -203,6 +226,11 @@ def _names(steps: Sequence[Any]) -> list[str]:
 def make_pipeline(*steps: Any, **params: Any) -> Pipeline:
     """A pipeline whose steps are named after their classes."""
     return Pipeline(list(zip(_names(steps), steps, strict=True)), **params)
+
+
+def make_union(*steps: Any, **params: Any) -> FeatureUnion:
+    """The same for a feature union."""
+    return FeatureUnion(list(zip(_names(steps), steps, strict=True)), **params)
 
 
 def make_column_transformer(*transformers: Any, **params: Any) -> ColumnTransformer:

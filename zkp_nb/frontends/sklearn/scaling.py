@@ -13,12 +13,13 @@ import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.operators import SortKey
+from zkp_nb.frontends.numpy.arrays import matrix_of
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.reductions import across, reduced
-from zkp_nb.frontends.sklearn.base import Columnwise, Estimator, features, holding
+from zkp_nb.frontends.sklearn.base import Columnwise, Estimator, container_of, features, holding
 from zkp_nb.frontends.symbolic import CONTEXT
 
 Statistic: TypeAlias = Callable[..., Col]
@@ -215,12 +216,25 @@ class FunctionTransformer(Estimator):
     defaults: ClassVar = {"func": None, "inverse_func": None, "kw_args": None}
     harmless = "accept_sparse check_inverse feature_names_out inv_kw_args validate"
 
-    def transformed(self, frame: DataFrame) -> DataFrame:
+    _returned: Callable[[DataFrame], Any] | None = None
+
+    def applied(self, given: Any) -> Any:
+        """What the user's code returns."""
         function = self.params["func"]
-        return frame if function is None else features(function(frame, **self.params["kw_args"] or {}))
+        return given if function is None else function(given, **self.params["kw_args"] or {})
+
+    def transformed(self, frame: DataFrame) -> DataFrame:
+        result = self.applied(self.received(frame))
+        found, self._returned = features(result), container_of(result)
+        keeps_names = self._returned is matrix_of and len(found.cols) == len(frame.cols)
+        return found.but(columns=frame.columns) if keeps_names else found
 
     def formatted(self, frame: DataFrame) -> Any:
-        return frame if self._output is None else super().formatted(frame)
+        return (self._returned or self.received)(frame) if self._output is None else super().formatted(frame)
+
+    def transform(self, X: Any) -> Any:
+        self.received = container_of(X)
+        return super().transform(X)
 
 
 class PCA(Estimator):

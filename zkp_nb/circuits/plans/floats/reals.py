@@ -188,11 +188,23 @@ def in_unit(value: Value, unit: Fraction) -> Value:
     return with_error(replace(value, number=value.number * factor, unit=unit), lost)
 
 
+def _common_unit(values: Sequence[Value]) -> Fraction:
+    units = [each.unit for each in values if each.number.size] or [Fraction(1)]
+    return Fraction(gcd(*(each.numerator for each in units)), lcm(*(each.denominator for each in units)))
+
+
+def commensurable(values: Sequence[Value]) -> list[Value]:
+    """Reals without divisors, in one rounded unit if there is no room for an exact one."""
+    largest = max(map(magnitude, values))
+    if largest / _common_unit(values) < 1 << ROOM:
+        return [*values]
+    return [in_unit(each, TWO ** (exponent_of(largest) - ROOM)) for each in values]
+
+
 def aligned(rows: Rows, values: Sequence[Value]) -> list[Value]:
     """Reals without divisors in one unit: exactly if there is room."""
     found = [fixed(rows, each) for each in values]
-    units = [each.unit for each in found if each.number.size] or [Fraction(1)]
-    unit = Fraction(gcd(*(each.numerator for each in units)), lcm(*(each.denominator for each in units)))
+    unit = _common_unit(found)
     if max(map(magnitude, found)) / unit >= 1 << ROOM:
         found = [tight(rows, each) for each in found]
     if max(map(magnitude, found)) / unit >= 1 << ROOM:
