@@ -14,9 +14,10 @@ from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.files import save
 from zkp_nb.verification.disclosure.report import Disclosure, Notes
+from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import Origin, origin_of
-from zkp_nb.verification.verdict import Status, Verdict, Verifier, sentence_of, status_of, verify
+from zkp_nb.verification.verdict import Status, Verdict, Verifier, reason_of, sentence_of, status_of, verify
 
 
 @dataclass(frozen=True)
@@ -66,7 +67,13 @@ class Receipt:
         return cls(file, sentence, status_of(file.entry), timings, notes or Notes())
 
     def __str__(self) -> str:
-        return f"{self.sentence} [{self.status}{'; weak' if self.weaknesses else ''}]"
+        line = f"{self.sentence} [{self.status}{'; weak' if self.weaknesses else ''}]"
+        return "\n".join([line, *why_no_proof(self.reason)])
+
+    @property
+    def reason(self) -> str:
+        """Why an asserted step has no proof; "" for other receipts."""
+        return reason_of(self.file.entry)
 
     @cached_property
     def weaknesses(self) -> tuple[str, ...]:

@@ -6,12 +6,15 @@ import { Widget } from '@lumino/widgets';
 import canonicalize from 'canonicalize';
 
 import { keepKeys } from '../../zkp_nb/notebook/views/static/graph.js';
-import { receiptCard } from '../../zkp_nb/notebook/views/static/receipt.js';
+import { add, receiptCard } from '../../zkp_nb/notebook/views/static/receipt.js';
 import { check } from './check';
 import { button, save } from './dom';
 
 /** MIME type of a receipt document. */
 export const RECEIPT_TYPE = 'application/vnd.zkp.receipt+json';
+
+/** MIME type of the owner's notes beside a receipt, such as why a column is not proven. */
+const NOTES_TYPE = 'application/vnd.zkp.notes+json';
 
 /**
  * Has the style sheet write "checked" into the margin, where nothing that an output holds can write. It is an attribute
@@ -41,6 +44,9 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
       if (turn === this._latest) {
         const card = receiptCard(this.node, { kind: 'checked', view });
         if (view.ok) {
+          for (const note of notesOf(model)) {
+            add(card, 'p', `The notebook adds, unchecked: ${note}`, 'zkp-quiet');
+          }
           this.node.setAttribute(CHECKED, view.tone);
           button(card, 'Save receipt', () => save(`${text}\n`, 'receipt.zkp'));
         }
@@ -57,4 +63,9 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
 function claimOf(model: IRenderMime.IMimeModel): string {
   const text = model.data['text/plain'];
   return Array.isArray(text) ? text.join('') : typeof text === 'string' ? text : '';
+}
+
+function notesOf(model: IRenderMime.IMimeModel): string[] {
+  const notes = (model.data[NOTES_TYPE] as { notes?: unknown } | null | undefined)?.notes;
+  return Array.isArray(notes) ? notes.filter((note): note is string => typeof note === 'string') : [];
 }

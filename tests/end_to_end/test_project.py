@@ -179,14 +179,17 @@ def test_what_no_statement_covers_is_asserted(project: Project, people: pd.DataF
     receipt = project.prove(strange, name="strange", parents=[people], code="strange = f(people)")
     assert receipt.status == "asserted"
     assert receipt.proofs == ()
-    assert str(receipt) == "`strange` is said to come from `people`; nothing about it is proven. [asserted]"
+    assert str(receipt).splitlines() == [
+        "`strange` is said to come from `people`; nothing about it is proven. [asserted]",
+        f"Why no proof: {receipt.file.entry.reason}",
+    ]
     assert receipt.verify().status == "asserted"
 
 
 def test_an_origin_that_is_not_found_is_not_made_up(project: Project, people: pd.DataFrame) -> None:
     project.commit(people, "people")
     receipt = project.prove(pd.DataFrame({"x": [1, 2, 3]}), name="strange")
-    assert str(receipt) == "Nothing is proven about where `strange` came from. [asserted]"
+    assert str(receipt).splitlines()[0] == "Nothing is proven about where `strange` came from. [asserted]"
     assert receipt.verify().sentence == receipt.sentence == project.log(1)[0].sentence
 
 

@@ -53,7 +53,7 @@ def log(limit: int, as_json: bool, folder: Path) -> None:
     say(f"key    {project.ledger.key}")
     for line in lines:
         grade = grade_of_line(line)
-        say(f"{line.index:>6,}  {line.when:<20}  {SHAPES[grade]} {grade:<9}  {line.sentence}")
+        say(f"{line.index:>6,}  {line.when:<20}  {SHAPES[grade]} {grade:<9}  {line.text}")
 
 
 @click.command()

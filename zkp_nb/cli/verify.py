@@ -330,6 +330,7 @@ def _verdict_document(file: str, verdict: Verdict) -> dict[str, Any]:
         "exact": verdict.exact,
         "weaknesses": verdict.weaknesses,
         "unproven": verdict.unproven,
+        "reason": verdict.reason,
         "assumptions": verdict.assumptions,
         "sentence": verdict.sentence,
         "results": verdict.results.to_json(),

@@ -12,7 +12,7 @@ from types import FrameType
 from typing import Any, Final, TypeVar
 
 from zkp_nb.frontends.python.files import reads_a_file
-from zkp_nb.notebook.shell import is_cell, variables
+from zkp_nb.notebook.shell import is_cell, running_line, variables
 from zkp_nb.notebook.versions import copy_of, is_followed
 
 MAX_READS: Final = 64
@@ -76,7 +76,7 @@ def _line() -> int:
     frame: FrameType | None = sys._getframe()
     while frame is not None and not is_cell(frame, variables()):
         frame = frame.f_back
-    return 0 if frame is None else frame.f_lineno
+    return 0 if frame is None else running_line(frame)
 
 
 class Watcher(ast.NodeTransformer):

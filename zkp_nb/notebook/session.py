@@ -32,7 +32,7 @@ from zkp_nb.notebook.code.lineage import (
 )
 from zkp_nb.notebook.code.literals import all_literals, has_own_header, query_literals, read_written
 from zkp_nb.notebook.derivations import forget_layouts, from_code, remember_layout
-from zkp_nb.notebook.shell import cells, current_shell, is_cell, script_arguments, variables
+from zkp_nb.notebook.shell import cells, current_shell, is_cell, running_line, script_arguments, variables
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.versions import is_followed
@@ -475,7 +475,7 @@ def at_this_moment(name: str) -> VariableAt:
     variables = getattr(current_shell(), "user_ns", None)
     while frame is not None and not is_cell(frame, variables):
         frame = frame.f_back
-    return VariableAt(name, len(cells()), sys.maxsize if frame is None else frame.f_lineno)
+    return VariableAt(name, len(cells()), sys.maxsize if frame is None else running_line(frame))
 
 
 def variable_of(frame: object) -> str | None:

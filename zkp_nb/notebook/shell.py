@@ -5,9 +5,11 @@ from __future__ import annotations
 import linecache
 import sys
 from collections.abc import Mapping
+from itertools import islice
 from types import FrameType, SimpleNamespace
 from typing import Any
 
+from zkp_nb.frontends.python.files import moved_line, one_per_line
 from zkp_nb.notebook.code.marimo import cells_of
 from zkp_nb.util.modules import imported
 
@@ -37,7 +39,24 @@ def shell_of(shell: Any) -> Any:
 
 
 def cells() -> list[str]:
-    """The code of every cell that ran, oldest first."""
+    """The code of every cell that ran, oldest first, with one statement on each line."""
+    return [*map(one_per_line, _typed_cells())]
+
+
+def running_line(frame: FrameType, instruction: int | None = None) -> int:
+    """The line of the last of `cells` that a frame is at, or that has one of its instructions."""
+    line, column = position_of(frame, instruction)
+    return moved_line(next(reversed(_typed_cells()), ""), line, column)
+
+
+def position_of(frame: FrameType, instruction: int | None = None) -> tuple[int, int]:
+    """The line and the column of an instruction of a frame; by default of the running one."""
+    index = max(frame.f_lasti if instruction is None else instruction, 0) // 2
+    line, _, column, _ = next(islice(frame.f_code.co_positions(), index, None))
+    return line or frame.f_lineno, column or 0
+
+
+def _typed_cells() -> list[str]:
     shell = current_shell()
     return list(_cells or (shell.history_manager.input_hist_parsed if shell is not None else ()))
 

@@ -24,13 +24,14 @@ from traceback import walk_stack
 from typing import Any, Final
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.frontends.python.files import one_per_line
 from zkp_nb.notebook import reads, session
 from zkp_nb.notebook.background import Job, Worker, committed
 from zkp_nb.notebook.change_detection import Held, Span, exposed_arrays, writes_past
 from zkp_nb.notebook.code.lineage import Made, globals_read, read_cell
 from zkp_nb.notebook.derivations import Layout, from_code, remember_layout
 from zkp_nb.notebook.reads import Read
-from zkp_nb.notebook.shell import cells, is_cell, shell_of
+from zkp_nb.notebook.shell import cells, is_cell, running_line, shell_of
 from zkp_nb.notebook.shown import SHOWN, LastExpression, as_table, is_plain_column, last_expression
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
@@ -63,6 +64,7 @@ class TrackingStatus:
 
 
 _NONE: Final = frozenset[Version]()
+_MAX_REASONS: Final = 10
 
 
 class _Look:
@@ -185,13 +187,18 @@ class Tracker:
         """The number of versions in each state, and one line for each problem."""
         counts = Counter(version.state for version in self.versions())
         failed = [f"{each.name}: {each.trouble}" for each in self.versions() if each.state == "failed"]
+        asserted = (each for each in self.versions() if each.state == "asserted")
+        reasons = [f"{each.name}: asserted. {each.receipt.reason}" for each in asserted if each.receipt]
         skipped = [f"{name}: {why}" for name, why in self._troubles.items()]
         notes = filter(None, (self._unread, self._undrawn))
         again = ("%zkp_track wait tries again what could not be written.",) if self._worker.unwritten else ()
         proven = (each.receipt for each in self.versions() if each.state == "proven" and each.receipt)
         weak = sum(not each.exact for each in proven)
         return TrackingStatus(
-            self.on, counts, (*failed, *again, *skipped, *self._worker.unlogged, *notes), weak
+            self.on,
+            counts,
+            (*failed, *again, *reasons[-_MAX_REASONS:], *skipped, *self._worker.unlogged, *notes),
+            weak,
         )
 
     def _hooks(self) -> tuple[tuple[str, Callable[..., None]], ...]:
@@ -231,7 +238,7 @@ class Tracker:
         files = {f"read {number}": each for number, each in enumerate(reads.end(), 1)}
         try:
             failed_at = _failed_line(result, self._shell.user_ns)
-            cell = self._shell.transform_cell(code)
+            cell = one_per_line(self._shell.transform_cell(code))
             read = partial(
                 read_cell,
                 globals_of=partial(globals_read, self._shell.user_ns),
@@ -499,7 +506,7 @@ def _failed_line(result: Any, user_ns: Mapping[str, Any]) -> int | None:
     trace = None if error is None else error.__traceback__
     while trace is not None:
         if is_cell(trace.tb_frame, user_ns):
-            return int(trace.tb_lineno)
+            return running_line(trace.tb_frame, trace.tb_lasti)
         trace = trace.tb_next
     return None
 

@@ -22,6 +22,7 @@ from zkp_nb.circuits.type_safety import coverage, well_typed
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry
+from zkp_nb.util.text import printable
 
 Records = Mapping[str, DatasetRecord]
 Names = Mapping[str, str]
@@ -47,6 +48,7 @@ class ProvenanceEdge:
         open_rows: its `weakness` is more than that some columns are `unproven`.
         freedoms: the choices that make up its `weakness`.
         unordered: inputs whose row order is open according to its entry.
+        reason: why an asserted change has no proof, in its owner's words.
     """
 
     status: Literal["proven", "asserted"]
@@ -62,6 +64,7 @@ class ProvenanceEdge:
     open_rows: bool = False
     freedoms: tuple[Freedom, ...] = field(default=(), repr=False)
     unordered: tuple[str, ...] = field(default=(), repr=False)
+    reason: str = field(default="", repr=False)
 
     @property
     def unproven(self) -> tuple[str, ...]:
@@ -133,7 +136,10 @@ def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, ProvenanceE
             made = tuple(each for each in roles["outputs"] if each not in inputs)
             if not inputs:  # an unknown origin counts as a fact about the table
                 inputs, made = made, ()
-            yield (inputs, made), ProvenanceEdge("asserted", "", inputs, made, sentence, ())
+            yield (
+                (inputs, made),
+                ProvenanceEdge("asserted", "", inputs, made, sentence, (), reason=printable(entry.reason)),
+            )
 
 
 def asserted_sentence(entry: AssertedEntry, names: Mapping[str, str]) -> str:

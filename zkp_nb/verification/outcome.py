@@ -43,6 +43,7 @@ class Verdict:
             format version 1 can have any; whoever committed the table could have made such a receipt's claim false.
         weaknesses: why proven steps are weak, one sentence per step; see `zkp_nb.circuits.exactness`.
         unproven: the columns that a proven step only asserts.
+        reason: why an asserted step has no proof, in its owner's words, which nothing checks.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -66,6 +67,7 @@ class Verdict:
     unproven: tuple[str, ...] = ()
     _results: Results = field(default_factory=Results, repr=False, compare=False)
     _query_tables: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
+    reason: str = ""
 
     def __bool__(self) -> bool:
         return self.ok
@@ -109,4 +111,10 @@ class Verdict:
             notes.append(FORGEABLE[self.origin])
         if not self.log_known:
             notes.append("log key not known to you")
-        return f"{self.sentence} [{self.status}{'; ' if notes else ''}{'; '.join(notes)}]"
+        status = "; ".join([self.status, *notes])
+        return "\n".join([f"{self.sentence} [{status}]", *why_no_proof(self.reason)])
+
+
+def why_no_proof(reason: str) -> list[str]:
+    """The line that gives the reason of an asserted step, if it has one."""
+    return [f"Why no proof: {reason}"] if reason else []

@@ -23,6 +23,7 @@ from zkp_nb.formats.note import Checkpoint
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.util.files import beginning
+from zkp_nb.util.text import printable
 from zkp_nb.verification.edges import asserted_sentence
 from zkp_nb.verification.entries import check_ranges, verify_entry, verify_steps
 from zkp_nb.verification.known import Head, KnownLogs, forked
@@ -189,6 +190,7 @@ def verify(
         assumptions=assumptions,
         weaknesses=weaknesses(document.entries, records),
         unproven=unproven_columns(document.entries),
+        reason=reason_of(document.entry),
         _results=Results.of(document.entries, records),
         _query_tables=query_tables,
     )
@@ -291,6 +293,11 @@ def made_by(entry: AnyEntry) -> tuple[str, ...]:
         return parse(entry.statement).made
     named = entry.named()
     return tuple(each for each in named["outputs"] if each not in named["inputs"])
+
+
+def reason_of(entry: object) -> str:
+    """Why an asserted entry has no proof, on one printable line; "" for other entries."""
+    return printable(entry.reason) if isinstance(entry, AssertedEntry) else ""
 
 
 def status_of(entry: AnyEntry) -> Status:

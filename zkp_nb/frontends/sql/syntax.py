@@ -65,6 +65,8 @@ def parse(query: str, functions: Collection[str], *, nulls_largest: bool = False
                 token.token_type, token.text = TokenType.VAR, token.text + _MARK
         return dialect.parser().parse(tokens, query)[0]
     except SqlglotError as error:  # its message quotes the query
+        if isinstance(error.__cause__, RecursionError):
+            raise unsupported("such deep nesting") from None
         line = error.errors[0].get("line") if isinstance(error, ParseError) and error.errors else None
         raise Unsupported(f"The query has a syntax error{f' in line {line}' if line else ''}.") from None
 

@@ -7,8 +7,8 @@ import linecache
 import os
 import sys
 import sysconfig
-from collections.abc import Iterator, Mapping
-from itertools import chain
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import chain, pairwise
 from pathlib import Path
 from types import CodeType, FrameType
 
@@ -24,6 +24,7 @@ class Source:
 
     Attributes:
         repeated: calls in comprehensions, which may run several times in one statement.
+        shared: the statements that semicolons join, by the line that they share.
     """
 
     def __init__(self, path: str) -> None:
@@ -35,6 +36,7 @@ class Source:
         self.repeated = {
             call for each in comprehensions for call in ast.walk(each) if isinstance(call, ast.Call)
         }
+        self.shared = dict(_joined(nodes))
         # marimo runs the body of a cell without its indentation.
         indents = {each: cell.body[0].col_offset for cell in functions_of(tree) for each in ast.walk(cell)}
         self._calls: dict[Place, ast.Call] = {}
@@ -108,6 +110,18 @@ def _by_line(scope: ast.AST) -> dict[int, ast.stmt]:
             lines = range(_first_line(each), (each.end_lineno or each.lineno) + 1)
             found |= dict.fromkeys(lines, each)
     return found
+
+
+def _joined(nodes: Iterable[ast.AST]) -> Iterator[tuple[int, list[ast.stmt]]]:
+    """Each line on which one statement of a block ends and another begins, with the statements on it."""
+    for node in nodes:
+        for block in (getattr(node, name, None) for name in ("body", "orelse", "finalbody")):
+            # A block on the line of its header is a part of that statement.
+            if isinstance(block, list) and block and block[0].lineno != getattr(node, "lineno", 0):
+                for line in {
+                    later.lineno for earlier, later in pairwise(block) if earlier.end_lineno == later.lineno
+                }:
+                    yield line, [each for each in block if each.lineno <= line <= each.end_lineno]
 
 
 def _begins(statement: ast.stmt, line: int) -> bool:

@@ -28,6 +28,7 @@ from zkp_nb.notebook.scripts.files import FUNCTIONS, FileCall, file_call, read_a
 from zkp_nb.notebook.scripts.runs import Run, own_names, shared_names
 from zkp_nb.notebook.scripts.shell import ScriptShell
 from zkp_nb.notebook.scripts.source import Source, Sources, given, within
+from zkp_nb.notebook.shell import position_of
 from zkp_nb.notebook.versions import is_followed
 from zkp_nb.table.exports import is_of
 
@@ -111,8 +112,14 @@ class Follower:
     def _through(self, run: Run) -> _Trace:
         def happened(frame: FrameType, event: str, value: Any) -> _Trace | None:
             try:
-                if event == "line":
+                if event in ("line", "opcode"):
                     now = run.lines.get(frame.f_lineno)
+                    # Only the column tells statements on one line apart, so there each instruction is traced.
+                    shared = run.source.shared.get(frame.f_lineno)
+                    frame.f_trace_opcodes = bool(shared) and now not in self._often
+                    if shared:
+                        at = position_of(frame)
+                        now = next((it for it in shared[::-1] if (it.lineno, it.col_offset) <= at), shared[0])
                     if now is not run.statement:
                         self._go_on(run, now)
                 elif event == "exception":

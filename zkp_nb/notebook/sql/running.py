@@ -107,6 +107,10 @@ def _read(query: object) -> exp.Query:
     try:
         statements = [each for each in sqlglot.parse(query, read="duckdb") if each is not None]
     except sqlglot.errors.SqlglotError as error:
+        if isinstance(error.__cause__, RecursionError):
+            raise StatementError(
+                "The query is nested too deeply.", todo="Remove parentheses, or name a part with WITH."
+            ) from None
         first = next(iter(getattr(error, "errors", [])), None)
         place = f", at {first['highlight']!r} in line {first['line']}" if first else ""
         raise StatementError(

@@ -38,6 +38,7 @@ from zkp_nb.notebook.views.words import (
 from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.util.text import printable
 from zkp_nb.verification.entries import assumes_types
+from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.verdict import Verdict, shape_of
 
 if TYPE_CHECKING:
@@ -46,6 +47,9 @@ if TYPE_CHECKING:
 
 RECEIPT_TYPE: Final = "application/vnd.zkp.receipt+json"
 """MIME type of a receipt document."""
+
+NOTES_TYPE: Final = "application/vnd.zkp.notes+json"
+"""MIME type of the owner's notes beside a receipt, such as why a column is not proven. No receipt holds them."""
 
 MAX_COLUMNS: Final = 40
 """A card lists this many columns of a dataset, and says how many more there are."""
@@ -70,7 +74,7 @@ class LogView:
             return "The log is empty."
         width = len(f"{max(line.index for line in self.lines):,}")
         return "\n".join(
-            f"{line.index:>{width},}  {SHAPES[grade]} {line.sentence} [{grade_words(grade)}]"
+            f"{line.index:>{width},}  {SHAPES[grade]} {line.text} [{grade_words(grade)}]"
             for line, grade in zip(self.lines, map(grade_of_line, self.lines), strict=True)
         )
 
@@ -85,7 +89,13 @@ def receipt_bundle(receipt: Receipt) -> Bundle:
         _disclosed(receipt),
         folded("Details", _sentence(summary, receipt.sentence), table("Receipt", (), receipt_facts(receipt))),
     )
-    return {"text/plain": str(receipt), "text/html": html, RECEIPT_TYPE: json.loads(receipt.to_bytes())}
+    return {"text/plain": str(receipt), "text/html": html, **_documents(receipt)}
+
+
+def _documents(receipt: Receipt) -> Bundle:
+    """What the JupyterLab extension draws its card from."""
+    notes = [*map(printable, receipt.notes.withheld)]
+    return {RECEIPT_TYPE: json.loads(receipt.to_bytes())} | ({NOTES_TYPE: {"notes": notes}} if notes else {})
 
 
 def receipt_facts(receipt: Receipt) -> list[tuple[str, str]]:
@@ -107,7 +117,7 @@ def caveats(entry: AnyEntry, origin: str) -> list[str]:
     """
     words = []
     if isinstance(entry, AssertedEntry):
-        words = [f"Why no proof: {entry.reason}"]
+        words = why_no_proof(entry.reason)
     elif isinstance(entry, DatasetEntry):
         words = ["The table is fixed. Nothing is said about its content or its origin."]
     return [*words, f"Setup {origin_words(origin)}."] if origin else words
@@ -139,7 +149,7 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
             table("Columns, as everybody may see them", ("Column", "Type"), columns),
         ),
     )
-    return {"text/plain": str(dataset), "text/html": html, RECEIPT_TYPE: json.loads(receipt.to_bytes())}
+    return {"text/plain": str(dataset), "text/html": html, **_documents(receipt)}
 
 
 def verdict_bundle(verdict: Verdict) -> Bundle:
@@ -157,7 +167,10 @@ def verdict_bundle(verdict: Verdict) -> Bundle:
     html = card(
         head(grade_of_verdict(verdict), verdict.origin, summary.headline),
         summary.body,
-        [warnings(limits(verdict.weaknesses, verdict.assumptions)), quiet(asked + setup)]
+        [
+            warnings(limits(verdict.weaknesses, verdict.assumptions)),
+            quiet(why_no_proof(verdict.reason) + asked + setup),
+        ]
         if verdict.ok
         else (),
         folded("Details", details) if verdict.ok else details,
@@ -168,7 +181,7 @@ def verdict_bundle(verdict: Verdict) -> Bundle:
 def log_bundle(view: LogView) -> Bundle:
     """The log as a table."""
     rows = [
-        (f"{line.index:,}", line.when, f"{SHAPES[grade]} {grade_words(grade)}", prose(line.sentence))
+        (f"{line.index:,}", line.when, f"{SHAPES[grade]} {grade_words(grade)}", prose(line.text))
         for line, grade in zip(view.lines, map(grade_of_line, view.lines), strict=True)
     ]
     html = card(table("Log, newest entries", ("Entry", "When", "Status", "What it says"), rows, "zkp-log"))

@@ -21,8 +21,9 @@ from zkp_nb.ledger.listing import Unreadable, described, listing
 from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
 from zkp_nb.util.graphs import reachable
 from zkp_nb.util.text import printable
+from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.trust import FORGEABLE
-from zkp_nb.verification.verdict import made_by, sentence_of
+from zkp_nb.verification.verdict import made_by, reason_of, sentence_of
 
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.operators import Plan
@@ -228,7 +229,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
                 weak += [weakness_of(freedoms)] if freedoms else []
                 is_picked |= picks_rows(freedoms)
             state, kind = "weak" if weak else "proven", operations_of([statement])
-        sentence = " ".join([said, *weak])
+        sentence = " ".join([said, *weak, *why_no_proof(reason_of(entry))])
         parents = tuple(each for each in named["inputs"] if each not in made)
         if not made:
             for each in named["inputs"]:

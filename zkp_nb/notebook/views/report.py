@@ -28,6 +28,7 @@ from zkp_nb.util.version import package_version
 from zkp_nb.verification.auditing import Audit, Endorsement, Finding
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.provenance.words import answers, remarks
 from zkp_nb.verification.trust import FORGEABLE
@@ -191,7 +192,13 @@ def _claim(trace: Trace, edges: Sequence[ProvenanceEdge]) -> Element:
     statements = [each.statement for each in edges if each.statement]
     caveats = warnings([text for each in edges for text in (each.doubt, each.weakness) if text])
     if not first.proven:
-        return element("div", head("asserted", "", prose(first.sentence)), caveats, class_="zkp-claim")
+        return element(
+            "div",
+            head("asserted", "", prose(first.sentence)),
+            caveats,
+            quiet(why_no_proof(first.reason)),
+            class_="zkp-claim",
+        )
     summary = summarize(statements, trace.records, trace.names)
     line = head("proven" if first.exact else "weak", origins[first.receipts[0]], summary.headline)
     return element("div", line, summary.body, caveats, class_="zkp-claim")

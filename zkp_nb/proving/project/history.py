@@ -13,7 +13,8 @@ from zkp_nb.ledger import Ledger, LoggedEntry
 from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.verification.verdict import Status, sentence_of, status_of
+from zkp_nb.verification.outcome import why_no_proof
+from zkp_nb.verification.verdict import Status, reason_of, sentence_of, status_of
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
@@ -28,6 +29,12 @@ class LogLine:
     status: Status | Literal["unreadable"]
     sentence: str
     exact: bool = False
+    reason: str = ""
+
+    @property
+    def text(self) -> str:
+        """The sentence, and why an asserted step has no proof."""
+        return " ".join([self.sentence, *why_no_proof(self.reason)])
 
 
 def latest_lines(ledger: Ledger | RemoteLedger, limit: int) -> list[LogLine]:
@@ -49,7 +56,9 @@ def _line(ledger: Ledger | RemoteLedger, logged: LoggedEntry) -> LogLine | None:
     ids = () if isinstance(entry, DatasetEntry) else {dataset for role in named.values() for dataset in role}
     records = {dataset: ledger.dataset(dataset) for dataset in ids}
     exact = isinstance(entry, ProofEntry) and not weaknesses([entry], records)
-    return LogLine(logged.index, logged.logged_at, status_of(entry), sentence_of(entry, records), exact)
+    return LogLine(
+        logged.index, logged.logged_at, status_of(entry), sentence_of(entry, records), exact, reason_of(entry)
+    )
 
 
 def receipts_of(workspace: Workspace, frame: object) -> list[Receipt]:

@@ -12,6 +12,7 @@ from zkp_nb.circuits.freedom import UNLIMITED, Bound
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.util.text import printable
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.outcome import why_no_proof
 
 if TYPE_CHECKING:
     from zkp_nb.verification.provenance.tables import Answer, Table, Trace
@@ -229,7 +230,7 @@ def told(each: ProvenanceEdge) -> str:
         return f"in doubt: {each.sentence} {each.doubt}"
     if each.weakness:
         return f"proven, weak: {each.sentence} {each.weakness}"
-    return f"{each.status}: {each.sentence}"
+    return " ".join([f"{each.status}: {each.sentence}", *why_no_proof(each.reason)])
 
 
 def _is(tables: Sequence[str]) -> str:
