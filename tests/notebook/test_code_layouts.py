@@ -98,4 +98,4 @@ def test_the_card_gets_the_reason_for_an_unproven_column(notebook):
         "out = src.assign(y=src.x * 2, z=src.x.map(lambda x: hash(str(x)) % 999))"
     )
     (note,) = receipt_bundle(notebook.run("%zkp_prove out"))[NOTES_TYPE]["notes"]
-    assert note.startswith("Column `z` is not proven. In `")
+    assert note.startswith("Column z is not proven. In `hash(")
