@@ -106,6 +106,7 @@ nav:
       - specification/plans.md
       - specification/operations.md
       - specification/floats.md
+      - specification/training.md
       - specification/strings.md
       - specification/facts.md
       - specification/row-operations.md

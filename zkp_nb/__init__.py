@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from zkp_nb.notebook import load_ipython_extension
     from zkp_nb.notebook.accessors import of
     from zkp_nb.notebook.reporting import report
-    from zkp_nb.notebook.session import connect, reveal, set_disclosure, set_prover
+    from zkp_nb.notebook.session import commit_model, connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
     from zkp_nb.proving.claims import *  # noqa: F403
     from zkp_nb.proving.disclosure.source import RevealedSource
@@ -56,6 +56,7 @@ _HOMES = {
     "ZkpError": "zkp_nb.errors",
     "audit": "zkp_nb.verification.auditing",
     "col": "zkp_nb.circuits.arguments",
+    "commit_model": "zkp_nb.notebook.session",
     "connect": "zkp_nb.notebook.session",
     "load_ipython_extension": "zkp_nb.notebook",
     "of": "zkp_nb.notebook.accessors",
@@ -83,6 +84,7 @@ __all__ = [
     "ZkpError",
     "audit",
     "col",
+    "commit_model",
     "connect",
     "load_ipython_extension",
     "of",

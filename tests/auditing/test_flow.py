@@ -17,7 +17,9 @@ RELEASED = Path(__file__).parents[1] / "compatibility"
 
 
 def test_every_kind_of_step_has_a_rule():
-    assert {*RULES, *RETIRED_RULES, "plan"} == {kind for kind, cls in kinds().items() if cls.row_order}
+    assert {*RULES, *RETIRED_RULES, "plan", "trained"} == {
+        kind for kind, cls in kinds().items() if cls.row_order
+    }
     assert RETIRED_RULES.keys() <= OPERATION_MODULE_OF.keys()
 
 

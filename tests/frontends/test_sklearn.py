@@ -116,7 +116,7 @@ def test_what_a_transformer_learns_is_in_the_plan(code):
 def test_coefficients_are_a_table(code):
     fit = Followed(PREAMBLE + code, FRAMES).fit(partial=True)
     assert fit.unproven == {}
-    assert any(name.endswith("parameters") for name in fit.planned.tables)
+    assert {name.split()[-1] for name in fit.planned.tables} == {"u", "m"}
     assert all(len(each.value) < 6 for each in fit.planned.literals)
 
 
@@ -138,3 +138,15 @@ def test_a_loaded_pipeline_is_followed_by_what_it_learned():
 def test_other_models_leave_their_column_unproven():
     code = "m = DecisionTreeRegressor().fit(t[N], t.g); u.assign(h=m.predict(u[N]))"
     assert "zkp.predicted" in Followed(PREAMBLE + code, FRAMES).fit(partial=True).unproven["h"]
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "u.assign(h=np.polyval(np.polyfit(t.x, t.p, 2), u.x))",
+        "from scipy.stats import linregress\nr = linregress(t.x, t.p)\npd.DataFrame([[r.slope, r.intercept, r.rvalue, r.stderr]])",
+    ],
+    ids=["polyfit", "linregress"],
+)
+def test_a_fitted_polynomial_follows_from_its_rows(code):
+    assert set(Followed(code, FRAMES).fit().planned.tables) <= set(FRAMES)

@@ -56,8 +56,8 @@ def test_the_chain_from_raw_data_to_the_score_is_exact_but_for_the_split(noteboo
     trace = zkp.trace(
         [project.receipt(line.index) for line in project.log(1_000) if line.status != "committed"]
     )
-    assert {each.record.name for each in trace.sources} == {"raw", f"{model} parameters"}
-    answer = trace.came_from("score", "raw", f"{model} parameters")
+    assert {each.record.name for each in trace.sources} == {"raw"}
+    answer = trace.came_from("score", "raw")
     assert answer.ok, answer.sentence
     weak = {table.record.name for table in answer.tables if any(step.weakness for step in table.steps)}
     assert weak == {"test"}, answer.sentence

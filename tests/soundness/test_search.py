@@ -168,7 +168,8 @@ def test_every_kind_is_searched() -> None:
     ]
     # These hold only together, so tests/partitions/test_forgeries.py attacks them.
     partitioned = {"partitioned", "rows-checksum", "totals-checksum"}
-    assert {each.statement.kind for each in targets} == set(MODULE_OF) - partitioned
+    # `trained` is a plan, whose witnesses tests/statements/test_training.py forges.
+    assert {each.statement.kind for each in targets} == set(MODULE_OF) - partitioned - {"trained"}
 
 
 @pytest.mark.parametrize(

@@ -54,6 +54,7 @@ _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
     "models.residuals": ("prediction-errors",),
     "models.roc": ("auc",),
     "models.t_test": ("t-test",),
+    "models.training": ("trained",),
 }
 
 _RETIRED: Final[Mapping[str, tuple[str, ...]]] = {

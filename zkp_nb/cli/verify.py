@@ -301,6 +301,7 @@ def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[st
             "id": table.id,
             "name": table.record.name,
             "rows": table.rows,
+            "model": table.model,
             "parents": table.parents,
             "steps": [*map(written, table.steps)],
             "facts": [*map(written, table.facts)],

@@ -414,7 +414,7 @@ class ProofEntry(_Claim, Proven):
         """The leaf: the entry itself, or its hash where only type proofs, parts or a plan's proofs are too large."""
         leaf = canonical or self.canonical()
         parameters = self.statement.get("parameters")
-        is_plan = self.statement.get("kind") == "plan" or (
+        is_plan = self.statement.get("kind") in ("plan", "trained") or (
             isinstance(parameters, dict) and "plan" in parameters
         )
         if len(leaf) <= MAX_LEAF_BYTES or not (self.type_proofs or self.parts or is_plan):

@@ -13,12 +13,15 @@ from datetime import date, datetime
 from decimal import Decimal
 from itertools import count
 from math import isinf, isnan
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn
 
 import numpy as np
 
 from zkp_nb.formats.plan.expressions import NULL, Expr, Literal, Unsupported
 from zkp_nb.formats.plan.operators import Named, Plan, SortKey
+
+if TYPE_CHECKING:
+    from zkp_nb.circuits.models.objectives import Objective
 
 
 @dataclass(frozen=True)
@@ -52,11 +55,13 @@ class Result:
     Attributes:
         columns: those of the frame, then the levels of a committed index. Each has its committed name.
         order: of the rows, as far as the library defines it. Trailing keys that do not hold are dropped.
+        objectives: what each linear model among its tables was fitted to, or why that cannot be stated.
     """
 
     plan: Plan
     columns: tuple[Named, ...]
     order: tuple[SortKey, ...] = ()
+    objectives: Mapping[str, Objective | str] = field(default_factory=dict, compare=False, repr=False)
 
 
 class Symbolic:
@@ -164,6 +169,8 @@ class Context:
         places: numbers that tell nothing of the data where they meet a rank: those of one-hot columns, and the 1
             that makes a rank count from 0.
         disclosed: the constants of the published models that the code uses.
+        objectives: see `Result`.
+        name_of: the variable that holds a real object, or "".
     """
 
     def __init__(
@@ -182,6 +189,8 @@ class Context:
         self.codes: set[Expr] = set()
         self.places: set[Expr] = set()
         self.disclosed: set[Expr] = set()
+        self.objectives: dict[str, Objective | str] = {}
+        self.name_of: Callable[[object], str] = lambda _: ""
         self._numbers = count(1)
 
     def fresh(self, stem: str) -> str:

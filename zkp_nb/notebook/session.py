@@ -231,6 +231,38 @@ def commit(
         return project().commit(frame, name, scales=scales, widths=widths, progress=progress)
 
 
+def commit_model(model: object, name: str | None = None, *, quiet: bool = False) -> Dataset:
+    """Commits a fitted model as a hidden table, and returns the dataset, whose `id` an audit policy can pin.
+
+    Later predictions of the model use this dataset. The training of a linear model is proven too, if the code fitted it
+    to committed tables. See docs/models.md.
+
+    Args:
+        model: a linear model or a tree ensemble, alone or at the end of a `Pipeline`.
+        name: the public name; by default the variable that holds the model.
+        quiet: show no progress bar.
+
+    Raises:
+        StatementError: the model is not fitted, or is of a kind that is not supported.
+
+    Examples:
+        >>> from sklearn.linear_model import Ridge
+        >>> zkp.commit_model(Ridge().fit([[1], [2], [4]], [2, 3, 7]), "model").columns
+        ('coef_0', 'intercept_0')
+    """
+    if tracking is not None:
+        tracking.wait()  # for the training tables
+    with _watched(quiet) as progress:
+        variable, derivation, written = variable_of(model), None, None
+        if variable is not None:
+            made_from = project().parentage.nearest(at_this_moment(variable))
+            derivation = from_code(variable, at_this_moment(variable), made_from, None)
+            written = written_for(variable, made_from)
+        return project().commit_model(
+            model, name or variable, written=written, derivation=derivation, progress=progress
+        )
+
+
 def prove(
     frame: object,
     wanted: Sequence[Claim],

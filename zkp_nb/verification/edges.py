@@ -13,6 +13,7 @@ from typing import Final, Literal
 from zkp_nb.circuits.exactness import Chain, opens_rows, picks_rows, weakness_of
 from zkp_nb.circuits.expressions.range_analysis import TableBounds, follow, typed
 from zkp_nb.circuits.freedom import Freedom
+from zkp_nb.circuits.models.roles import Model, models_in
 from zkp_nb.circuits.overflow import doubt
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.programs.usage import Properties
@@ -49,6 +50,7 @@ class ProvenanceEdge:
         freedoms: the choices that make up its `weakness`.
         unordered: inputs whose row order is open according to its entry.
         reason: why an asserted change has no proof, in its owner's words.
+        models: the inputs that it uses only as models, by id.
     """
 
     status: Literal["proven", "asserted"]
@@ -65,6 +67,7 @@ class ProvenanceEdge:
     freedoms: tuple[Freedom, ...] = field(default=(), repr=False)
     unordered: tuple[str, ...] = field(default=(), repr=False)
     reason: str = field(default="", repr=False)
+    models: Mapping[str, Model] = field(default_factory=dict, repr=False, compare=False)
 
     @property
     def unproven(self) -> tuple[str, ...]:
@@ -128,6 +131,7 @@ def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, ProvenanceE
                     statement=part,
                     types=types,
                     unordered=entry.unordered,
+                    models=models_in(part, records),
                 )
                 yield part.canonical(), said
         elif isinstance(entry, AssertedEntry):

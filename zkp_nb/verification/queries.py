@@ -100,7 +100,7 @@ def _statement_of(document: ReceiptFile) -> PlanStatement:
     statement = parse(document.entry.statement)
     if statement.kind == "partitioned" and len(statement.parts) == 1:
         (statement,) = statement.parts
-    if not isinstance(statement, PlanStatement):
+    if not isinstance(statement, PlanStatement) or statement.kind == "trained":
         raise _unconfirmed(f"Its statement is of the kind {statement.kind!r}, not 'plan'.")
     return statement
 

@@ -112,6 +112,13 @@ class Lowering:
         self._circuit.finish({each.extent.rows for each in (*self._sources.values(), self._output)})
         return order.keys
 
+    def relation_for(self, exprs: Sequence[Expr]) -> Relation:
+        """The rows of the plan, for a prover that needs the values of expressions before it can state a plan."""
+        choose_label_encoding(self._circuit, self._sources.values(), self._output)
+        self._types = ColumnTypes(self._circuit, self._plan, self._sources, None)
+        self._require(self._plan, columns_of(*exprs), {})
+        return self._lower(self._plan)
+
     def _site(self, plan: Plan, words: str, values: Mapping[str, Value]) -> Site:
         site = self._sites[plan] = Site(self._circuit, words, [*values.values()])
         return site

@@ -144,6 +144,11 @@ class PlanStatement(Lowered):
         return {names[at]: digits for at, (digits, rule) in settings.items() if rule in rules and at in names}
 
     @property
+    def scanned(self) -> tuple[str, ...]:
+        """The ids of the tables that the plan reads, in the order of `tables_of(plan)`."""
+        return self.inputs
+
+    @property
     def traced_plan(self) -> Plan:
         """A plan with the same result, from which lineage, data flow and error bounds follow."""
         return self.plan
@@ -175,7 +180,7 @@ class PlanStatement(Lowered):
 
     def positions(self, records: Records) -> tuple[list[str], list[str] | None]:
         """The inputs on whose row order its content depends, and its own order; None if that is open anyway."""
-        ids, schemas = dict(zip(tables_of(self.plan), self.inputs, strict=True)), self._schemas(records)
+        ids, schemas = dict(zip(tables_of(self.plan), self.scanned, strict=True)), self._schemas(records)
         content, order = ([ids[name] for name in it] for it in position_dependence(self.plan, schemas))
         is_sharp = not self.floats or {"order", "output order"}.isdisjoint(dict(self.floats.margins))
         is_total = self.total_order or (is_sharp and has_total_order(self.plan, schemas, self.ordered_by))
@@ -190,7 +195,7 @@ class PlanStatement(Lowered):
         return self.positions(records)[1]
 
     def _schemas(self, records: Records) -> Schemas:
-        tables = zip(tables_of(self.plan), self.inputs, strict=True)
+        tables = zip(tables_of(self.plan), self.scanned, strict=True)
         return {name: [column.name for column in records[table].columns] for name, table in tables}
 
     def sentence_for(self, records: Records, names: Mapping[str, str]) -> str:
@@ -267,7 +272,7 @@ class PlanStatement(Lowered):
         circuit = Circuit(self.width, self.choices, version=self.version)
         circuit.hides_magnitudes = self.hides_magnitudes
         output = builder.table(self.outputs[0], may_be_empty=True)
-        inputs = (builder.table(each, may_be_empty=True) for each in self.inputs)
+        inputs = (builder.table(each, may_be_empty=True) for each in self.scanned)
         sources = dict(zip(tables_of(self.plan), inputs, strict=True))
         leeway_of(circuit).floating = bool(self.floats and self.floats.floating)
         leeway_of(circuit).allows_compact = bool(self.floats and self.floats.compact)

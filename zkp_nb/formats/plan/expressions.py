@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import typing
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from datetime import date, datetime
 from decimal import Decimal
 from typing import Annotated, Final, TypeAlias
@@ -106,6 +106,12 @@ def all_of(terms: Iterable[Expr]) -> Expr:
     """The conjunction of any number of terms."""
     listed = tuple(terms)
     return call("and", *listed) if len(listed) > 1 else listed[0] if listed else TRUE
+
+
+def sum_of(terms: Sequence[Expr]) -> Expr:
+    """The sum of at least one term, as a balanced tree: documents cannot nest deeply."""
+    half = (len(terms) + 1) // 2
+    return call("+", sum_of(terms[:half]), sum_of(terms[half:])) if len(terms) > 1 else terms[0]
 
 
 def conjuncts(expr: Expr) -> list[Expr]:

@@ -1,13 +1,114 @@
-"""Which tables of a plan are models, as opposed to data."""
+"""Which tables of a plan are models, as opposed to data, and which of its columns are their outputs.
+
+The owner of a table chooses its name and labels, so only the way in which a plan uses it counts.
+"""
 
 from __future__ import annotations
 
-from zkp_nb.formats.plan.operators import Plan, Predict, Scan, operators_of, tables_of
+from collections.abc import Iterable, Mapping
+from enum import Enum, auto
+from typing import Final
+
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal
+from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of, tables_of
+
+
+class _Value(Enum):
+    """What an expression is to one table."""
+
+    DATA = auto()
+    """It reads that table only through scores, or not at all."""
+    CONSTANT = auto()
+    PARAMETER = auto()
+    """A scalar of the table."""
+    FEATURE = auto()
+    """Any other function of parameters."""
+    WEIGHTED = auto()
+    """A sum of features times parameters."""
+    MARGIN = auto()
+    """Such a sum plus a parameter: the score of a linear model."""
+    OUTPUT = auto()
+    """A function of scores and constants alone."""
+
+
+_INNER: Final = frozenset({_Value.PARAMETER, _Value.FEATURE, _Value.WEIGHTED})
+"""The values that must not leave a model."""
+
+_SCORES: Final = frozenset({_Value.MARGIN, _Value.OUTPUT})
+
+
+class Usage:
+    """How a plan uses one of its tables.
+
+    Attributes:
+        kind: "trees" or "linear" if it uses the table only as such a model, and otherwise "". The table of a linear
+            model must also have one row.
+        outputs: the columns of the plan that are computed from the model's scores and from constants alone.
+    """
+
+    def __init__(self, plan: Plan, table: str) -> None:
+        self._table, self._kinds, self._is_data = table, set[str](), False
+        columns = self._columns(plan)
+        self._refuse_inner(columns.values())
+        self.kind = "" if self._is_data or len(self._kinds) != 1 else min(self._kinds)
+        self.outputs = {name for name, value in columns.items() if self.kind and value in _SCORES}
+
+    def _columns(self, plan: Plan) -> dict[str, _Value]:
+        """The columns of an operator. Those that are left out are data."""
+        match plan:
+            case op.Aggregate(input=op.Scan(table=self._table), keys=(), measures=measures) if all(
+                isinstance(measure.arg, Column) for measure in measures
+            ):
+                return {measure.name: _Value.PARAMETER for measure in measures}
+            case op.Scan(table=self._table):
+                self._is_data = True
+        inputs = [*map(self._columns, inputs_of(plan))]
+        known = {name: value for columns in inputs for name, value in columns.items()}
+        if isinstance(plan, op.Project):
+            return {column.name: self._value(column.expr, known) for column in plan.columns}
+        self._refuse_inner(self._value(expr, known) for expr in expressions_of(plan))
+        match plan:
+            case op.Predict(model=self._table):
+                self._kinds.add("trees")
+                return known | {output.name: _Value.OUTPUT for output in plan.outputs}
+            case op.Union():
+                self._refuse_inner(value for columns in inputs for value in columns.values())
+                return {}
+            case op.Aggregate():
+                return {}
+            case op.Join(how="semi" | "anti"):
+                return inputs[0]
+            case op.Join():
+                # Which constant a row gets can depend on the data.
+                return {name: value for name, value in known.items() if value is not _Value.CONSTANT}
+        return known
+
+    def _refuse_inner(self, values: Iterable[_Value]) -> None:
+        self._is_data |= not _INNER.isdisjoint([*values])
+
+    def _value(self, expr: Expr, known: Mapping[str, _Value]) -> _Value:
+        if isinstance(expr, Column):
+            return known.get(expr.name, _Value.DATA)
+        if not isinstance(expr, Call):
+            return _Value.CONSTANT if isinstance(expr, Literal) else _Value.DATA
+        args = [self._value(arg, known) for arg in expr.args]
+        found = {*args}
+        if expr.function == "*" and args[1:] == [_Value.PARAMETER]:
+            return _Value.WEIGHTED
+        if expr.function == "+" and found == {_Value.WEIGHTED}:
+            return _Value.WEIGHTED
+        if expr.function == "+" and args == [_Value.WEIGHTED, _Value.PARAMETER]:
+            self._kinds.add("linear")
+            return _Value.MARGIN
+        if not found.isdisjoint(_INNER):
+            return _Value.FEATURE
+        if _Value.DATA in found:
+            return _Value.DATA
+        return _Value.CONSTANT if found.isdisjoint(_SCORES) else _Value.OUTPUT
 
 
 def model_inputs(plan: Plan) -> dict[int, str]:
-    """The kind of each input that the plan uses only as a model, by its position in `tables_of(plan)`."""
-    operators = [*operators_of(plan)]
-    trees = {operator.model for operator in operators if isinstance(operator, Predict)}
-    trees -= {operator.table for operator in operators if isinstance(operator, Scan)}
-    return {at: "trees" for at, table in enumerate(tables_of(plan)) if table in trees}
+    """The `Usage.kind` of each input that the plan uses only as a model, by its position in `tables_of(plan)`."""
+    kinds = (Usage(plan, table).kind for table in tables_of(plan))
+    return {at: kind for at, kind in enumerate(kinds) if kind}

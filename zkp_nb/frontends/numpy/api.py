@@ -10,6 +10,7 @@ from typing import Any, Final
 import numpy as np
 
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.frontends.numpy import polynomials
 from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array, has_stand_in, matrix_of
 from zkp_nb.frontends.numpy.arrays import with_item as with_item
 from zkp_nb.frontends.pandas import arithmetic as a
@@ -215,6 +216,7 @@ _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "amax": partial(_reduction, "max"),
     "around": _method("round"),
     "where": _where,
+    **{name: getattr(polynomials, name) for name in ("polyfit", "polyval", "poly1d")},
     "select": _select,
     "average": _average,
     "digitize": _digitize,

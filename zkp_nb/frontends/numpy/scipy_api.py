@@ -1,14 +1,15 @@
-"""Stands for the functions of `scipy` that transform a column."""
+"""Stands for the functions of `scipy` that transform a column or fit a line."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from zkp_nb.frontends.numpy import api
+from zkp_nb.frontends.numpy.polynomials import linregress
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.python.libraries import Library
 
-__all__ = ["boxcox1p", "expit", "logit", "special", "stats", "zscore"]
+__all__ = ["boxcox1p", "expit", "linregress", "logit", "special", "stats", "zscore"]
 
 special = stats = Library("scipy")
 

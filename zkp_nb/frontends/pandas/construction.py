@@ -93,8 +93,8 @@ class Constructor:
 class Blank(Symbolic):
     """A frame without data yet. It becomes a `DataFrame` with its first column or row of data."""
 
-    def __init__(self, labels: Any) -> None:
-        self.pending: dict[Any, Any] = dict.fromkeys(labels)
+    def __init__(self, labels: Any, constants: Any = None) -> None:
+        self.pending: dict[Any, Any] = dict.fromkeys(labels, constants)
 
     def _become(self, made: DataFrame) -> None:
         self.__dict__ = made.__dict__
@@ -107,7 +107,7 @@ class Blank(Symbolic):
             self._become(data_frame(self.pending))
 
     def __len__(self) -> int:
-        return 0
+        return max((len(it) for it in self.pending.values() if isinstance(it, pd.Index)), default=0)
 
     def assign(self, **columns: Any) -> Any:
         return data_frame({**self.pending, **columns})
@@ -204,6 +204,8 @@ def data_frame(
     if data is None or (isinstance(data, list | dict) and not data):
         labels = () if columns is None else columns
         return _of_columns(dict.fromkeys(labels), index) if isinstance(index, Table) else Blank(labels)
+    if isinstance(data, pd.Index) and index is None and columns is not None and len(columns) == 1:
+        return Blank(columns, data)  # such as column names, before the numbers that belong to them
     if isinstance(data, list | tuple) and all(isinstance(each, Series) for each in data):
         return Transposed(concat(data, axis=1, keys=index))
     if isinstance(data, Row):

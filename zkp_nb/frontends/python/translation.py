@@ -128,13 +128,14 @@ class _Run:
         context.mask = self._mask or context.mask
         token = CONTEXT.set(context)
         try:
+            context.name_of = self._name_of
             (last,) = analyzed_statements(expression)
             assert isinstance(last.node, ast.Expr)
             self._follow(last)
             value = self._evaluator.value(last.node.value, self.interpreter.globals)
             if not isinstance(value, Symbolic):
                 raise Unsupported("The code does not compute it from a committed table.")
-            result = value.as_result()
+            result = replace(value.as_result(), objectives=context.objectives)
             codes, places, disclosed = map(frozenset, (context.codes, context.places, context.disclosed))
             masked = partial(_masked, self._code, self._guesses, expression, labels, added)
             return Translation(result, context.computed, codes, places, disclosed, masked)
@@ -188,6 +189,11 @@ class _Run:
         names = (name for name, each in self.interpreter.globals.values.items() if each is value)
         real = next((self._code.variables[name] for name in names if name in self._code.variables), None)
         return None if isinstance(real := CONTEXT.get().mask(real), Unknown) else real
+
+    def _name_of(self, real: object) -> str:
+        """Only a name that the code assigns, since one that is made up at run time may be a value of the data."""
+        names = (name for _, statement in self._history for name in sorted(statement.writes))
+        return next((name for name in names if self._code.variables.get(name, ...) is real), "")
 
     def _variable(self, name: str) -> Any:
         return self._evaluator.variable(name, self._evaluator.scope)

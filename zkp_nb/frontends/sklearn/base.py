@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
 from copy import copy
-from typing import Any, ClassVar, Self
+from typing import Any, ClassVar, Final, Self
 
 import numpy as np
-import pandas as pd
 
-from zkp_nb.formats.plan.expressions import Column, Unsupported
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.numpy.arrays import matrix_of
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -18,8 +19,13 @@ from zkp_nb.frontends.pandas.table import Table, stored
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.polars import api as polars
 from zkp_nb.frontends.polars.table import Table as PolarsTable
-from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, ignore, refusal
+from zkp_nb.frontends.sklearn.parameters import Parameters
+from zkp_nb.frontends.symbolic import CONTEXT, Source, Symbolic, ignore, refusal
+
+_NOT_LEARNED: Final = "What the estimator learned is not known. Keep the fitted estimator in a variable."
+
+_WHOLE: ContextVar[Estimator | None] = ContextVar("model", default=None)
+"""The pipeline that is predicting, whose table holds what its steps learned."""
 
 
 def features(value: Any) -> DataFrame:
@@ -55,6 +61,7 @@ class Estimator(Symbolic):
         harmless: those that do not change what is proven. None for all, where it is read from the real estimator.
         training: the table that it was fitted on, if that is known.
         received: gives a frame in the container in which it gets its input, for code of the user's.
+        target: what it was fitted to predict.
         locate: gives its real counterpart where no variable holds it, as inside a pipeline.
     """
 
@@ -68,12 +75,13 @@ class Estimator(Symbolic):
         self.locate: Callable[[], Any] = lambda: None
         self.received: Callable[[DataFrame], Any] = container_of(None)
         self._output: str | None = None
-        self._tables: dict[str, list[Col]] = {}
+        self.target: Any = None
+        self._table: tuple[Parameters, Source] | None = None
 
     def cloned(self) -> Self:
         """An unfitted copy."""
         found = copy(self)
-        found.training, found._tables = None, {}
+        found.training, found._table = None, None
         return found
 
     def set_params(self, **params: Any) -> Self:
@@ -89,7 +97,7 @@ class Estimator(Symbolic):
     def fit(self, X: Any, y: Any = None, **options: Any) -> Self:
         # With weights or the like, the table alone does not tell what it learns.
         known = isinstance(X, Table | PolarsTable) and (not options or self.harmless is None)
-        self.training, self._tables = features(X) if known else None, {}
+        self.training, self.target, self._table = features(X) if known else None, y, None
         self.received = self.received if type(X) is DataFrame else container_of(X)
         return self
 
@@ -102,26 +110,62 @@ class Estimator(Symbolic):
         """An attribute of the real estimator. None of its methods is called."""
         attributes = getattr(self.real(), "__dict__", {})
         if name not in attributes:
-            raise Unsupported(
-                "What the estimator learned is not known. Keep the fitted estimator in a variable."
-            )
+            raise Unsupported(_NOT_LEARNED)
         return attributes[name]
 
+    def table_name(self) -> str:
+        """What the table of what it learned is committed as: its variable, or that of its pipeline."""
+        real = self._whole().real()
+        return CONTEXT.get().name_of(real) or f"{type(real).__name__} parameters"
+
+    def table(self) -> tuple[Parameters, Source]:
+        """What the real estimator learned, as an input of the plan."""
+        if self._table is None:
+            parameters = Parameters(self.real())
+            if parameters.frame.empty:
+                raise Unsupported(_NOT_LEARNED)
+            self._table = parameters, CONTEXT.get().add_source(parameters.frame, self.table_name())
+            self.note_training(*self._table)
+        return self._table
+
+    def note_training(self, parameters: Parameters, source: Source) -> None:
+        """Tells the translation how its new table follows from the training rows, if that can be proven."""
+
+    @contextmanager
+    def as_whole(self) -> Iterator[None]:
+        """Meanwhile its steps read what they learned from its table, and not from their training rows."""
+        token = _WHOLE.set(self._whole())
+        try:
+            yield
+        finally:
+            _WHOLE.reset(token)
+
+    def _whole(self) -> Estimator:
+        whole = _WHOLE.get()
+        return self if whole is None else whole
+
+    def stored(self) -> Mapping[str, list[Col]]:
+        """Its attributes as scalars of the table of the pipeline that is predicting; empty outside of one."""
+        if (whole := _WHOLE.get()) is None:
+            return {}
+        parameters, source = whole.table()
+        return parameters.cells(self.real(), source)
+
     def committed(self, *names: str) -> list[Col]:
-        """The numbers in some attributes of the real estimator, as scalars of a table of their own."""
-        key = " ".join(names)
-        if key not in self._tables:
-            cells = {
-                f"{name}{at}": [value]
-                for name in names
-                for at, value in enumerate(np.ravel(np.asarray(self.learned(name), float)))
-            }
-            source = CONTEXT.get().add_source(pd.DataFrame(cells), f"{type(self.real()).__name__} parameters")
-            rows = Rows.scan(source)
-            self._tables[key] = [
-                Col(rows.scalar("max", Column(name=it)), nullable=False) for it in source.names
-            ]
-        return self._tables[key]
+        """The numbers in some attributes of the real estimator, as scalars of that table or else of its own."""
+        with self.as_whole():
+            cells = self.stored()
+        if not cells.keys() >= {*names}:
+            raise Unsupported(_NOT_LEARNED)
+        return [cell for name in names for cell in cells[name]]
+
+    def leaves(self) -> list[Estimator]:
+        """Itself, or the estimators that it consists of."""
+        return [self]
+
+    def statistic(self, attribute: str, at: int) -> Col:
+        """One value in an attribute of the real estimator, computed from the training rows."""
+        raise Unsupported(f"What `{type(self).__name__}` learns cannot be proven.")
 
     def transformed(self, frame: DataFrame) -> DataFrame:
         """The output columns, under their feature names."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Callable, Sequence
+from contextlib import nullcontext
 from functools import partial, reduce
 from typing import Any, ClassVar, Self
 
@@ -14,8 +15,10 @@ from zkp_nb.frontends.python.scopes import Instance
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
 from zkp_nb.frontends.sklearn.custom import Custom
 from zkp_nb.frontends.sklearn.models import Regressor, published_output
+from zkp_nb.frontends.sklearn.parameters import Parameters
 from zkp_nb.frontends.sklearn.scaling import FunctionTransformer
-from zkp_nb.frontends.symbolic import Unknown, ignore, refusal
+from zkp_nb.frontends.sklearn.training import note_objective
+from zkp_nb.frontends.symbolic import Result, Source, Unknown, ignore, refusal
 
 
 def _estimator(step: Any) -> Estimator:
@@ -109,12 +112,25 @@ class Pipeline(Estimator):
 
     def _of_last_step(self, method: str, X: Any, *args: Any) -> Any:
         last, frame = self.steps_of()[-1], features(X)
-        # A linear model is proven with its coefficients as a table, and its steps with their training table.
+        # A linear model is one table, with its coefficients and with what its steps learned.
         if method != "score" and not isinstance(last, Regressor):
             published = published_output(self, method, frame)
             if published is not None:
                 return published
-        return getattr(last, method)(self._prepared(frame), *args)
+        with self.as_whole() if isinstance(last, Regressor) else nullcontext():
+            return getattr(last, method)(self._prepared(frame), *args)
+
+    def leaves(self) -> list[Estimator]:
+        return [leaf for step in self.steps_of() for leaf in step.leaves()]
+
+    def note_training(self, parameters: Parameters, source: Source) -> None:
+        *steps, last = self.leaves()
+        if isinstance(last, Regressor):
+            note_objective(last, steps, parameters, source)
+
+    def as_result(self) -> Result:
+        with self.as_whole():
+            return self.steps_of()[-1].as_result()
 
 
 class ColumnTransformer(Estimator):
@@ -155,6 +171,9 @@ class ColumnTransformer(Estimator):
     @property
     def named_transformers_(self) -> dict[str, Estimator]:
         return {name: step for name, step, _ in self.parts}
+
+    def leaves(self) -> list[Estimator]:
+        return [leaf for _, step, _ in self.parts for leaf in step.leaves()]
 
     def transformed(self, frame: DataFrame) -> DataFrame:
         if not self.parts:

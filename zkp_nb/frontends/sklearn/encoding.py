@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 
 import pandas as pd
 
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import NULL, Unsupported
 from zkp_nb.frontends.numpy.arrays import Array, as_array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -40,8 +40,7 @@ class _Encoder(Columnwise):
 
     def code(self, at: int, col: Col) -> Col:
         """The number of each value. Null comes last, and a value that the training table lacks has none."""
-        if self.params["min_frequency"] or self.params["max_categories"]:
-            raise Unsupported("Infrequent categories are not supported.")
+        self._check_categories()
         if self.training is None or not isinstance(self.params["categories"], str):
             return c.mapped(col, {each: place for place, each in enumerate(self.categories(at))})
         known = self.training.cols[at]
@@ -50,12 +49,39 @@ class _Encoder(Columnwise):
         found = groups.lookup(rank, groups.key, [col.expr], nulls_match=known.nullable and col.nullable)
         return a.subtract(Col(found, "int"), constant(1))
 
+    def _check_categories(self) -> None:
+        if self.params["min_frequency"] or self.params["max_categories"]:
+            raise Unsupported("Infrequent categories are not supported.")
+
+    def matches(self, at: int, col: Col) -> list[Col]:
+        """Whether the column is each category in the table of its pipeline."""
+        self._check_categories()
+        col, categories = c.once(col), self.stored()[f"categories_{at}_"]
+        return [c.is_null(col) if it.expr == NULL else a.compare("=", col, it) for it in categories]
+
+    def statistic(self, attribute: str, at: int) -> Col:
+        assert self.training is not None
+        name, feature, _ = attribute.split("_")
+        if not isinstance(given := self.params["categories"], str):
+            return constant(at if name == "codes" else given[int(feature)][at])
+        known = self.training.cols[int(feature)]
+        groups = self.training.rows.group([known.expr])
+        code = a.subtract(Col(groups.window("row_number", order=ascending(groups.key)), "int"), constant(1))
+        CONTEXT.get().places.add(literal(at))
+        value = code if name == "codes" else known.moved(groups.key[0])
+        own = c.case([(a.compare("=", code, constant(at)), value)], constant(None))
+        return own.moved(groups.scalar("first", own.expr, order=ascending(groups.key)))
+
 
 class OrdinalEncoder(_Encoder):
     defaults: ClassVar = {**_Encoder.defaults, "unknown_value": None, "encoded_missing_value": None}
 
     def changed(self, at: int, col: Col) -> Col:
-        code = c.filled(self.code(at, col), constant(self.params["unknown_value"]))
+        unknown = constant(self.params["unknown_value"])
+        if stored := self.stored():
+            code = c.case([*zip(self.matches(at, col), stored[f"codes_{at}_"], strict=False)], unknown)
+        else:
+            code = c.filled(self.code(at, col), unknown)
         return c.case([(c.is_null(col), constant(self.params["encoded_missing_value"]))], code)
 
 
@@ -75,15 +101,20 @@ class OneHotEncoder(_Encoder):
 
     def transformed(self, frame: DataFrame) -> DataFrame:
         columns, drop = [], self.params["drop"]
+        categories: Sequence[Any]
         for at, (name, col) in enumerate(zip(frame.columns, frame.cols, strict=True)):
-            code, categories = c.once(c.guarded(self.code, at, col)), self.categories(at)
-            CONTEXT.get().places.update(map(literal, range(len(categories))))
+            if self.stored():
+                flags, categories = self.matches(at, col), list(self.learned_categories(at))
+            else:
+                code, categories = c.once(c.guarded(self.code, at, col)), self.categories(at)
+                CONTEXT.get().places.update(map(literal, range(len(categories))))
+                flags = [a.compare("=", code, constant(place)) for place in range(len(categories))]
             if drop is None or isinstance(drop, str):
                 dropped = 0 if drop == "first" or (drop == "if_binary" and len(categories) == 2) else None
             else:
                 dropped = categories.index(drop[at])
             columns += [
-                (f"{name}_{'nan' if each is None else each}", c.number(a.compare("=", code, constant(place))))
+                (f"{name}_{'nan' if each is None else each}", c.number(flags[place]))
                 for place, each in enumerate(categories)
                 if place != dropped
             ]

@@ -1,4 +1,4 @@
-"""Predictions of linear models, and scores. Coefficients are a committed table; their training is not proven."""
+"""Predictions of linear models, and scores. Coefficients are a committed table; see `training`."""
 
 from __future__ import annotations
 
@@ -8,17 +8,20 @@ from typing import Any, Final
 
 import numpy as np
 
-from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of, walk
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, call, columns_of, sum_of, walk
 from zkp_nb.frontends.numpy.arrays import Array, as_array, matrix_of
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.reductions import across
+from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
 from zkp_nb.frontends.sklearn.fitted import ModelUnclear, classes_of, parts_of
+from zkp_nb.frontends.sklearn.parameters import Parameters
 from zkp_nb.frontends.sklearn.predictions import prediction
-from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.frontends.sklearn.training import note_objective
+from zkp_nb.frontends.symbolic import CONTEXT, Result, Source
 
 _NOT_LINEAR: Final = (
     "It is what a model predicts, and a proof would disclose the model."
@@ -133,17 +136,52 @@ class Model(Estimator):
         raise Unsupported("This transformer is not supported.")
 
 
+class _Rows(list[Any]):
+    """A matrix of scalars."""
+
+    def ravel(self) -> Any:
+        cells = [cell for row in self for cell in row.cols]
+        return _as_learned(cells, (len(cells),))
+
+    flatten = ravel
+
+
+def _as_learned(cells: list[Col], shape: tuple[int, ...]) -> Any:
+    """Scalars as a number, a vector or a matrix."""
+    if len(shape) == 2:
+        return _Rows(_as_learned(cells[at * shape[1] :], shape[1:]) for at in range(shape[0]))
+    return Row(range(shape[0]), cells[: shape[0]]).values if shape else Scalar(cells[0])
+
+
 class Regressor(Model):
     """A linear regression."""
 
     def _margins(self, frame: DataFrame) -> list[Col]:
-        width, cells = len(frame.cols), self.committed("coef_", "intercept_")
-        count = np.size(self.learned("coef_")) // width
-        cols, intercepts = [c.once(c.number(each)) for each in frame.cols], cells[count * width :] * count
-        return [
-            c.once(reduce(a.add, [*map(a.multiply, cols, cells[at * width :]), intercepts[at]]))
-            for at in range(count)
-        ]
+        """The verifier knows a linear model by this form; see `formats.plan.models`."""
+        cols, coefficients = [c.once(c.number(each)) for each in frame.cols], self.committed("coef_")
+        margins = []
+        for at, intercept in enumerate(self.committed("intercept_")):
+            terms = [
+                call("*", col.expr, weight.expr)
+                for col, weight in zip(cols, coefficients[at * len(cols) :], strict=False)
+            ]
+            total = call("+", sum_of(terms), intercept.expr)
+            margins.append(c.once(Col(total, nullable=any(col.nullable for col in cols))))
+        return margins
+
+    def note_training(self, parameters: Parameters, source: Source) -> None:
+        note_objective(self, (), parameters, source)
+
+    def as_result(self) -> Result:
+        return Scalar(self.committed("coef_")[0]).as_result()
+
+    @property
+    def coef_(self) -> Any:
+        return _as_learned(self.committed("coef_"), np.shape(self.learned("coef_")))
+
+    @property
+    def intercept_(self) -> Any:
+        return _as_learned(self.committed("intercept_"), np.shape(self.learned("intercept_")))
 
     def _output_of(self, X: Any, finish: Callable[[list[Col]], list[Col]]) -> Any:
         frame = features(X)

@@ -49,15 +49,19 @@ class _Scaler(Columnwise):
         return True, True
 
     def _parameters(self, at: int) -> tuple[Col | None, Col | None]:
-        if self.training is None:
+        if self.training is None or self.stored():
             used = [name for name, is_used in zip(self.attributes, self.uses(), strict=True) if is_used]
-            cells = self.committed(*used)
-            found = dict(zip(used, cells[at :: len(cells) // len(used)], strict=True))
+            found = {name: self.committed(name)[at] for name in used}
             centre, scale = map(found.get, self.attributes)
-            return centre, scale and _nonzero(scale)
-        over, col = self.training.over(), c.number(self.training.cols[at])
-        centre, scale = self.fitted(lambda name, *args, **options: reduced(name, over, col, *args, **options))
+            return centre, scale
+        centre, scale = (self.statistic(name, at) for name in self.attributes)
         return centre if self.uses()[0] else None, scale if self.uses()[1] else None
+
+    def statistic(self, attribute: str, at: int) -> Col:
+        assert self.training is not None
+        over, col = self.training.over(), c.number(self.training.cols[at])
+        both = self.fitted(lambda name, *args, **options: reduced(name, over, col, *args, **options))
+        return both[self.attributes.index(attribute)]
 
     def changed(self, at: int, col: Col) -> Col:
         centre, scale = self._parameters(at)
@@ -143,6 +147,14 @@ class SimpleImputer(Columnwise):
         return col if pd.isna(missing) else c.mapped(col, {missing: None}, col)
 
     def _fill(self, at: int, col: Col) -> Col:
+        stored = self.stored()
+        return stored["statistics_"][at] if stored else self._learned_fill(at, col)
+
+    def statistic(self, attribute: str, at: int) -> Col:
+        assert self.training is not None
+        return self._learned_fill(at, self.training.cols[at])
+
+    def _learned_fill(self, at: int, col: Col) -> Col:
         strategy, value = self.params["strategy"], self.params["fill_value"]
         if strategy == "constant":
             return constant(value if value is not None else 0 if col.kind in c.NUMERIC else "missing_value")

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from zkp_nb.circuits.exactness import Chain, opens_rows, picks_rows, weakness_of
 from zkp_nb.circuits.lineage import Step, broken
+from zkp_nb.circuits.models.roles import NOUNS, models_in, only_models
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.circuits.wording import first_few, listed, names_of, quoted
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
@@ -59,6 +60,7 @@ class Node:
         dev: whether the makers of its trusted setup could have forged the proof.
         absorbed: names of the earlier versions and intermediate tables that are folded into it.
         unlinked: the columns whose chain from the sources is not proven exactly.
+        model: "linear" or "trees" for a model, and "" for data.
     """
 
     id: str
@@ -74,6 +76,7 @@ class Node:
     kind: str = ""
     absorbed: tuple[str, ...] = ()
     unlinked: tuple[str, ...] = ()
+    model: str = ""
 
     @property
     def standing(self) -> str:
@@ -150,6 +153,11 @@ def unlinked_words(unlinked: Sequence[str], columns: int) -> str:
         return "No column has an exact chain of proofs from the sources."
     names = first_few([*map(quoted, unlinked)], _MAX_NAMED)
     return f"Every column has an exact chain of proofs from the sources, except {listed(names)}."
+
+
+def origin_words(model: str) -> str:
+    """The sentence of a node that no step made, given its `model`."""
+    return f"A {NOUNS[model]}. Its training is not proven." if model else "Nothing is said about its origin."
 
 
 def operations_of(statements: Iterable[Statement]) -> str:
@@ -246,6 +254,9 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
     order = _parents_first({each: step[3] for each, step in steps.items()})
     lost = broken((link for each in order for link in links_to[each]), records)
     used = {parent for _, _, _, parents, _ in steps.values() for parent in parents}
+    parts = [part for statement in proven.values() for part in statement.parts if part.outputs]
+    models = only_models((part.inputs, models_in(part, records)) for part in parts)
+    models |= {part.outputs[0]: "linear" for part in parts if part.kind == "trained"}
     setups = {record.srs_id for record in records.values()}
     forgeable = {each for each in setups if project.origin_of_setup(each) in FORGEABLE}
     unfinished = {
@@ -258,7 +269,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
         if each not in steps and each not in used and (record.made_for_a_proof or each in unfinished):
             continue  # a witness table, or a table whose proof is still being made
         index, state, sentence, parents, kind = steps.get(
-            each, (None, "committed", "Nothing is said about its origin.", (), "")
+            each, (None, "committed", origin_words(models.get(each, "")), (), "")
         )
         nodes.append(
             Node(
@@ -274,6 +285,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
                 dev=state != "asserted" and record.srs_id in forgeable,
                 kind=kind,
                 unlinked=tuple(it.name for it in record.columns if (each, it.name) in lost),
+                model=models.get(each, ""),
             )
         )
     nodes += _on_the_way(versions, {node.id for node in nodes})

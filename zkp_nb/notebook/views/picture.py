@@ -14,6 +14,7 @@ from textwrap import wrap
 from typing import Final
 from unicodedata import east_asian_width
 
+from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.notebook.views.graph import Graph, Lineage, Node, unlinked_words
 from zkp_nb.notebook.views.layout import Point, laid_out
@@ -184,12 +185,12 @@ def _operation(node: Node, corner: str, down: bool) -> str:
 
 
 def _node(node: Node, corner: str, chain: Lineage | None) -> str:
-    rows = "" if node.rows is None else f"{node.rows:,} rows, "
+    rows = f"{NOUNS[node.model]}, " if node.model else "" if node.rows is None else f"{node.rows:,} rows, "
     words = [f"{node.name}, {rows}{node.standing_words}.", without_fences(node.sentence)]
     words += [without_fences(chain_words(node, chain))] if chain else []
     words += [f"{len(node.facts)} more said about it."] if node.facts else []
     label = escape(" ".join(words))
-    foot = [] if node.rows is None else [f"{_short(node.rows)} rows"]
+    foot = [NOUNS[node.model]] if node.model else [] if node.rows is None else [f"{_short(node.rows)} rows"]
     if chain == "broken":
         foot.append("~ upstream")
     elif chain == "partial":

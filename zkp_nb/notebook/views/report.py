@@ -11,6 +11,7 @@ from os import PathLike
 from pathlib import Path, PurePath
 from typing import Final
 
+from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.wording import count_of, listed, name_of
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.formats.records import AssertedEntry
@@ -30,7 +31,7 @@ from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.provenance import Table, Trace
-from zkp_nb.verification.provenance.words import answers, remarks
+from zkp_nb.verification.provenance.words import answers, model_caveat, remarks
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import shape_of
 
@@ -178,10 +179,11 @@ def _claims(trace: Trace, about: Table) -> Element:
     groups = [*([step] for step in about.steps), *facts.values()]
     intact = trace.unbroken(about.id)
     unlinked = [each.name for each in about.record.columns if each.name not in intact]
+    role = f"A {NOUNS[about.model]}" if about.model else "Derived" if about.steps else "A source"
     return element(
         "article",
         element("h3", prose(name_of(trace.names, about.id))),
-        quiet([f"{'Derived' if about.steps else 'A source'}: {shape_of(about.record)}. Id {about.id}"]),
+        quiet([f"{role}: {shape_of(about.record)}. Id {about.id}"]),
         warnings([unlinked_words(unlinked, len(about.record.columns))] if unlinked else []),
         (_claim(trace, each) for each in groups),
     )
@@ -221,6 +223,9 @@ def _gaps(trace: Trace) -> Iterator[str]:
     if trace.sources:
         sources = listed(name_of(trace.names, each.id) for each in trace.sources)
         yield f"Where {sources} came from, and whether the values are true. A commitment only fixes the content."
+    for model in trace.models:
+        caveat = model_caveat(trace, model.id, model.model)
+        yield f"{name_of(trace.names, model.id)} is a {NOUNS[model.model]}. {caveat}"
     for each in (*trace.order.changes, *trace.order.facts):
         if not each.exact:
             yield each.weakness if each.proven else f"{each.sentence} {each.doubt}".strip()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from zkp_nb.notebook.views.cards import Bundle, card, head, warnings
 from zkp_nb.notebook.views.folding import opening_graph
-from zkp_nb.notebook.views.graph import Graph, Node, columns_of, operations_of
+from zkp_nb.notebook.views.graph import Graph, Node, columns_of, operations_of, origin_words
 from zkp_nb.notebook.views.graphview import graph_parts
 from zkp_nb.notebook.views.markup import element, prose
 from zkp_nb.notebook.views.picture import graph_svg
@@ -60,10 +60,11 @@ def _node(trace: Trace, table: Table, forgeable: bool) -> Node:
         rows=table.rows,
         columns=columns_of(table.record),
         state=table.grade,
-        sentence="\n".join(map(told, table.steps)) or "Nothing is said about its origin.",
+        sentence="\n".join(map(told, table.steps)) or origin_words(table.model),
         parents=table.parents,
         facts=tuple(map(told, table.facts)),
         dev=table.grade in ("proven", "weak") and forgeable,
         kind=operations_of(step.statement for step in table.steps if step.statement),
         unlinked=tuple(each.name for each in table.record.columns if each.name not in intact),
+        model=table.model,
     )

@@ -99,8 +99,10 @@ class Inputs:
         return name, table
 
     def added(self, frame: object, name: str) -> tuple[str, BoundTable]:
-        """A frame that is not committed yet, and its name."""
+        """A frame that is not committed yet, and its name. Each reading of the code adds it again."""
         table = self.uncommitted(frame, name)
+        earlier = (it for it in self.tables.values() if it.table in self.new)
+        table = next((it for it in earlier if it.table.digest == table.table.digest), table)
         self.tables[table.name] = table
         return table.name, table
 
@@ -184,6 +186,7 @@ class Planning:
     def __init__(self, derivation: Derivation, inputs: Inputs, gate: Gate, written: Written) -> None:
         self._derivation, self._inputs, self._gate, self._written = derivation, inputs, gate, written
         self.why, self.needs_constants = "", False
+        self.inputs, self.written = inputs, written
         self._outcomes: dict[tuple[int, Table, Plan], Planned | StatementError] = {}
 
     @cached_property
@@ -278,15 +281,31 @@ class Planning:
             self.why = error.what
             return None
 
+    def public(self, planned: Planned, reading: Reading, table: Table) -> Planned:
+        """The public form of a further plan that a reading gives, about a table.
+
+        Raises:
+            StatementError: it has none without a table of constants.
+        """
+        try:
+            # What is independent of the data in the reading's own plan need not be so in this one.
+            return self._public(
+                planned, reading, table, "", Provenance(planned.plan, None, self._written, ())
+            )
+        except _Private as error:
+            raise StatementError(str(error)) from None
+
     def _search(
         self, reading: Reading, table: Table, name: str, names: Mapping[str, str] | None, partial: bool
     ) -> Fit:
         def fitted(planned: Planned, table: Table) -> Planned:
             """Evaluates only the public form of a candidate, and only once for a step."""
-            key = id(reading), table, planned.plan
+            key, independent = (id(reading), table, planned.plan), self._provenances[id(reading)]
             if key not in self._outcomes:
                 try:
-                    self._outcomes[key] = self._public(planned, reading, table, name).fitted(table)
+                    self._outcomes[key] = self._public(planned, reading, table, name, independent).fitted(
+                        table
+                    )
                 except StatementError as error:
                     self._outcomes[key] = _detached(error)
             if isinstance(outcome := self._outcomes[key], StatementError):
@@ -298,7 +317,9 @@ class Planning:
             return Search(result, tables, table, partial=partial, names=names, fitted=fitted).run()
         return Fit(fitted(Planned(result, {it: tables[it] for it in tables_of(result)}), table))
 
-    def _public(self, planned: Planned, reading: Reading, table: Table, name: str) -> Planned:
+    def _public(
+        self, planned: Planned, reading: Reading, table: Table, name: str, independent: Provenance
+    ) -> Planned:
         """The plan, without private names, and with ranks or a table of their own in place of private constants.
 
         Raises:
@@ -307,7 +328,6 @@ class Planning:
         # The code sees the real names of hidden columns, and can make constants of them.
         sees_hidden = any(is_hidden(it) for bound in planned.tables.values() for it in bound.table.names)
         computed = reading.computed or sees_hidden or self._written.outside or not self._written.known
-        independent = self._provenances[id(reading)]
         if computed:
             self._gate.check_arguments(planned, self._written, independent)
         # The names of the result are public already, and those in between have no meaning.

@@ -295,6 +295,37 @@ class Project:
                 self._recorder.dataset(*committed), omitted=omitted_index(self._streams.rows(frame))
             )
 
+    def commit_model(
+        self,
+        model: object,
+        name: str | None = None,
+        *,
+        written: Written | None = None,
+        derivation: Derivation | None = None,
+        progress: Progress | None = None,
+    ) -> Dataset:
+        """Commits a fitted model as a hidden table, and returns the dataset; see `zkp_nb.commit_model`.
+
+        Args:
+            written, derivation: as in `prove`, of the code that fitted it.
+
+        Raises:
+            StatementError: the model is not fitted, or is of a kind that is not supported.
+
+        Examples:
+            >>> from sklearn.linear_model import Ridge
+            >>> zkp.Project("audit").commit_model(Ridge().fit([[1], [2], [4]], [2, 3, 7]), "model").columns
+            ('coef_0', 'intercept_0')
+        """
+        # Imported on first use: building the classes of plans takes time.
+        from zkp_nb.proving.project.models import commit_model
+
+        self._tables.make_room()
+        record, seconds, note = commit_model(
+            self.workspace, model, name, derivation, written or Written(), progress
+        )
+        return replace(self._recorder.dataset(record, seconds), omitted=note)
+
     def dataset(self, frame: object) -> Dataset | None:
         """Returns the committed dataset with this frame's content, or None.
 

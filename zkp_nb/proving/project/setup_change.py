@@ -155,8 +155,10 @@ def _restated(statement: Statement, datasets: Mapping[str, Dataset], subject: Bo
     if not statement.is_plan:
         return statement
     # Imported on first use: building the classes of plans takes time.
+    from zkp_nb.circuits.models.objectives import Objective
     from zkp_nb.circuits.operations.operation import Operation
     from zkp_nb.formats.plan.operators import tables_of
+    from zkp_nb.proving.statements.models.training import state_training
     from zkp_nb.proving.statements.operations import state_operation
     from zkp_nb.proving.statements.plans.statement import state_plan
 
@@ -164,5 +166,7 @@ def _restated(statement: Statement, datasets: Mapping[str, Dataset], subject: Bo
     output = replace(resolved(subject, datasets[statement.outputs[0]]), commit=subject.commit)
     if isinstance(statement.claimed, Operation):
         return state_operation(statement.claimed, inputs, output)
+    if isinstance(objective := statement.claimed, Objective):
+        return state_training(objective, dict(zip(tables_of(objective.rows), inputs, strict=True)), output)
     plan = dict(statement)["plan"]
     return state_plan(plan, dict(zip(tables_of(plan), inputs, strict=True)), output)

@@ -253,14 +253,27 @@ class Step:
     ) -> Receipt | None:
         """The receipt of a plan that fits the table, if there is one. The options are as in `Planning.fit`."""
 
+        notes: list[str] = []
+
         def commit(frame: object, name: str) -> BoundTable:
-            return self._tables.bound(self._workspace.commit(frame, name, progress=self._progress)[0].id)
+            # Imported on first use: building the classes of plans takes time.
+            from zkp_nb.proving.project.models import prove_training
+
+            # A model may have been committed ahead of time, under any name. Constants belong to their step.
+            known = self._tables.find(frame) if name in planning.inputs.tables else None
+            record = known or self._workspace.commit(frame, name, progress=self._progress)[0]
+            notes.append(prove_training(self._workspace, planning, name, record, self._progress))
+            return self._tables.bound(record.id)
 
         hidden = self._gate.naming_of(subject.dataset_id).hidden
         names = {name: hidden.get(name, name) for name in self._content.table.names}
         fit = planning.fit(subject.table, subject.name if hide_constants else "", names, partial=partial)
         statement = planning.statement(fit, subject, commit) if fit else None
-        return None if statement is None else self._recorder.prove(statement, self._progress)
+        if statement is None:
+            return None
+        for note in filter(None, notes):
+            self._gate.explain(statement, note)
+        return self._recorder.prove(statement, self._progress)
 
     def _search(
         self, subject: BoundTable, code: Planning | None, chosen: Chosen, *, made_from: bool

@@ -49,7 +49,7 @@ class Endorsements:
 
     def __init__(self, policy: AuditPolicy) -> None:
         trust = policy.trust
-        self._signers = {*trust.signers, *(key for each in policy.tables.values() for key in each.signed_by)}
+        self._signers = {*trust.signers, *(key for each in policy.named.values() for key in each.signed_by)}
         self._witnesses, self._quorum = trust.witness_keys, max(policy.quorum, 1)
         self._roots = [each for file in trust.timestamp_authorities for each in file]
         self._seen: dict[tuple[str, tuple[str, ...]], tuple[Endorsement, ...]] = {}

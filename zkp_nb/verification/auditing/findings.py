@@ -24,6 +24,7 @@ Rule: TypeAlias = Literal[
     "timestamp",
     "source",
     "table",
+    "model",
     "claim",
     "threshold",
     "query",

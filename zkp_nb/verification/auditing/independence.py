@@ -65,7 +65,7 @@ class Independence:
                 for table, field in zip(fact.inputs, _KEY_FIELDS[fact.kind], strict=True)
             ]
             yield from self._findings("keys", self._key_faults(fact.kind, keys))
-        for labels, predictions in _roles(fact.kind, fields):
+        for labels, predictions in roles_of(fact.kind, fields):
             label_nodes = [Node(fact.inputs[0], name) for name in labels]
             predicted = [Node(fact.inputs[0], name) for name in predictions]
             faults = [
@@ -239,7 +239,7 @@ class Independence:
         return f"{quoted(node.column)} of {name_of(self._graph.trace.names, node.table)}"
 
 
-def _roles(kind: str, fields: Mapping[str, Any]) -> list[tuple[Sequence[str], Sequence[str]]]:
+def roles_of(kind: str, fields: Mapping[str, Any]) -> list[tuple[Sequence[str], Sequence[str]]]:
     """The labels of a metric, and its predictions."""
     match kind, fields.get("predicate"):
         case "confusion" | "prediction-errors", _:

@@ -267,6 +267,22 @@ class TableRule(ErrorLimits):
         return self
 
 
+class ModelRule(_Section):
+    """`[models.NAME]`: a model that the receipts must have."""
+
+    id: Id | None = None
+    signed_by: Signers = ()
+    committed_before: Moment | None = None
+    trained_on: Names = ()
+    max_gradient: Annotated[Decimal, PlainValidator(_unit)] | None = None
+
+    @model_validator(mode="after")
+    def _has_training(self) -> Self:
+        if self.max_gradient is not None and not self.trained_on:
+            raise ValueError("has max_gradient, which needs the tables in trained_on.")
+        return self
+
+
 class Threshold(_Section):
     """Inclusive bounds on a result, or its exact value."""
 
@@ -312,7 +328,13 @@ class AuditPolicy(_Section):
     require: Required = Field(default_factory=Required)
     allow: Allowed = Field(default_factory=Allowed)
     tables: dict[str, TableRule] = Field(default_factory=dict)
+    models: dict[str, ModelRule] = Field(default_factory=dict)
     claims: Annotated[tuple[ClaimRule, ...], _FILLED, _LIST] = ()
+
+    @property
+    def named(self) -> dict[str, TableRule | ModelRule]:
+        """The rules of its tables and of its models."""
+        return {**self.tables, **self.models}
 
     @property
     def quorum(self) -> int:
@@ -332,7 +354,9 @@ class AuditPolicy(_Section):
                     f"tables.{name} has max_rows, which any table meets after some filter. "
                     "Say how it is made, with query or with a claim about it."
                 )
-        dated = self.require.logged_before or any(each.committed_before for each in self.tables.values())
+        if both := self.tables.keys() & self.models.keys():
+            raise ValueError(f"{min(both)} is in both tables and models.")
+        dated = self.require.logged_before or any(each.committed_before for each in self.named.values())
         if dated and not (self.trust.timestamp_authorities or self.trust.witnesses):
             raise ValueError("A deadline needs trust.timestamp_authorities or trust.witnesses.")
         return self
@@ -367,6 +391,7 @@ _SECTIONS: Final[Mapping[str, type[_Section]]] = {
     "require": Required,
     "allow": Allowed,
     "tables": TableRule,
+    "models": ModelRule,
     "claims": ClaimRule,
 }
 

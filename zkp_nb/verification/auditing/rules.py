@@ -20,7 +20,20 @@ from zkp_nb.verification.auditing.endorsements import Endorsement, Endorsements,
 from zkp_nb.verification.auditing.findings import Audit, Finding, Rule
 from zkp_nb.verification.auditing.flow.graph import FlowGraph
 from zkp_nb.verification.auditing.independence import ALWAYS_CHECKED, Independence
-from zkp_nb.verification.auditing.policy import PUBLIC, AnyPolicy, AuditPolicy, ErrorLimits, TableRule
+from zkp_nb.verification.auditing.models import (
+    check_predictions,
+    check_training,
+    describe_models,
+    used_models,
+)
+from zkp_nb.verification.auditing.policy import (
+    PUBLIC,
+    AnyPolicy,
+    AuditPolicy,
+    ErrorLimits,
+    ModelRule,
+    TableRule,
+)
 from zkp_nb.verification.auditing.precision import check_precision, columns_named, worst_bounds
 from zkp_nb.verification.auditing.tables import check_query, check_unchanged, steps_of
 from zkp_nb.verification.edges import ProvenanceEdge
@@ -108,12 +121,13 @@ class _Auditor:
             found, matched = check_claim(claim, self._trace, self._called, self._bounds, self._policy)
             on_claims += found
             required += matched
+        findings += self._models(required)
         findings += [*self._independence(required), *self._precision(required), *on_claims]
         return Audit(tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table)
 
     def _independence(self, required: Iterable[ProvenanceEdge]) -> Iterable[Finding]:
         policy = self._policy
-        pinned = {*policy.trust.sources, *(rule.id for rule in policy.tables.values() if rule.id)}
+        pinned = {*policy.trust.sources, *(rule.id for rule in policy.named.values() if rule.id)}
         checker = Independence(self._graph, policy.allow, pinned, self._approved)
         facts = [fact for fact in self._trace.order.facts if fact.proven and fact.kind in ALWAYS_CHECKED]
         return dict.fromkeys(finding for fact in (*facts, *required) for finding in checker.check(fact))
@@ -306,7 +320,8 @@ class _Auditor:
         if not (known := self._policy.trust.sources):
             return
         # This includes sources behind a trusted table: anyone can make up a parent for one, and prove claims about it.
-        unknown = [each.id for each in self._trace.sources if each.id not in known]
+        known = (*known, *(rule.id for rule in self._policy.models.values() if rule.id))
+        unknown = [each.id for each in self._trace.tables if not each.steps and each.id not in known]
         for each in unknown:
             name = name_of(self._trace.names, each)
             yield Finding(
@@ -317,7 +332,7 @@ class _Auditor:
 
     def _called(self, name: str) -> Table:
         """The table of a name in the policy: the one with the id that the policy gives, else the only one so named."""
-        rule = self._policy.tables.get(name)
+        rule = self._policy.named.get(name)
         if rule is None or rule.id is None:
             return self._trace.table(name)
         found = next((each for each in self._trace.tables if each.id == rule.id), None)
@@ -335,7 +350,7 @@ class _Auditor:
         except ZkpError as error:
             yield Finding("table", False, str(error))
             return
-        called, found = fenced(name), self._of_table.get(table.id, ())
+        called = fenced(name)
         pinned = "the id that the policy gives, and " if rule.id else ""
         missed = f", fewer than {rule.min_rows:,}" if table.rows < (rule.min_rows or 0) else ""
         if rule.max_rows is not None and table.rows > rule.max_rows:
@@ -350,6 +365,38 @@ class _Auditor:
             if finding.ok:
                 self._approved.add(table.id)
             yield finding
+        yield from self._endorsed(called, table, rule)
+
+    def _models(self, required: Sequence[ProvenanceEdge]) -> Iterator[Finding]:
+        policy, trace = self._policy, self._trace
+        used, named, fixed = used_models(trace), list[str](), {*policy.trust.sources}
+        fixed.update(rule.id for rule in policy.named.values() if rule.id)
+        for name, rule in policy.models.items():
+            try:
+                model, sources = self._called(name), [self._called(table).id for table in rule.trained_on]
+            except ZkpError as error:
+                yield Finding("model", False, str(error))
+                continue
+            if model.id not in used:
+                yield Finding(
+                    "model", False, f"{fenced(name)} is not a model: no proven step uses it as one."
+                )
+                continue
+            named.append(model.id)
+            fixed.update([model.id] if rule.committed_before else [])
+            if rule.id:
+                yield Finding("model", True, f"{fenced(name)} has the id that the policy gives.")
+            yield from self._endorsed(fenced(name), model, rule)
+            if sources:
+                yield check_training(rule, model.id, sources, trace, policy.allow)
+        yield from describe_models(trace, named if policy.models else None, fixed)
+        if policy.models:
+            facts = [edge for edge in required or trace.order.facts if edge.proven and not edge.outputs]
+            metrics = [fact for fact in facts if required or fact.kind in ALWAYS_CHECKED]
+            yield from dict.fromkeys(check_predictions(metrics, named, self._graph))
+
+    def _endorsed(self, called: str, table: Table, rule: TableRule | ModelRule) -> Iterator[Finding]:
+        found = self._of_table.get(table.id, ())
         if rule.signed_by:
             ok = _is_signed(found, rule.signed_by)
             detail = (

@@ -47,7 +47,8 @@ class Accumulation:
     def _add(self, step: ProvenanceEdge) -> None:
         statement = step.statement
         is_free = any(freedom.cause not in (Cause.TOLERANCE, Cause.ASSERTED) for freedom in step.freedoms)
-        if statement is None or is_free or not step.proven:
+        # A small gradient does not bound the distance from the optimum.
+        if statement is None or is_free or not step.proven or step.kind == "trained":
             self._bounds |= {table: dict.fromkeys(self._names(table), UNLIMITED) for table in step.outputs}
             self._reordered.update(step.outputs)
             return

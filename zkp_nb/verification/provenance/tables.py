@@ -15,6 +15,7 @@ from typing import Literal
 
 from zkp_nb.circuits.freedom import UNLIMITED, Bound
 from zkp_nb.circuits.lineage import Step, broken
+from zkp_nb.circuits.models.roles import only_models
 from zkp_nb.circuits.naming import poses
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.errors import ZkpError
@@ -52,6 +53,7 @@ class Table:
         parents: ids of the tables it was derived from; empty for a source.
         steps: the derivation, in order. Tables between two steps are intermediate tables made for a proof.
         facts: other statements about it.
+        model: "linear" or "trees" if it is proven to be trained, or steps use it only as such a model; otherwise "".
     """
 
     id: str
@@ -60,6 +62,7 @@ class Table:
     parents: tuple[str, ...] = ()
     steps: tuple[ProvenanceEdge, ...] = ()
     facts: tuple[ProvenanceEdge, ...] = ()
+    model: str = ""
 
     @property
     def rows(self) -> int:
@@ -90,6 +93,7 @@ class Answer:
         assumptions: column types that these steps rely on without proving them; see `Verdict`.
         unbroken: the table's columns whose own chain from the sources is proven and exact.
         bounds: for each column that the sources do not determine exactly, how far off it can be; see `Trace.bounds`.
+        models: ids of the models that the steps use, and whose own origin is not part of the answer.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -107,6 +111,7 @@ class Answer:
     assumptions: tuple[str, ...] = ()
     unbroken: tuple[str, ...] = ()
     bounds: Mapping[str, Bound] = field(default_factory=dict, hash=False)
+    models: tuple[str, ...] = ()
 
     def __bool__(self) -> bool:
         return self.ok
@@ -157,8 +162,19 @@ class Trace:
 
     @property
     def sources(self) -> tuple[Table, ...]:
-        """The tables whose origin no receipt states."""
-        return tuple(each for each in self.tables if not each.steps)
+        """The tables of data whose origin no receipt states."""
+        return tuple(each for each in self.tables if not each.steps and not each.model)
+
+    @property
+    def models(self) -> tuple[Table, ...]:
+        """The tables that are models; see `Table.model`."""
+        return tuple(table for table in self.tables if table.model)
+
+    @cached_property
+    def _model_kinds(self) -> Mapping[str, str]:
+        steps = self.order.changes
+        trained = {step.outputs[0]: "linear" for step in steps if step.kind == "trained" and step.proven}
+        return only_models((step.inputs, step.models) for step in steps) | trained
 
     @property
     def results(self) -> tuple[Table, ...]:
@@ -203,7 +219,7 @@ class Trace:
         )
 
     def came_from(self, table: str, *sources: str, allow_asserted: bool = False) -> Answer:
-        """Returns whether a table was derived from the given sources and nothing else.
+        """Returns whether a table was derived from the given sources and nothing else but models.
 
         Args:
             table: its name or id.
@@ -221,7 +237,7 @@ class Trace:
             (True, False)
         """
         wanted, named = self.table(table).id, tuple(self.table(each).id for each in sources)
-        order = self._order_from(named)
+        order = self._order_for(wanted, named)
         tables = self._tables(order, [wanted])
         if wanted in named:
             return Answer(
@@ -244,7 +260,10 @@ class Trace:
         ok = ok and (allow_asserted or not grown)
         asserted = self._broken(wanted, (Step(each.statement, each.outputs) for each in steps)) if ok else ()
         ok = ok and bool(steps) and not doubts and (allow_asserted or not asserted)
-        sentence = words.answer(self, wanted, began, steps) + words.weak(steps)
+        kinds = only_models((step.inputs, step.models) for step in steps)
+        models = {table: kinds[table] for table in began if table in kinds and table not in named}
+        sentence = words.answer(self, wanted, [table for table in began if table not in models], steps)
+        sentence += words.models(self, models) + words.weak(steps)
         sentence += words.asserted_columns(
             self, wanted, asserted if any(each.unproven for each in steps) else ()
         )
@@ -255,7 +274,7 @@ class Trace:
             free = Accumulation(steps, order.facts, self.records, tolerances=False).of(wanted)
             sentence += words.accumulated({name: bound for name, bound in bounds.items() if name not in free})
         intact = self._intact(wanted, steps)
-        return Answer(ok, sentence, tables, named, exact, self._assumed(steps), intact, bounds)
+        return Answer(ok, sentence, tables, named, exact, self._assumed(steps), intact, bounds, tuple(models))
 
     def bounds(self, table: str, *sources: str) -> Mapping[str, Bound]:
         """Returns how far each column of a table can be from the result of running all its steps exactly.
@@ -274,12 +293,26 @@ class Trace:
             >>> trace.bounds(trace.table("first").id)
             {}
         """
-        return self._bounds(table, sources, self._order_from(sources))
+        return self._bounds(table, sources, self._order_for(table, sources))
 
     def _bounds(self, table: str, sources: tuple[str, ...], order: Order) -> Mapping[str, Bound]:
         if sources and table not in (*sources, *order.origins):
             return {column.name: UNLIMITED for column in self.records[table].columns}
         return Accumulation(_way(table, order.origins.get)[0], order.facts, self.records).of(table)
+
+    def _order_for(self, table: str, sources: tuple[str, ...]) -> Order:
+        """What derives from these tables; if the table does not, also with models, by steps that use them as such."""
+        order = self._order_from(sources)
+        if not sources or table in (*sources, *order.origins):
+            return order
+        changes = self.order.changes
+        models = {model for step in changes for model in step.models} - {*sources, *order.origins}
+        steps = [step for step in changes if models.intersection(step.inputs) <= step.models.keys()]
+        return (
+            ordered([*steps, *self.order.facts], self.records, self.names, (*sources, *models))
+            if models
+            else order
+        )
 
     def _order_from(self, sources: tuple[str, ...]) -> Order:
         """What derives from these tables alone; without any, everything."""
@@ -374,7 +407,17 @@ class Trace:
                 steps, began = _way(each, origin.get)
                 said = tuple(facts.get(each, ()))
                 came = began if steps else ()
-                found.append(Table(each, self.names[each], self.records[each], came, steps, said))
+                found.append(
+                    Table(
+                        each,
+                        self.names[each],
+                        self.records[each],
+                        came,
+                        steps,
+                        said,
+                        self._model_kinds.get(each, ""),
+                    )
+                )
         return tuple(found)
 
 

@@ -9,6 +9,7 @@ from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.circuits.freedom import UNLIMITED, Bound
+from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.util.text import printable
 from zkp_nb.verification.edges import ProvenanceEdge
@@ -62,11 +63,12 @@ def table_lines(trace: Trace, table: Table, *, begins: bool = False) -> Iterator
         begins: treat the table as a source, and omit its origin.
     """
     shape = SHAPES["committed" if begins else table.grade]
-    yield Line(
-        0, f"{shape} {_called(trace, [table.id])}, {count_of(table.rows, 'row')}, id {table.id[:SHORT]}"
-    )
+    size = NOUNS[table.model] if table.model else count_of(table.rows, "row")
+    yield Line(0, f"{shape} {_called(trace, [table.id])}, {size}, id {table.id[:SHORT]}")
     if begins:
         pass
+    elif table.model and not table.steps:
+        yield Line(_INDENT, f"A {NOUNS[table.model]}. {model_caveat(trace, table.id, table.model)}")
     elif not table.steps:
         yield Line(_INDENT, "A source. Nothing is said of where it came from.")
     elif len(table.steps) == 1:
@@ -99,6 +101,34 @@ def answer(trace: Trace, table: str, sources: Sequence[str], steps: Sequence[Pro
         if found
     ]
     return f"{who} is said to have come from {whence} by {len(steps)} steps, of which {' And '.join(parts)}"
+
+
+def models(trace: Trace, kinds: Mapping[str, str]) -> str:
+    """The caveat for the models that a derivation uses besides its sources, given their kinds by id."""
+    used = [f"the {NOUNS[kind]} {_called(trace, [table])}" for table, kind in kinds.items()]
+    return f" It also depends on {_few(used)}." if used else ""
+
+
+def model_caveat(trace: Trace, table: str, kind: str, *, is_fixed: bool = False) -> str:
+    """What the receipts do not show of a model.
+
+    Args:
+        is_fixed: the reader gave its id, or a date by which it was committed.
+    """
+    steps = (step for step in trace.order.changes if step.kind == "trained" and step.proven)
+    if training := next((step.statement for step in steps if table in step.outputs), None):
+        if dict(training)["objective"].is_penalized:
+            return "Its training is proven to within a bound on the gradient."
+        return (
+            "Its training is proven to within a bound on the gradient. "
+            "It has no penalty, so collinear features leave its coefficients to the sender."
+        )
+    unproven = f"{'The training of trees' if kind == 'trees' else 'Its training'} is not proven."
+    if is_fixed:
+        return unproven
+    return (
+        f"{unproven} Unless it was fixed before the sender knew the test labels, it can have memorized them."
+    )
 
 
 def weak(steps: Sequence[ProvenanceEdge]) -> str:
@@ -162,7 +192,10 @@ def no_answer(trace: Trace, table: str, sources: Sequence[str]) -> str:
     if all(table in trace.above(each) for each in sources):
         return f"It is the other way round: {whence} {_is(sources)} said to have come from {who}."
     roots = trace.roots(table, *sources)
+    roots = tuple(root for root in roots if root == table or root not in {model.id for model in trace.models})
     others = [each for each in roots if each not in sources]
+    if not others:
+        return f"{who} did not come from {whence} alone: a step reads the table of a model as data."
     if others == [table]:
         return f"Nothing is said of where {who} came from."
     rest = _called(trace, others)

@@ -1,0 +1,57 @@
+"""Which committed tables are models, according to the statements that use or make them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Final, NamedTuple
+
+from zkp_nb.circuits.statement import Records, Statement
+
+NOUNS: Final = {"linear": "linear model", "trees": "tree model"}
+
+
+class Model(NamedTuple):
+    """An input that a step uses only as a model.
+
+    Attributes:
+        kind: a key of `NOUNS`.
+        outputs: the columns of the step's result that are computed from its scores and from constants alone.
+    """
+
+    kind: str
+    outputs: frozenset[str]
+
+
+def models_in(step: Statement, records: Records) -> dict[str, Model]:
+    """The models among the inputs of a step, by id."""
+    if not step.is_plan:
+        return {}
+    # Imported on first use: building the classes of plans takes time.
+    from zkp_nb.circuits.plans.statement import PlanStatement
+    from zkp_nb.formats.plan.models import Usage
+    from zkp_nb.formats.plan.operators import Predict, names_of, operators_of, tables_of
+
+    assert isinstance(step, PlanStatement)
+    plan = step.traced_plan
+    ids = dict(zip(tables_of(plan), step.inputs, strict=True))
+    forests = {operator.model for operator in operators_of(plan) if isinstance(operator, Predict)}
+    found = {}
+    for name, table in ids.items():
+        # Under a second name, the same table could be read as data.
+        if (name in forests or records[table].n_rows == 1) and step.inputs.count(table) == 1:
+            usage = Usage(plan, name)
+            if usage.kind:
+                schemas = {it: [column.name for column in records[ids[it]].columns] for it in ids}
+                columns = zip(names_of(plan, schemas), records[step.outputs[0]].columns, strict=True)
+                outputs = frozenset(column.name for own, column in columns if own in usage.outputs)
+                found[table] = Model(usage.kind, outputs)
+    return found
+
+
+def only_models(steps: Iterable[tuple[Sequence[str], Mapping[str, Model]]]) -> dict[str, str]:
+    """The kind of each table that some steps use as a model and none as data, given their inputs and models."""
+    kinds, data = dict[str, str](), set[str]()
+    for inputs, models in steps:
+        kinds |= {table: model.kind for table, model in models.items()}
+        data |= {*inputs} - models.keys()
+    return {table: kind for table, kind in kinds.items() if table not in data}

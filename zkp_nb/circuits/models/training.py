@@ -1,0 +1,91 @@
+"""The statement that a linear model minimizes an objective on its training rows."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import ClassVar, Final, Literal, Self, TypeAlias, get_args
+
+from pydantic import BaseModel, Field, model_validator
+
+from zkp_nb.circuits.models.objectives import Objective
+from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import RowOrder
+from zkp_nb.circuits.wording import count_of, name_of
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.plan.expressions import Call
+from zkp_nb.formats.plan.operators import Plan, Scan, tables_of
+from zkp_nb.formats.plan.text import describe
+
+Tolerance: TypeAlias = Literal["0.000001", "0.00001", "0.0001", "0.001", "0.01", "0.1"]
+TOLERANCES: Final[tuple[Tolerance, ...]] = get_args(Tolerance)
+"""In standard errors. A fit that includes a quarter of test rows is typically off by 0.6 in each component."""
+
+
+@register
+class Trained(PlanStatement):
+    """The output is a linear model at which the gradient of an objective over the inputs is nearly zero.
+
+    The plan is not in the document: it follows from the objective. It scans the output too, and returns its row only if
+    the gradient is small.
+    """
+
+    kind: ClassVar[str] = "trained"
+    row_order = RowOrder.OPEN
+
+    plan: Plan = Field(default=Scan(table=""), exclude=True)
+    objective: Objective
+    tolerance: Tolerance
+
+    @model_validator(mode="after")
+    def _fits(self) -> Self:
+        vars(self)["plan"] = self.objective.plan(self.tolerance)
+        if (
+            len(self.inputs) != len(tables_of(self.objective.rows))
+            or len(self.outputs) != 1
+            or self.outputs[0] in self.inputs
+            or self.width not in WIDTHS
+            or self.version < 2
+            or self.renamed
+        ):
+            raise StatementError("A statement of kind 'trained' does not fit its objective.")
+        return self
+
+    @property
+    def scanned(self) -> tuple[str, ...]:
+        return (*self.inputs, *self.outputs)
+
+    @property
+    def claimed(self) -> BaseModel:
+        return self.objective
+
+    @property
+    def traced_plan(self) -> Plan:
+        return self.objective.lineage_plan()
+
+    def circuit(self, builder: Builder) -> Circuit:
+        if builder.table(self.outputs[0], may_be_empty=True).extent.rows != 1:
+            raise StatementError("The table of a linear model must have one row.")
+        return super().circuit(builder)
+
+    def sentence(self, names: Mapping[str, str], *, has_ties: bool = False) -> str:
+        objective = self.objective
+        scanned = zip(tables_of(objective.rows), self.inputs, strict=True)
+        tables = {name: names.get(table, table[:12]) for name, table in scanned}
+        kind = "a logistic regression" if objective.loss == "logistic" else "a least-squares regression"
+        strength = f"{'C' if isinstance(objective.penalty, Call) else 'alpha'} = {objective.strength.value}"
+        penalty = f"an L2 penalty ({strength})" if objective.is_penalized else "no penalty"
+        target = "column" if objective.targets == 1 else count_of(objective.targets, "column")
+        notes = "; ".join([*self._rounding_notes(), *self._float_notes()])
+        settings = penalty if objective.intercept else f"{penalty} and no intercept"
+        text = (
+            f"{name_of(names, self.outputs[0])} is {kind} with {settings}. Its gradient is within {self.tolerance} "
+            f"standard errors of zero when it predicts the last {target} from the others of "
+            f"{describe(objective.rows, tables, has_rowid=self.has_rowid)}."
+        )
+        if objective.statistics:
+            query = describe(objective.statistics, tables, has_rowid=self.has_rowid)
+            text += f" Its preprocessing has the statistics{f' ({notes})' if notes else ''} of {query}."
+        return text

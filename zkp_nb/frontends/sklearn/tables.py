@@ -1,0 +1,21 @@
+"""The table that stands for a fitted model."""
+
+from __future__ import annotations
+
+from zkp_nb.frontends.sklearn.fitted import ModelUnclear
+from zkp_nb.frontends.sklearn.models import LINEAR
+from zkp_nb.frontends.sklearn.parameters import Parameters, is_linear
+
+
+def table_of(model: object) -> object:
+    """The frame that predictions of the model read.
+
+    Raises:
+        ModelUnclear: it is not fitted, or is of a kind that is not supported.
+    """
+    if is_linear(model, LINEAR):
+        return Parameters(model).frame
+    raise ModelUnclear(
+        f"This `{type(model).__name__}` is not a fitted linear model or tree ensemble.",
+        todo="Fit it first. docs/models.md lists the models that are supported.",
+    )

@@ -1,0 +1,119 @@
+"""Checks the models of an audit: which they are, how they were trained, and that the predictions are theirs."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from decimal import Decimal
+
+from zkp_nb.circuits.models.roles import NOUNS
+from zkp_nb.circuits.wording import listed, name_of, quoted
+from zkp_nb.verification.auditing.findings import Finding
+from zkp_nb.verification.auditing.flow.graph import FlowGraph
+from zkp_nb.verification.auditing.flow.model import Aspect, Flow, Node
+from zkp_nb.verification.auditing.independence import roles_of
+from zkp_nb.verification.auditing.policy import Allowed, ModelRule
+from zkp_nb.verification.auditing.tables import steps_of
+from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.provenance.words import model_caveat
+
+
+def used_models(trace: Trace) -> dict[str, str]:
+    """The kind of each table that is trained, or that any proven step uses as a model, by id."""
+    steps = (step for step in trace.order.changes if step.proven)
+    used = {table: model.kind for step in steps for table, model in step.models.items()}
+    return used | {table.id: table.model for table in trace.models}
+
+
+def describe_models(trace: Trace, named: Collection[str] | None, fixed: Collection[str]) -> Iterator[Finding]:
+    """Yields a finding on each model, which says what is not shown of it.
+
+    Args:
+        named: ids of the models of the policy; None if it names none, and so accepts any.
+        fixed: ids of the tables that the policy gives by id, or dates.
+    """
+    for table, kind in used_models(trace).items():
+        subject = f"{name_of(trace.names, table)} is a {NOUNS[kind]}"
+        if named is not None and table not in named:
+            yield Finding("model", False, f"{subject} that the policy does not name: its id is {table}.")
+        else:
+            yield Finding(
+                "model", True, f"{subject}. {model_caveat(trace, table, kind, is_fixed=table in fixed)}"
+            )
+
+
+def check_training(
+    rule: ModelRule, model: str, sources: Sequence[str], trace: Trace, allow: Allowed
+) -> Finding:
+    """Whether a model is proven to be trained on some tables alone. Tables are given by id."""
+    called, origin = name_of(trace.names, model), listed(name_of(trace.names, table) for table in sources)
+    answer = trace.came_from(model, *sources)
+    steps = steps_of(answer)
+    training = next((step for step in steps if step.kind == "trained" and model in step.outputs), None)
+    if training is None or training.statement is None:
+        is_trees = used_models(trace).get(model) == "trees"
+        reason = "The training of trees cannot be proven." if is_trees else "No receipt proves its training."
+    elif not answer.ok or not all(allow.accepts(step.freedoms) for step in steps):
+        reason = answer.sentence
+    elif answer.models:  # Its targets could be the predictions of a model that saw the test rows.
+        reason = f"Its training reads {listed(name_of(trace.names, table) for table in answer.models)}."
+    else:
+        tolerance = Decimal(dict(training.statement)["tolerance"])
+        bound = f"within {tolerance:f} standard errors of zero"
+        if rule.max_gradient is None or tolerance <= rule.max_gradient:
+            detail = f"{called} was trained on {origin} alone: its gradient is {bound}."
+            return Finding("model", True, detail, steps=(training.sentence,))
+        reason = f"Its gradient is proven only to be {bound}, and the policy demands {rule.max_gradient:f}."
+    detail = f"{called} is not shown to be trained on {origin} alone. {reason}"
+    return Finding("model", False, detail, steps=(training.sentence,) if training else ())
+
+
+def check_predictions(
+    facts: Iterable[ProvenanceEdge], models: Collection[str], graph: FlowGraph
+) -> Iterator[Finding]:
+    """Yields a finding on each metric: whether its predictions are the output of one of the models."""
+    names = graph.trace.names
+    for fact in facts:
+        # Of a share of equal columns, either may be the prediction. A regression has none.
+        roles = roles_of(fact.kind, dict(fact.statement or ())) if fact.kind != "regression" else []
+        if not (columns := [column for _, predictions in roles for column in predictions]):
+            continue
+        table = fact.inputs[0]
+        own = (
+            (name, model)
+            for name in columns
+            for model in models
+            if _is_output(Node(table, name), model, graph)
+        )
+        if found := next(own, None):
+            detail = (
+                f"{quoted(found[0])} of {name_of(names, table)} is the output of {name_of(names, found[1])}."
+            )
+            yield Finding("model", True, detail)
+        else:
+            subject = f"{listed(map(quoted, columns), 'or')} of {name_of(names, table)}"
+            steps = tuple(step.edge.sentence for step in graph.derivations(table))
+            detail = f"The steps do not show that {subject} is the output of a model that the policy names."
+            yield Finding("model", False, detail, steps=steps)
+
+
+def _is_output(column: Node, model: str, graph: FlowGraph) -> bool:
+    """Whether a column is computed from the scores of a model and from constants alone, by any number of steps."""
+    known: dict[Node, bool] = {}
+
+    def is_output(node: Node) -> bool:
+        if node not in known:
+            known[node] = False  # derivations can form cycles
+            known[node] = node.aspect is Aspect.VALUES and any(
+                follows(node, *step) for step in graph.derivations(node.table) if step.edge.proven
+            )
+        return known[node]
+
+    def follows(node: Node, edge: ProvenanceEdge, flow: Flow) -> bool:
+        if model in edge.models:
+            return node.column in edge.models[model].outputs
+        own = flow.columns[node.column]
+        is_plain = bool(own.operands) and not own.asserted and (bool(own.copies) or not own.selectors)
+        return is_plain and all(map(is_output, own.operands))
+
+    return is_output(column)
