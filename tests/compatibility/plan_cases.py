@@ -140,6 +140,7 @@ COMPARISONS = ("=", "!=", "<", "<=", ">", ">=")
 EXACT = split("""
     (and a b); (or a b); (not a); (case a x b y 0); (case a x null); (coalesce x y 0); (is_null x); (in x 0 y)
     (in x 0 9 17 18 30); (in x 0 9 17 18 30 null); (not_distinct x y); (least x y 3); (greatest x price)
+    (checked (>= k 1) x)
     (map x 0 5 9 6 -1); (map x 0 1 9 2 17 3 18 4 30 5 y); (+ x y); (+ x price); (+ byte a); (- x y); (neg x); (* x y)
     (* price price); (* byte byte); (/ x y); (/ x 4); (/ price x); (+ (/ x y) (/ y 7)); (+ (/ x y) (/ y x)); (% x y)
     (% x 7); (% price 0.4); (% (/ x y) 2); (abs x); (floor price); (ceil price); (floor (/ x y)); (round price 0)

@@ -165,6 +165,49 @@ select a, k from t union all by name select k, x from u
 select t.k, a, x from t asof join u on t.k = u.k and a >= x
 select a, x from t asof left join u on x > a
 select k, a from t asof left join (select k, x a from u) using (k, a)
+select k, a, count(*), sum(b), grouping(k, a), grouping_id(a) from t group by rollup (k, a)
+select k, s, a + 1, min(b) from t group by k, cube (s, a + 1) having grouping(s) = 1 or count(*) > 1
+select k, a, b from t group by grouping sets ((k, a), b, (), b, rollup ((a, b), k))
+select k, count(*), sum(w) from e group by rollup (k)
+select k, grouping(k), rank() over (partition by grouping(k) order by sum(a)) from t group by cube (k) order by grouping(k) desc, k
+select k, grouping(k) from t group by (k, a), ()
+select 1 from e group by ()
+select 1 from t having 1 < 2
+select k, (select count(*) from u where x = k), (select count(*) from u where x < t.k) from t group by rollup (k)
+select a, (select sum(n) from (select count(*) n from u where x = a group by rollup (y))) from t
+select a, a in (select x from u), a not in (select x from u where x > 0), a in (select w from e) from t
+select a, b, a in (select x from u where y = b), a in (select x + b from u), a not in (select x from u where y < b) from t
+select a from t where b > 0 or a in (select x from u where y > 0)
+select a, a = any (select x from u), a < some (select x from u), a >= any (select x from u where y = b), a <> any (select x from u where y = b) from t
+select a, a = all (select x from u where y = b), a <> all (select x from u), a > all (select x from u where y > b), a <= all (select w from e) from t
+select k from t group by k having sum(a) >= all (select sum(a) from t group by k)
+select a + 1, a + 1 in (select x from u), max(b) in (select y from u) from t group by a + 1
+select a, (select max(x) from u) in (select z from v where z > a), null in (select x from u where y = a), a in (select 1) from t
+select a, (select distinct x from u where x = 1), (select w from e), (select sum(y) from u where x = 2 group by x) from t
+select a, (select n from (select x, count(*) n from u group by x) where x = a), (select distinct x from u where x = a) from t
+select a, (select max(x) from u where y < a), (select count(*) from u where y < a or x = b), (select sum(x * a) from u) from t
+select a, (select count(*) from u where (x = a and y > 0) or (x = a and y < 0)), (select count(*) from u where x is not distinct from a) from t
+select a, (select x from u where y <= a order by x desc limit 1), (select x from u where y = a order by x limit 1 offset 1) from t
+select a, exists (from u where x > a and y < b), (select count(*) + (select max(z) from v where z < a) from u where x = a) from t
+from t where exists (select count(*) from u where x = a having count(*) > 1)
+from t where a in (select x from u where y = b order by x limit 2)
+from t where exists (select x from u where y = a intersect select z from v where z <> b)
+from t where exists (from u where x = a and y in (select z from v where z > b))
+select a, (select count(*) from (select x from u where y = a union select z from v union all select b)) from t
+select a, (select count(c) + count(*) from u left join (select a c, z from v) on z = x where a > 0 or x > 0) from t
+select a, (select count(*) from u full join (from v where z > a) on z = x), (select count(x) from u right join v on z = x and y < a) from t
+select a, (select max(r) from (select rank() over (order by x * a) r from u)), (select count(*) from (select distinct y from u where x < b)) from t
+select a, (select max(n) from (select count(*) + a n from u group by a, x)), (select (select count(*) from v where z < a + max_x) from (select max(x) max_x from u)) from t
+select a, x from t, (select x from u where y = a)
+select a, n from t left join lateral (select count(*) n from u where y < a) on n > 2
+select a, x from t left join u on x = a and y > (select min(z) from v where z <> b)
+select a, (select a + 1), (select 1 where b > 0), (select count(*) where a > 0), exists (select 1 where a = b) from t
+select (select count(*) from t), (select max(x) from u), 3
+select a from t union all select 9
+select a, n from t join (values (1, 'one'), (null, 'none'), (2, null), (1, 'one')) c(i, n) on a = i
+select a, col0 from t, (values (a + 1), (b)) where a in (from (values (1), (2)))
+from t where (a, b) in (select x, y from u)
+from t where (a, b) not in (select x, y from u where x + y > 0)
 """.strip().splitlines()
 
 REFUSALS = [
@@ -187,7 +230,6 @@ REFUSALS = [
     ("select c from t", "do not have"),
     ("select k from t, u", "ambiguous"),
     ("select a from t group by k", "neither grouped"),
-    ("select k from t group by rollup (k)", "ROLLUP"),
     ("select a from t where sum(a) > 0", "aggregate in WHERE"),
     ("select sum(a) over (order by k range 1 preceding) from t", "RANGE frame"),
     ("select sum(a) over (rows 1 preceding exclude current row) from t", "EXCLUDE"),
@@ -204,14 +246,17 @@ REFUSALS = [
     ("select a from t asof join u on a = x", "ASOF"),
     ("with recursive c as (select a from t) from c", "RECURSIVE"),
     ("with c as (from u), u as (from t) from c", "before its definition"),
-    ("select (select x from u) from t", "scalar subquery"),
-    ("select (select max(x) from u where y < a) from t", "equality"),
-    ("select (select sum(a) from u) from t", "correlated"),
-    ("select a in (select x from u) from t", "IN with a subquery"),
-    ("from t where exists (select count(*) from u where x = a)", "correlated"),
-    ("from t where a in (select x from u where y = b order by x limit 1)", "correlated"),
+    ("select (select sum(a) from u) from t", "only columns of the enclosing query"),
+    ("select (select sum((select a)) from u) from t", "only columns of the enclosing query"),
+    ("select (select count(*) from u where x < b) from t group by a", "outside its group"),
+    ("select grouping(a) from t group by rollup (k)", "no key of GROUP BY"),
+    ("select k from t where grouping(k) = 0 group by k", "aggregate in WHERE"),
+    ("select 5 as c from t group by rollup (c)", "a constant in ROLLUP"),
+    ("select 1 from t group by cube (k, a, b, s, d, a + 1, b + 1)", "more than 64"),
+    ("from t right join (from u where x = a) on true", "right side reads"),
+    ("select k from t group by grouping sets ((1, a), k)", "written in two ways"),
+    ("select 'secret'", "reads no table"),
     ("from t where exists (select x as a from u where a = 1)", "both a column and an alias"),
-    ("from t, (select x from u where y = a)", "lateral"),
     ("select a is true from t", "not a condition"),
     ("select a as rowid, rowid from t", "rowid"),
     ("select d + interval (a / 2) second from t", "seconds"),

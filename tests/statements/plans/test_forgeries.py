@@ -75,6 +75,21 @@ def test_comparison(false, lies, kind):
     check(select(where(">=", X, number(20)), x=X), ROWS, table(x=[20, 30]), table(x=false), lies, kind)
 
 
+@pytest.mark.parametrize(
+    ("cells", "lies", "violated"),
+    [
+        ([20, 30, 30], {}, []),
+        ([20, 30, 10], {}, [Zero]),
+        ([20, 30, None], {}, [Zero]),
+        ([20, 30, 10], {"is_nonnegative 0": {2: 1}}, [Nonnegative]),
+    ],
+    ids=["true", "false", "null", "false taken for true"],
+)
+def test_a_checked_condition(cells, lies, violated):
+    plan, keys = select(T, k=call("checked", call(">=", X, number(20)), K)), [1, 1, 2]
+    assert Forger(plan, {"t": table(k=keys, x=cells)}, table(k=keys), lies, version=2).violated() == violated
+
+
 def test_an_empty_result():
     empty = Table(0, (TableColumn.of("x", ColumnType.integer(), [np.zeros(0, np.int64)], None),))
     for bound, violated in ((31, []), (30, [Zero])):

@@ -44,6 +44,14 @@ def _not_distinct(rows: Rows, a: Value, b: Value) -> Value:
     return Value("bool", (equal + all_bits([a.null, b.null])).within(0, 1))
 
 
+def _checked(rows: Rows, condition: Value, value: Value) -> Value:
+    """The value. There is no proof unless the condition is true on every live row."""
+    if rows.circuit.version == 1:
+        raise Unsupported("The function 'checked' is not supported.")
+    rows.zero(1 - is_true(condition))
+    return value
+
+
 def _extreme(comparison: str, rows: Rows, first: Value, *others: Value) -> Value:
     def better(a: Value, b: Value) -> Value:
         wins = Value("bool", any_bit([b.null, is_true(apply(rows, comparison, [a, b]))]).flat())
@@ -112,5 +120,6 @@ FUNCTIONS: Final[dict[str, Function]] = {
     "greatest": partial(_extreme, ">="),
     "map": _map,
     "shuffled": shuffled,
+    "checked": _checked,
     **times.FUNCTIONS,
 }

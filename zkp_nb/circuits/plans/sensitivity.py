@@ -158,6 +158,8 @@ def _of_call(expr: Call, bounds: list[Bound]) -> Bound:
             return rules.product(left, rules.reciprocal(right))
         case "least" | "greatest" | "coalesce", _:
             return rules.hull(*bounds)
+        case "checked", [condition, bound] if condition == EXACT:
+            return bound
         case "case", _ if all(condition == EXACT for condition in bounds[:-1:2]):
             return rules.hull(*bounds)
     return UNLIMITED

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import typing
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import date, datetime
 from decimal import Decimal
-from typing import Annotated, Final, TypeAlias
+from typing import Annotated, Any, Final, TypeAlias
 
 from pydantic import BaseModel, ConfigDict, Field
 
@@ -100,6 +100,13 @@ def walk(expr: Expr) -> Iterator[Expr]:
 def columns_of(*exprs: Expr | None) -> set[str]:
     """The names of the columns that the expressions read."""
     return {each.name for expr in exprs if expr for each in walk(expr) if isinstance(each, Column)}
+
+
+def replaced(expr: Expr, new: Mapping[Any, Expr]) -> Expr:
+    """The expression with some of its parts replaced, the largest first."""
+    if not new or expr in new or not isinstance(expr, Call):
+        return new.get(expr, expr)
+    return call(expr.function, *(replaced(arg, new) for arg in expr.args))
 
 
 def all_of(terms: Iterable[Expr]) -> Expr:

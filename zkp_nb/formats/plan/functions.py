@@ -70,6 +70,7 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "not": Function(1, "bool", template="NOT {:ATOM}", level=Level.NOT, keeps_null=True),
     "is_null": Function(1, "bool", template="{:SUM} IS NULL", level=Level.COMPARISON),
     "case": Function(None, unifies=True),
+    "checked": Function(2, template="CASE WHEN {} THEN {} ELSE error('failed check') END"),
     "map": Function(None, "text"),
     **{name: Function(None, sql=name, unifies=True) for name in ("coalesce", "least", "greatest")},
     # Comparisons

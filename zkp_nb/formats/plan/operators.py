@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Annotated, Literal, TypeAlias
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Annotated, Any, Literal, TypeAlias
 
 from pydantic import Field
 
 from zkp_nb.errors import ColumnMissing, StatementError
-from zkp_nb.formats.plan.expressions import TRUE, Expr, Node, columns_of
+from zkp_nb.formats.plan import expressions
+from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Node, columns_of
 
 
 class Scan(Node):
@@ -226,6 +227,30 @@ def expressions_of(plan: Plan) -> list[Expr]:
     return []
 
 
+def with_inputs(plan: Plan, inputs: Sequence[Plan]) -> Plan:
+    """The operator with other inputs."""
+    match plan:
+        case Scan():
+            return plan
+        case Join():
+            return plan.model_copy(update={"left": inputs[0], "right": inputs[1]})
+        case Union():
+            return Union(inputs=tuple(inputs))
+    return plan.model_copy(update={"input": inputs[0]})
+
+
+def with_expressions(node: Any, change: Callable[[Expr], Expr]) -> Any:
+    """One operator, or a part of one, with each of its expressions changed."""
+    if isinstance(node, (Column, expressions.Literal, Call)):
+        return change(node)
+    if isinstance(node, tuple):
+        return tuple(with_expressions(part, change) for part in node)
+    if not isinstance(node, Node):
+        return node
+    own = {name: value for name, value in node if name not in ("input", "inputs", "left", "right")}
+    return node.model_copy(update={name: with_expressions(value, change) for name, value in own.items()})
+
+
 def operators_of(plan: Plan) -> Iterator[Plan]:
     """All operators of a plan, inputs first."""
     for each in inputs_of(plan):
@@ -239,15 +264,21 @@ def tables_of(plan: Plan) -> tuple[str, ...]:
     return tuple(dict.fromkeys(it.table if isinstance(it, Scan) else it.model for it in readers))
 
 
-def names_of(plan: Plan, schemas: Schemas) -> tuple[str, ...]:
+def names_of(plan: Plan, schemas: Schemas, free: set[str] | None = None) -> tuple[str, ...]:
     """The output columns of a plan.
+
+    Args:
+        free: if given, the columns that an operator reads and its inputs lack are no error, and are added to it.
 
     Raises:
         StatementError: an operator reads a column that its inputs lack, or two columns have one name.
     """
-    inputs = [names_of(each, schemas) for each in inputs_of(plan)]
+    inputs = [names_of(each, schemas, free) for each in inputs_of(plan)]
     known = tuple(name for names in inputs for name in names)
-    if missing := columns_of(*expressions_of(plan)).difference(known):
+    missing = columns_of(*expressions_of(plan)).difference(known)
+    if free is not None:
+        free |= missing
+    elif missing:
         raise ColumnMissing(f"The plan reads a column {min(missing)!r} that does not exist.")
     match plan:
         case Scan():

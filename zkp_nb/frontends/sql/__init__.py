@@ -1,8 +1,8 @@
 """Translates DuckDB SQL into a plan.
 
 `zkp verify --query` trusts this translation, so it refuses whatever it does not explicitly handle. Every column
-gets a name that is unique in the whole query. A reference to a column that is out of reach, as in a subquery
-that cannot be decorrelated, thus never captures another column, and `names_of` finds it.
+gets a name that is unique in the whole query. A reference to a column that is out of reach, as an ungrouped one in a
+subquery, thus never captures another column, and `names_of` finds it.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from zkp_nb.formats.plan.operators import (
     Plan,
     Project,
     Schemas,
-    Union,
     expressions_of,
     inputs_of,
     names_of,
     operators_of,
+    with_inputs,
 )
 from zkp_nb.frontends.sql import functions, measures
 from zkp_nb.frontends.sql.casts import check_time_strings
@@ -65,7 +65,9 @@ def translated(
         used = columns_of(*(expr for each in operators_of(plan) for expr in expressions_of(each)))
         return _simplified(plan, translator, used), [each.kind for each in relation.fields]
     except ColumnMissing:
-        raise unsupported("this form of correlated subquery or lateral join") from None
+        raise unsupported(
+            "a column in a place where it has no single value, such as outside its group"
+        ) from None
     except RecursionError:
         raise unsupported("such deep nesting") from None
 
@@ -76,13 +78,8 @@ def _simplified(plan: Plan, translator: Translator, used: set[str]) -> Plan:
         columns = tuple(each for each in plan.columns if each.name in used)
         return Project(input=plan.input, columns=columns or plan.columns[:1])
     inputs = tuple(_simplified(each, translator, used) for each in inputs_of(plan))
-    match plan:
-        case Join():
-            return Join(how=plan.how, left=inputs[0], right=inputs[1], on=plan.on)
-        case Union():
-            return Union(inputs=inputs)
-        case Project():
-            unchanged = [(name, Column(name=name)) for name in names_of(inputs[0], translator.schemas)]
-            if [(each.name, each.expr) for each in plan.columns] == unchanged:
-                return inputs[0]
-    return plan.model_copy(update={"input": inputs[0]}) if inputs else plan
+    if isinstance(plan, Project):
+        unchanged = [(name, Column(name=name)) for name in names_of(inputs[0], translator.schemas)]
+        if [(each.name, each.expr) for each in plan.columns] == unchanged:
+            return inputs[0]
+    return with_inputs(plan, inputs)

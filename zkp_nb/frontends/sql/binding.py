@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING, Any, Final
 
 from sqlglot import exp
 
-from zkp_nb.formats.plan.expressions import Call, Column, Expr, all_of, call, columns_of
-from zkp_nb.formats.plan.operators import Aggregate, Filter, Measure, Named, Plan, Project, Sort, names_of
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Expr, all_of, call, columns_of
+from zkp_nb.formats.plan.operators import Aggregate, Filter, Measure, Plan, Project, Sort
+from zkp_nb.frontends.building import FALSE
 from zkp_nb.frontends.sql.casts import check_time_strings
-from zkp_nb.frontends.sql.functions import ZERO
+from zkp_nb.frontends.sql.correlation import Subquery, grouped_by_correlation, key_for, or_zero
+from zkp_nb.frontends.sql.functions import ONE, ZERO
 from zkp_nb.frontends.sql.measures import Over
 from zkp_nb.frontends.sql.scalars import operand, scalar
-from zkp_nb.frontends.sql.scopes import Context, Field, Names, Relation, find
+from zkp_nb.frontends.sql.scopes import Context, Field, Relation, find
 from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, folded, identifier, only, unsupported
 from zkp_nb.frontends.sql.windows import is_measure, measured
 
@@ -23,13 +25,15 @@ if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator
 
 
-@dataclass(frozen=True)
-class Subquery:
-    """A subquery, as a join that is still to be made."""
-
-    how: Literal["inner", "left", "semi", "anti"]
-    plan: Plan
-    on: Expr
+_COMPARISONS: Final[dict[type, str]] = {
+    exp.EQ: "=",
+    exp.NEQ: "!=",
+    exp.LT: "<",
+    exp.LTE: "<=",
+    exp.GT: ">",
+    exp.GTE: ">=",
+}
+_NEGATIONS: Final = {"=": "!=", "!=": "=", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
 
 
 class Binder:
@@ -38,6 +42,7 @@ class Binder:
     Attributes:
         aliases: the items of the SELECT list so far that have an alias.
         scalars: subqueries that add columns to each row, and neither drop nor repeat one.
+        groupings: the column for each call of GROUPING, by its arguments.
         group_keys: set while HAVING is translated, where an alias hides a column that is not grouped.
     """
 
@@ -51,6 +56,7 @@ class Binder:
         self.measures: list[Measure] = []
         self.windows: list[tuple[tuple[Expr, ...], Measure]] = []
         self.scalars: list[Subquery] = []
+        self.groupings: dict[tuple[Expr, ...], str] = {}
         self.group_keys: Sequence[Expr] | None = None
 
     def bind(self, node: Syntax, alias: str | None = None) -> Expr:
@@ -62,11 +68,13 @@ class Binder:
     def _bind(self, node: Syntax, alias: str | None) -> Expr:
         kind = type(node)
         if kind is exp.Column:
-            return self._column(node)
+            self._translator.references.append(column := self._column(node))
+            return column
         if is_measure(node):
             keys, self.group_keys = self.group_keys, None
             over = Over(partial(self.add, alias=alias), self._translator.names)
-            found = measured(node, over, self._argument, self._named_windows)
+            argument = partial(self._argument, in_window=kind is exp.Window)
+            found = measured(node, over, argument, self._named_windows)
             self.group_keys = keys
             return found
         if kind is exp.Subquery:
@@ -74,24 +82,47 @@ class Binder:
         if kind is exp.Exists:
             return self._exists(node)
         if kind is exp.In and node.args.get("query"):
-            raise unsupported("IN with a subquery other than as a term of WHERE or HAVING")
+            return self._any("=", expect(node, exp.In, "this", "query").this, node.args["query"])
+        if kind in _COMPARISONS and (quantifier := type(node.expression)) in (exp.Any, exp.All):
+            only(node, "this", "expression")
+            function, query = _COMPARISONS[kind], expect(node.expression, quantifier, "this").this
+            if quantifier is exp.Any:
+                return self._any(function, node.this, query)
+            return call("not", self._any(_NEGATIONS[function], node.this, query))
+        if node.key in ("grouping", "groupingid"):
+            args = tuple(map(self.bind, expect(node, kind, "expressions").expressions))
+            if not args:
+                raise unsupported("GROUPING without an argument")
+            if args not in self.groupings:
+                self.groupings[args] = self._translator.names.fresh(alias or "grouping", "int")
+            return Column(name=self.groupings[args])
         return scalar(node, self.bind, self._translator)
 
     def condition(self, node: Syntax) -> Expr | Subquery:
         """One term of WHERE or HAVING. EXISTS and IN become semi joins, or anti joins under NOT."""
-        inner, negated = node, False
+        inner, negated, tests = node, False, list[Expr]()
         while type(inner) is exp.Not:
             inner, negated = bare(expect(inner, exp.Not, "this").this), not negated
         if type(inner) is exp.Exists:
             relation = self._translator.query(expect(inner, exp.Exists, "this").this, self._context, "exists")
-            tests = []
         elif type(inner) is exp.In and inner.args.get("query"):
             only(inner, "this", "query")
-            value = operand(inner.this, self.bind)
+            row = (
+                expect(inner.this, exp.Tuple, "expressions").expressions
+                if type(inner.this) is exp.Tuple
+                else [inner.this]
+            )
+            values = [operand(item, self.bind) for item in row]
             relation = self._translator.query(inner.args["query"], self._context, "exists")
-            test = call("=", value, option := _single(relation))
-            # NOT IN is true only if every comparison is false, and none is null.
-            tests = [call("or", test, call("is_null", value), call("is_null", option)) if negated else test]
+            if len(values) != len(relation.fields):
+                raise unsupported("IN with a subquery that has another number of columns")
+            for value, field in zip(values, relation.fields, strict=True):
+                test, nulls = (
+                    call("=", value, field.expr),
+                    (call("is_null", value), call("is_null", field.expr)),
+                )
+                # NOT IN is true only if every comparison is false, and none is null.
+                tests.append(call("or", test, *nulls) if negated else test)
         else:
             return self.bind(node)
         return Subquery("anti" if negated else "semi", relation.plan, all_of([*tests, *relation.correlation]))
@@ -113,8 +144,16 @@ class Binder:
             raise unsupported(f"the name {name!r} for both a column and an alias")
         return aliased
 
-    def _argument(self, node: Syntax) -> Expr:
-        expr = self.bind(node)
+    def _argument(self, node: Syntax, *, in_window: bool) -> Expr:
+        references = self._translator.references
+        start, expr = len(references), self.bind(node)
+        read = columns_of(expr, *references[start:])
+        own, *outer = (
+            columns_of(*(field.expr for field in scope.qualified)) for scope in self._context.scopes
+        )
+        if not in_window and not read & own and read & set().union(*outer):
+            # In SQL it is an aggregate of the enclosing query.
+            raise unsupported("an aggregate in a subquery that reads only columns of the enclosing query")
         if columns_of(expr) & {each.name for _, each in self.windows}:
             raise unsupported("a window function inside an aggregate or another window function")
         return expr
@@ -134,49 +173,81 @@ class Binder:
             self.windows.append((partition, named))
         return Column(name=named.name)
 
+    def with_scalars(self, plan: Plan, exprs: Iterable[Expr | None], change: Callable[[Expr], Expr]) -> Plan:
+        """The rows, joined with the scalar subqueries that the expressions read. `change` adapts their conditions."""
+        needed, names = columns_of(*exprs), self._translator.names
+        for subquery in [*self.scalars]:
+            if subquery in self.scalars and needed & names.columns(subquery.plan).keys():
+                self.scalars.remove(subquery)
+                plan = self.joined(plan, subquery, change)
+        return plan
+
+    def joined(self, plan: Plan, subquery: Subquery, change: Callable[[Expr], Expr]) -> Plan:
+        """The rows, joined with a subquery after those that its condition reads."""
+        on = change(subquery.on)
+        return replace(subquery, on=on).joined(self.with_scalars(plan, [on], change), self._translator.names)
+
     def _scalar(self, node: Syntax) -> Expr:
-        relation = self._translator.query(node, self._context, "scalar")
-        if relation.correlation:
+        relation, names = self._translator.query(node, self._context, "scalar"), self._translator.names
+        value = _single(relation)
+        kind = relation.fields[0].kind or names.kind(value)
+        if relation.is_single:
             self.scalars.append(Subquery("left", relation.plan, all_of(relation.correlation)))
+        elif relation.correlation or not _has_one_row(relation.plan, or_none=True):
+            # Several rows are an error in SQL, so they must have no proof.
+            count, value = self._summary(relation, ("count", None), ("min", value))
+            value = call("checked", call("<=", count, ONE), value)
         elif _has_one_row(relation.plan, or_none=False):
-            self.scalars.append(Subquery("inner", relation.plan, all_of(())))
-        elif _has_one_row(relation.plan, or_none=True):
-            relation = relation.projected(self._translator.names)
-            self.scalars.append(Subquery("left", relation.plan, all_of(())))
+            self.scalars.append(Subquery("inner", relation.plan))
         else:
-            raise unsupported("a scalar subquery that has neither a single aggregate row nor LIMIT 1")
-        names, value = self._translator.names, _single(relation)
-        return names.typed(value, relation.fields[0].kind or names.kind(value))
+            relation = relation.projected(names)
+            value = _single(relation)
+            self.scalars.append(Subquery("left", relation.plan))
+        return names.typed(value, kind)
 
     def _exists(self, node: Syntax) -> Expr:
-        names = self._translator.names
         relation = self._translator.query(expect(node, exp.Exists, "this").this, self._context, "exists")
-        keys, on = correlation_keys(
-            relation.correlation, names_of(relation.plan, self._translator.schemas), names
+        return call(">", *self._summary(relation, ("count", None)), ZERO)
+
+    def _any(self, function: str, left: Syntax, query: Syntax) -> Expr:
+        """True if the comparison is true for a row of the query, false if it is false for all, and otherwise null."""
+        value = operand(left, self.bind)
+        relation = self._translator.query(query, self._context, "exists")
+        option = _single(relation)
+        ends = {"=": [], "!=": ["min", "max"]}.get(function, ["max" if "<" in function else "min"])
+        rows, present, *extremes = self._summary(
+            relation, ("count", None), *((it, option) for it in ["count", *ends])
         )
-        count = Measure(name=names.fresh("matches", "int"), function="count")
-        plan = Aggregate(input=relation.plan, keys=keys, measures=(count,))
-        self.scalars.append(Subquery("left" if on else "inner", plan, all_of(on)))
-        return call(">", call("coalesce", Column(name=count.name), ZERO), ZERO)
+        if function == "=":
+            hits = [call(">", *self._summary(relation, ("count", None), equal=(value, option)), ZERO)]
+        else:
+            hits = [call(function, value, extreme) for extreme in extremes]
+        is_unknown = call(
+            "and", call(">", rows, ZERO), call("or", call("is_null", value), call("<", present, rows))
+        )
+        return call("case", *(it for hit in hits for it in (hit, TRUE)), is_unknown, NULL, FALSE)
 
+    def _summary(
+        self, relation: Relation, *aggregates: tuple[Any, Expr | None], equal: tuple[Expr, Expr] | None = None
+    ) -> list[Expr]:
+        """Aggregates of the rows that a subquery gives for each row, by their functions and arguments.
 
-def correlation_keys(
-    correlation: Iterable[Expr], inner: Iterable[str], names: Names
-) -> tuple[tuple[Named, ...], list[Expr]]:
-    """Group keys that compute a subquery for all outer rows at once, and the conditions that pick one group."""
-    own, keys, on = set(inner), [], []
-    for term in correlation:
-        if columns_of(term) & own:
-            sides = term.args if isinstance(term, Call) and term.function == "=" else ()
-            inside = [each for each in sides if columns_of(each) <= own]
-            outside = [each for each in sides if not columns_of(each) & own]
-            if len(inside) != 1 or len(outside) != 1:
-                raise unsupported("a subquery that is correlated other than by equality")
-            name = names.fresh(inside[0].name if isinstance(inside[0], Column) else "key")
-            keys.append(Named(name=name, expr=inside[0]))
-            term = call("=", outside[0], Column(name=name))
-        on.append(term)
-    return tuple(keys), on
+        Args:
+            equal: only the rows count for which a value of this query equals one of the subquery.
+        """
+        names, measures = self._translator.names, list[Measure]()
+        plan, keys, on = grouped_by_correlation(relation.plan, relation.correlation, names)
+        if equal:
+            keys += (key_for(equal[1], names),)
+            on.append(call("=", equal[0], Column(name=keys[-1].name)))
+        for function, arg in aggregates:
+            measure = Measure(name=function if arg else "matches", function=function, arg=arg)
+            measures.append(
+                measure.model_copy(update={"name": names.fresh(measure.name, names.kind(measure))})
+            )
+        groups = Aggregate(input=plan, keys=keys, measures=tuple(measures))
+        self.scalars.append(Subquery("left" if on else "inner", groups, all_of(on)))
+        return [*map(or_zero, measures)]
 
 
 def _single(relation: Relation) -> Expr:

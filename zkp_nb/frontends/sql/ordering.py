@@ -100,7 +100,9 @@ def finished(
         raise unsupported("DISTINCT with ORDER BY an expression that is not selected")
     typed = [replace(each, kind=each.kind or names.kind(each.expr)) for each in relation.fields]
     wide = Relation(relation.plan, [*typed, *hidden])
-    projected = wide.projected(Names(), rename=True) if use == "result" else wide.projected(names)
+    projected = (
+        wide.projected(Names(names.schemas), rename=True) if use == "result" else wide.projected(names)
+    )
     plan: Plan = projected.plan
     fields = projected.fields[: len(outputs)]
     columns = tuple(

@@ -13,6 +13,7 @@ from zkp_nb.frontends.sql.ordering import finished, slice_of, sort_keys
 from zkp_nb.frontends.sql.scopes import Context, Field, Names, Relation, Use, find
 from zkp_nb.frontends.sql.selects import Select
 from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, unsupported
+from zkp_nb.frontends.sql.tables import values
 
 
 class Translator:
@@ -22,11 +23,13 @@ class Translator:
         kinds: of the columns of each table, as far as they are known.
         polars: rounding and date arithmetic are those of polars.
         renamings: the projections that only keep a table's column names from clashing with others.
+        references: the columns that names have been resolved to so far.
     """
 
     def __init__(self, schemas: Schemas, kinds: Mapping[str, Mapping[str, str]], *, polars: bool) -> None:
         self.schemas, self.kinds, self.polars = schemas, kinds, polars
-        self.names = Names()
+        self.names = Names(schemas)
+        self.references: list[Expr] = []
         self.renamings: list[Project] = []
 
     def query(self, node: Syntax, context: Context, use: Use) -> Relation:
@@ -36,6 +39,9 @@ class Translator:
             return self.query(node.this, context, use)
         if type(node) is exp.Select:
             return Select(self, node, _with(node, context)).relation(use)
+        if type(node) is exp.Values:
+            rows = values(self, expect(node, exp.Values, "expressions"), context)
+            return finished(rows, (), None, distinct=False, use=use, names=self.names)
         kind = type(node) if type(node) in (exp.Except, exp.Intersect) else exp.Union
         clauses = ("with_", "this", "expression", "distinct", "order", "limit", "offset")
         expect(node, kind, *clauses, *["by_name"] * (kind is exp.Union))

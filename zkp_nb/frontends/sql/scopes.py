@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
 from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, call
-from zkp_nb.formats.plan.operators import Measure, Named, Plan, Project
+from zkp_nb.formats.plan.operators import Measure, Named, Plan, Project, Schemas, names_of
 from zkp_nb.frontends.sql.kinds import kind_of
 from zkp_nb.frontends.sql.syntax import Syntax, folded, unsupported
 
@@ -18,7 +18,8 @@ Use: TypeAlias = Literal["result", "table", "exists", "scalar"]
 class Names:
     """Hands out column names, none twice, and knows the kind of each column."""
 
-    def __init__(self) -> None:
+    def __init__(self, schemas: Schemas) -> None:
+        self.schemas = schemas
         self._taken: set[str] = set()
         self._kinds: dict[str, str] = {}
         self._typed: dict[int, tuple[Expr, str]] = {}
@@ -32,6 +33,16 @@ class Names:
         self._taken.add(folded(name))
         self._kinds[name] = kind
         return name
+
+    def columns(self, plan: Plan) -> dict[str, None]:
+        """The columns of a plan that may read those of an enclosing query, as an ordered set."""
+        return dict.fromkeys(names_of(plan, self.schemas, set()))
+
+    def free_columns(self, plan: Plan) -> set[str]:
+        """The columns of enclosing queries that a plan reads."""
+        free: set[str] = set()
+        names_of(plan, self.schemas, free)
+        return free
 
     def kind(self, expr: Expr | Measure) -> str:
         """The kind of the values; empty if it is not known."""
@@ -80,19 +91,26 @@ class Relation:
     Attributes:
         fields: its output, as expressions over `plan`.
         correlation: the conditions that a join with the enclosing query must apply.
+        is_single: at most one row meets these conditions, and `fields` are right if none does.
     """
 
     plan: Plan
     fields: Sequence[Field]
     correlation: Sequence[Expr] = ()
+    is_single: bool = False
 
     def projected(self, names: Names, *, rename: bool = False) -> Relation:
         """The same relation, whose plan has exactly one column for each field."""
-        columns: list[Named] = []
+        columns, own = list[Named](), names.columns(self.plan)
         for each in self.fields:
             expr, kind = each.expr, each.kind or names.kind(each.expr)
             is_free = not rename and all(expr != other.expr for other in columns)
-            if isinstance(expr, Column) and is_free and kind == names.kind(Column(name=expr.name)):
+            if (
+                isinstance(expr, Column)
+                and expr.name in own
+                and is_free
+                and kind == names.kind(Column(name=expr.name))
+            ):
                 name = expr.name
             else:
                 name = names.fresh(each.name or "value", kind)

@@ -2,21 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from itertools import chain
 from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
-from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Unsupported, all_of, call, columns_of
-from zkp_nb.formats.plan.operators import Aggregate, Filter, Join, Measure, Named, SortKey, Window, names_of
+from zkp_nb.formats.plan.expressions import (
+    NULL,
+    Column,
+    Expr,
+    Unsupported,
+    all_of,
+    call,
+    columns_of,
+    replaced,
+)
+from zkp_nb.formats.plan.operators import Aggregate, Filter, Measure, Named, SortKey, Window
 from zkp_nb.frontends.building import ANY_ORDER
-from zkp_nb.frontends.sql.binding import Binder, Subquery, correlation_keys
-from zkp_nb.frontends.sql.functions import ONE, ZERO
+from zkp_nb.frontends.sql.binding import Binder
+from zkp_nb.frontends.sql.correlation import Subquery, grouped_by_correlation, or_zero
+from zkp_nb.frontends.sql.functions import ONE
+from zkp_nb.frontends.sql.grouping import Keys, grouping_sets, of_sets
 from zkp_nb.frontends.sql.ordering import finished, key_of, output_key, slice_of, sort_keys
-from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Use, find
+from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Scope, Use, find
 from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, folded, identifier, only, terms, unsupported
-from zkp_nb.frontends.sql.tables import joined
+from zkp_nb.frontends.sql.tables import joined, one_row
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator
@@ -42,16 +54,19 @@ class Select:
             "windows",
             "qualify",
         )
-        if not node.args.get("from_"):
-            raise unsupported("SELECT without FROM")
         if node.args.get("distinct"):
             expect(node.args["distinct"], exp.Distinct, "on")
         windows = {folded(identifier(each.this)): each for each in node.args.get("windows") or ()}
         if len(windows) < len(node.args.get("windows") or ()):
             raise unsupported("two windows of the same name")
         aliases = frozenset(folded(each.alias) for each in node.expressions if type(each) is exp.Alias)
-        first = expect(node.args["from_"], exp.From, "this").this
-        self._plan, scope = joined(translator, first, node.args.get("joins") or (), context)
+        if node.args.get("from_"):
+            first = expect(node.args["from_"], exp.From, "this").this
+            self._plan, scope = joined(translator, first, node.args.get("joins") or (), context)
+        elif node.args.get("joins"):
+            raise unsupported("JOIN without FROM")
+        else:
+            self._plan, scope = one_row(translator, node), Scope()
         self._translator, self._node, self._scope = translator, node, replace(scope, aliases=aliases)
         self._binder = Binder(translator, context.inside(self._scope), windows)
         self._keys: dict[Expr, Expr] = {}
@@ -64,7 +79,8 @@ class Select:
         if not fields:
             raise unsupported("an empty SELECT list")
         where = self._conditions("where", exp.Where)
-        keys = binder.group_keys = self._group_keys(fields)
+        sets = self._grouping_sets(fields)
+        keys = binder.group_keys = [*dict.fromkeys(chain(*sets))]
         having = self._conditions("having", exp.Having)
         binder.group_keys = None
         qualify = self._conditions("qualify", exp.Qualify)
@@ -72,16 +88,24 @@ class Select:
         first_of = self._distinct_on(fields, order)
         self._check_placement(where, keys, having)
 
-        grouped = bool(keys or having or binder.measures)
+        grouped = bool(sets or having or binder.measures or binder.groupings)
         # Conditions on the enclosing query move into the join with it, where that gives the same rows.
-        movable = limit is None and not (binder.windows or qualify or first_of)
-        one_row = grouped and not keys
-        correlation = self._filter(where, lift=movable and use == ("scalar" if one_row else "exists"))
+        lift = (
+            limit is None
+            and len(sets) < 2
+            and not (binder.windows or binder.groupings or qualify or first_of)
+        )
+        is_single, distinct = grouped and not keys, bool(node.args.get("distinct")) and not first_of
+        if is_single:
+            lift &= use == "scalar" and not self._has_subquery([*having, *(field.expr for field in fields)])
+        else:
+            lift &= use == "exists" or (use == "scalar" and not distinct)
+        correlation = self._filter(where, lift=lift)
         if grouped:
-            correlation = self._aggregate(keys, fields, correlation)
+            correlation = self._aggregate(keys, sets, fields, correlation)
         kind = self._translator.names.kind
         fields = [replace(each, expr=self._grouped(each.expr), kind=kind(each.expr)) for each in fields]
-        if correlation and one_row:
+        if correlation and is_single:
             return self._correlated_aggregate(fields, having, correlation)
         self._filter(having, lift=False)
         self._windows(binder.windows)
@@ -91,10 +115,7 @@ class Select:
             self._filter([call("=", Column(name=first_of[1].name), ONE)], lift=False)
         order = [each.model_copy(update={"expr": self._grouped(each.expr)}) for each in order]
         self._join_scalars([*(each.expr for each in fields), *(each.expr for each in order)])
-        relation, distinct = (
-            Relation(self._plan, fields, correlation),
-            bool(node.args.get("distinct")) and not first_of,
-        )
+        relation = Relation(self._plan, fields, correlation)
         return finished(relation, order, limit, distinct=distinct, use=use, names=self._translator.names)
 
     def _distinct_on(
@@ -153,40 +174,43 @@ class Select:
             return []
         return [*map(self._binder.condition, terms(expect(node, kind, "this").this, exp.And))]
 
-    def _group_keys(self, fields: Sequence[Field]) -> list[Expr]:
+    def _grouping_sets(self, fields: Sequence[Field]) -> list[Keys]:
+        """The sets of keys of GROUP BY. A plain list is one set."""
         if not (group := self._node.args.get("group")):
             return []
-        binder = self._binder
-        if expect(group, exp.Group, "expressions", "all").args.get("all"):
-            measures = {each.name for each in binder.measures}
-            keys = [f.expr for f in fields if columns_of(f.expr) and not columns_of(f.expr) & measures]
-            if group.expressions or binder.scalars or not (keys or measures):
-                raise unsupported("this form of GROUP BY ALL")
-        elif not (keys := [key_of(each, fields, binder.bind) for each in group.expressions]):
-            raise unsupported("an empty GROUP BY")
-        return [*dict.fromkeys(keys)]
+        binder, clauses = self._binder, ("expressions", "grouping_sets", "cube", "rollup")
+        items = [item for clause in clauses for item in group.args.get(clause) or ()]
+        if not expect(group, exp.Group, *clauses, "all").args.get("all"):
+            if not items:
+                raise unsupported("an empty GROUP BY")
+            return grouping_sets(items, lambda item: key_of(item, fields, binder.bind))
+        measures = {each.name for each in binder.measures}
+        keys = [f.expr for f in fields if columns_of(f.expr) and not columns_of(f.expr) & measures]
+        if items or binder.scalars or not (keys or measures):
+            raise unsupported("this form of GROUP BY ALL")
+        return [tuple(keys)]
 
     def _check_placement(
         self, where: Sequence[Expr | Subquery], keys: Sequence[Expr], having: Sequence[Expr | Subquery]
     ) -> None:
         measures, windows = self._binder.measures, self._binder.windows
         early = columns_of(*map(_predicate, where), *keys, *(it for each in measures for it in each.exprs))
-        if early & {each.name for each in measures}:
+        if early & {*(each.name for each in measures), *self._binder.groupings.values()}:
             raise unsupported("an aggregate in WHERE, GROUP BY or another aggregate")
         early |= columns_of(*map(_predicate, having))
         if early & {each.name for _, each in windows}:
             raise unsupported("a window function outside the SELECT list, QUALIFY and ORDER BY")
 
     def _columns(self) -> set[str]:
-        return set(names_of(self._plan, self._translator.schemas))
+        return {*self._translator.names.columns(self._plan)}
+
+    def _has_subquery(self, terms: Sequence[Expr | Subquery]) -> bool:
+        read, columns = columns_of(*map(_predicate, terms)), self._translator.names.columns
+        is_scalar = any(read & columns(subquery.plan).keys() for subquery in self._binder.scalars)
+        return is_scalar or any(isinstance(term, Subquery) for term in terms)
 
     def _join_scalars(self, exprs: Iterable[Expr | None]) -> None:
-        """Joins the scalar subqueries that the expressions read."""
-        needed = columns_of(*exprs)
-        for each in [*self._binder.scalars]:
-            if needed.intersection(names_of(each.plan, self._translator.schemas)):
-                self._binder.scalars.remove(each)
-                self._plan = Join(how=each.how, left=self._plan, right=each.plan, on=self._grouped(each.on))
+        self._plan = self._binder.with_scalars(self._plan, exprs, self._grouped)
 
     def _filter(self, conditions: Sequence[Expr | Subquery], *, lift: bool) -> list[Expr]:
         """Applies conditions. With `lift`, returns those that read the enclosing query instead."""
@@ -194,12 +218,11 @@ class Select:
         rest = self._filter_known(rest)
         self._join_scalars(rest)
         rest = self._filter_known(rest)
+        if rest and not lift:
+            self._plan, rest = Filter(input=self._plan, predicate=all_of(rest)), []
         for each in conditions:
             if isinstance(each, Subquery):
-                self._join_scalars([on := self._grouped(each.on)])
-                self._plan = Join(how=each.how, left=self._plan, right=each.plan, on=on)
-        if rest and not lift:
-            raise unsupported("this form of correlated subquery or lateral join")
+                self._plan = self._binder.joined(self._plan, each, self._grouped)
         return rest
 
     def _filter_known(self, conditions: Sequence[Expr]) -> list[Expr]:
@@ -209,28 +232,31 @@ class Select:
         return [each for each in conditions if each not in known]
 
     def _aggregate(
-        self, keys: Sequence[Expr], fields: Sequence[Field], correlation: Sequence[Expr]
+        self, keys: Sequence[Expr], sets: Sequence[Keys], fields: Sequence[Field], correlation: Sequence[Expr]
     ) -> list[Expr]:
         names, measures = self._translator.names, tuple(self._binder.measures)
         self._join_scalars([*keys, *(it for each in measures for it in each.exprs)])
-        aliases = {each.expr: each.name for each in fields}
-        named = [
-            Named(
-                name=key.name if isinstance(key, Column) else names.fresh(aliases.get(key) or "key"), expr=key
-            )
-            for key in keys
-        ]
-        self._ungrouped = self._columns()
-        further, on = correlation_keys(correlation, self._ungrouped, names)
+        self._ungrouped, aliases = self._columns(), {each.expr: each.name for each in fields}
+
+        def name_of(key: Expr) -> str:
+            is_own = isinstance(key, Column) and key.name in self._ungrouped
+            return key.name if isinstance(key, Column) and is_own else names.fresh(aliases.get(key) or "key")
+
+        named = [Named(name=name_of(key), expr=key) for key in keys]
+        rows, further, on = grouped_by_correlation(self._plan, correlation, names)
         self._keys = {each.expr: Column(name=each.name) for each in named if columns_of(each.expr)}
-        self._plan = Aggregate(input=self._plan, keys=(*named, *further), measures=measures)
-        if not (named or further or measures):
-            raise unsupported("HAVING without GROUP BY or an aggregate")
+        if not measures and (not keys or () in sets):
+            measures = (Measure(name=names.fresh("count", "int"), function="count"),)
+        self._plan = whole = Aggregate(input=rows, keys=(*named, *further), measures=measures)
+        if len(sets) > 1 and not all(columns_of(key) & self._ungrouped for key in keys):
+            raise unsupported("a constant in ROLLUP, CUBE or GROUPING SETS")
+        if len(sets) > 1 or self._binder.groupings:
+            self._plan = of_sets(whole, sets, self._binder.groupings)
         return on
 
     def _grouped(self, expr: Expr) -> Expr:
         """The expression in terms of the group keys, once rows are grouped."""
-        result = _replaced(expr, self._keys)
+        result = replaced(expr, self._keys)
         if loose := (columns_of(result) & self._ungrouped) - columns_of(*self._keys.values()):
             raise Unsupported(
                 f"The query reads a column {min(loose)!r} that is neither grouped nor aggregated."
@@ -241,14 +267,12 @@ class Select:
         self, fields: Sequence[Field], having: Sequence[Expr | Subquery], correlation: Sequence[Expr]
     ) -> Relation:
         """An outer row without a group gets nulls from the left join, but its counts must be 0."""
-        if self._binder.scalars or any(isinstance(each, Subquery) for each in having):
-            raise unsupported("a subquery in the SELECT list or HAVING of a correlated aggregate")
-        counts = [Column(name=each.name) for each in self._binder.measures if each.function == "count"]
-        zeros: dict[Expr, Expr] = {each: call("coalesce", each, ZERO) for each in counts}
+        zeros = {Column(name=measure.name): or_zero(measure) for measure in self._binder.measures}
         if having:
             test = self._grouped(all_of(map(_predicate, having)))
             fields = [replace(each, expr=call("case", test, each.expr, NULL)) for each in fields]
-        return Relation(self._plan, [replace(f, expr=_replaced(f.expr, zeros)) for f in fields], correlation)
+        fields = [replace(field, expr=replaced(field.expr, zeros)) for field in fields]
+        return Relation(self._plan, fields, correlation, is_single=True)
 
     def _windows(self, windows: Sequence[tuple[tuple[Expr, ...], Measure]]) -> None:
         """One operator for each partition, and further ones for measures that read those before them."""
@@ -269,9 +293,3 @@ class Select:
 
 def _predicate(condition: Expr | Subquery) -> Expr:
     return condition.on if isinstance(condition, Subquery) else condition
-
-
-def _replaced(expr: Expr, replacements: Mapping[Expr, Expr]) -> Expr:
-    if not replacements or expr in replacements or not isinstance(expr, Call):
-        return replacements.get(expr, expr)
-    return call(expr.function, *(_replaced(each, replacements) for each in expr.args))

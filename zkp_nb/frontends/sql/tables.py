@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, Literal
+from typing import TYPE_CHECKING, Final
 
 from sqlglot import exp
 
@@ -19,16 +19,17 @@ from zkp_nb.formats.plan.expressions import (
     columns_of,
     conjuncts,
 )
-from zkp_nb.formats.plan.operators import Join, Named, Plan, Project, Scan, names_of
+from zkp_nb.formats.plan.operators import Aggregate, Filter, Measure, Named, Plan, Project, Scan, Union
 from zkp_nb.frontends.building import asof_join
 from zkp_nb.frontends.sql.binding import Binder
+from zkp_nb.frontends.sql.correlation import How, Subquery
 from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Scope, find
-from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, unsupported
+from zkp_nb.frontends.sql.syntax import Syntax, cte_of, expect, folded, identifier, only, unsupported
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator
 
-_JOINS: Final[dict[str, Literal["inner", "left", "right", "full", "semi", "anti"]]] = {
+_JOINS: Final[dict[str, How]] = {
     "": "inner",
     "INNER": "inner",
     "CROSS": "inner",
@@ -53,8 +54,39 @@ def joined(
         plan, scope = _join(translator, plan, scope, join, context)
     for start, end in zip(commas, [*commas[1:], len(joins)], strict=False):
         right, columns = joined(translator, joins[start].this, joins[start + 1 : end], context.inside(scope))
-        plan, scope = Join(how="inner", left=plan, right=right), scope.beside(columns)
+        plan, scope = Subquery("inner", right).joined(plan, translator.names), scope.beside(columns)
     return plan, scope
+
+
+def one_row(translator: Translator, node: Syntax) -> Plan:
+    """A single row for a part of a query that has no table. A plan has none without a table, so it counts one."""
+    tables = (table for table in node.root().find_all(exp.Table, bfs=False) if cte_of(table) is None)
+    if (table := next(tables, None)) is None:
+        raise Unsupported("The query reads no table, so there is nothing to prove.")
+    count = Measure(name=translator.names.fresh("rows", "int"), function="count")
+    return Aggregate(input=Scan(table=_table_name(translator, identifier(table.this))), measures=(count,))
+
+
+def values(translator: Translator, node: Syntax, context: Context) -> Relation:
+    """The rows of VALUES."""
+    names, source, rows = translator.names, one_row(translator, node), list[Relation]()
+    for row in node.expressions:
+        binder = Binder(translator, context.inside(Scope()))
+        cells = [*map(binder.bind, expect(row, exp.Tuple, "expressions").expressions)]
+        fields = [Field(f"col{at}", cell) for at, cell in enumerate(cells)]
+        rows.append(Relation(_with_scalars(binder, source, cells), fields).projected(names))
+        if not cells or len(cells) != len(rows[0].fields):
+            raise unsupported("VALUES with rows of different lengths")
+        for first, field in zip(rows[0].fields, rows[-1].fields, strict=True):
+            names.merge(first.expr, field.expr)
+    plan = Union(inputs=tuple(row.plan for row in rows)) if len(rows) > 1 else rows[0].plan
+    return Relation(plan, [Field(field.name, field.expr) for field in rows[0].fields])
+
+
+def _with_scalars(binder: Binder, plan: Plan, exprs: Sequence[Expr]) -> Plan:
+    if binder.measures or binder.windows or binder.groupings:
+        raise unsupported("an aggregate or window function in ON or VALUES")
+    return binder.with_scalars(plan, exprs, lambda expr: expr)
 
 
 def _is_comma(join: Syntax) -> bool:
@@ -82,8 +114,8 @@ def _join(
     if on:
         binder = Binder(translator, context.inside(scope))
         condition = binder.bind(on)
-        if binder.scalars or binder.measures or binder.windows:
-            raise unsupported("a subquery or aggregate in ON")
+        if (extended := _with_scalars(binder, other, [condition])) is not other:
+            other, condition = Filter(input=extended, predicate=condition), TRUE
     elif shared:
         tests, visible = [], scope.visible
         for name in shared:
@@ -98,11 +130,12 @@ def _join(
         condition, scope = all_of(tests), replace(scope, visible=visible)
     if join.method == "ASOF":
         return _asof(translator, plan, other, how, condition), scope
-    return Join(how=how, left=plan, right=other, on=condition), left if how in ("semi", "anti") else scope
+    plan = Subquery(how, other, condition).joined(plan, translator.names)
+    return plan, left if how in ("semi", "anti") else scope
 
 
 def _asof(translator: Translator, left: Plan, right: Plan, how: str, condition: Expr) -> Plan:
-    ours, theirs = (names_of(each, translator.schemas) for each in (left, right))
+    ours, theirs = ([*translator.names.columns(side)] for side in (left, right))
     keys, times = [], []
     for term in conjuncts(condition):
         if not (isinstance(term, Call) and term.function in ("=", "<", "<=", ">", ">=")):
@@ -130,7 +163,12 @@ def _table(translator: Translator, node: Syntax, context: Context) -> tuple[Plan
         alone.set("joins", None)
         return joined(translator, alone, joins, context)
     name = None
-    if type(node) is exp.Subquery:
+    if type(node) is exp.Lateral and type(node.this) is exp.Subquery:  # The keyword is optional.
+        relation = translator.query(expect(node, exp.Lateral, "this", "alias").this, context, "table")
+        relation = relation.projected(translator.names)
+    elif type(node) is exp.Values:
+        relation = values(translator, expect(node, exp.Values, "expressions", "alias"), context)
+    elif type(node) is exp.Subquery:
         only(node, "this", "alias")
         if not node.args.get("alias") and (type(node.this) is exp.Table or node.this.args.get("alias")):
             return _table(translator, node.this, context)
@@ -166,14 +204,18 @@ def _cte(translator: Translator, name: str, context: Context) -> Relation:
     return Relation(relation.plan, _aliased(node.args["alias"], relation.fields)[1])
 
 
-def _scan(translator: Translator, name: str) -> Relation:
+def _table_name(translator: Translator, name: str) -> str:
     tables = [each for each in translator.schemas if folded(each) == folded(name)]
     if len(tables) != 1:
         raise Unsupported(
             f"The query reads a table {name!r} that is {'ambiguous' if tables else 'not known'}."
         )
-    scan, columns = Scan(table=tables[0]), translator.schemas[tables[0]]
-    kinds = translator.kinds.get(tables[0], {})
+    return tables[0]
+
+
+def _scan(translator: Translator, name: str) -> Relation:
+    table = _table_name(translator, name)
+    scan, columns, kinds = Scan(table=table), translator.schemas[table], translator.kinds.get(table, {})
     names = {column: translator.names.fresh(column, kinds.get(column, "")) for column in columns}
     fields = [Field(old, Column(name=new)) for old, new in names.items()]
     if all(old == new for old, new in names.items()):

@@ -8,8 +8,28 @@ from typing import Any, cast
 
 from zkp_nb.circuits.operations.building import unused
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, Node, call, columns_of, walk
-from zkp_nb.formats.plan.operators import Named, Plan, Schemas, expressions_of, inputs_of, names_of
+from zkp_nb.formats.plan.expressions import (
+    NULL,
+    Call,
+    Column,
+    Expr,
+    Literal,
+    Node,
+    call,
+    columns_of,
+    replaced,
+    walk,
+)
+from zkp_nb.formats.plan.operators import (
+    Named,
+    Plan,
+    Schemas,
+    expressions_of,
+    inputs_of,
+    names_of,
+    with_expressions,
+    with_inputs,
+)
 
 
 def pruned(plan: Plan, needed: Collection[str], schemas: Schemas) -> Plan:
@@ -42,7 +62,7 @@ def pruned(plan: Plan, needed: Collection[str], schemas: Schemas) -> Plan:
     wanted = columns_of(*expressions_of(plan)).union(
         () if isinstance(plan, (op.Project, op.Aggregate)) else needed
     )
-    return _with_inputs(plan, [pruned(each, wanted, schemas) for each in inputs_of(plan)])
+    return with_inputs(plan, [pruned(each, wanted, schemas) for each in inputs_of(plan)])
 
 
 def with_constants_from(plan: Plan, table: str, columns: Mapping[Literal, str], schemas: Schemas) -> Plan:
@@ -50,11 +70,11 @@ def with_constants_from(plan: Plan, table: str, columns: Mapping[Literal, str], 
     names = names_of(plan, schemas)
     inputs = [with_constants_from(each, table, columns, schemas) for each in inputs_of(plan)]
     if not any(part in columns for expr in expressions_of(plan) for part in walk(expr)):
-        return _with_inputs(plan, inputs)
+        return with_inputs(plan, inputs)
     join = partial(_joined, table=table)
     inputs[0] = _before_sort(inputs[0], join) if isinstance(plan, op.Project) else join(inputs[0])
     read = {literal: Column(name=name) for literal, name in columns.items()}
-    return _only(_with_inputs(_with_expressions(plan, partial(_replaced, new=read)), inputs), names, schemas)
+    return _only(with_inputs(with_expressions(plan, partial(replaced, new=read)), inputs), names, schemas)
 
 
 def with_ranked_flags(plan: Plan, private: Collection[Literal], schemas: Schemas) -> Plan:
@@ -85,7 +105,7 @@ def with_ranked_flags(plan: Plan, private: Collection[Literal], schemas: Schemas
     if not ranks:
         return plan
     rows = _before_sort(plan.input, lambda rows: op.Window(input=rows, measures=tuple(ranks)))
-    return _with_inputs(_with_expressions(plan, partial(_replaced, new=tests)), [rows])
+    return with_inputs(with_expressions(plan, partial(replaced, new=tests)), [rows])
 
 
 def column_names(plan: Plan) -> Iterator[str]:
@@ -117,19 +137,13 @@ def _joined(rows: Plan, table: str) -> Plan:
 
 def _before_sort(rows: Plan, extend: Callable[[Plan], Plan]) -> Plan:
     """Adds columns to the rows. Only a final sort proves their order, so it stays last."""
-    return _with_inputs(rows, [extend(rows.input)]) if isinstance(rows, op.Sort) else extend(rows)
-
-
-def _replaced(expr: Expr, new: Mapping[Any, Expr]) -> Expr:
-    if expr in new or not isinstance(expr, Call):
-        return new.get(expr, expr)
-    return Call(function=expr.function, args=tuple(_replaced(arg, new) for arg in expr.args))
+    return with_inputs(rows, [extend(rows.input)]) if isinstance(rows, op.Sort) else extend(rows)
 
 
 def with_sorted_lists(plan: Plan, is_written: Callable[[str], bool]) -> Plan:
     """The plan with `sorted_lists` applied to each expression."""
     inputs = [with_sorted_lists(source, is_written) for source in inputs_of(plan)]
-    return _with_inputs(_with_expressions(plan, lambda expr: sorted_lists(expr, is_written)), inputs)
+    return with_inputs(with_expressions(plan, lambda expr: sorted_lists(expr, is_written)), inputs)
 
 
 def sorted_lists(expr: Expr, is_written: Callable[[str], bool]) -> Expr:
@@ -151,26 +165,3 @@ def _only(plan: Plan, names: Iterable[str], schemas: Schemas) -> Plan:
     if names_of(plan, schemas) == names:
         return plan
     return op.Project(input=plan, columns=tuple(Named(name=name, expr=Column(name=name)) for name in names))
-
-
-def _with_inputs(plan: Plan, inputs: list[Plan]) -> Plan:
-    match plan:
-        case op.Scan():
-            return plan
-        case op.Join():
-            return plan.model_copy(update={"left": inputs[0], "right": inputs[1]})
-        case op.Union():
-            return op.Union(inputs=tuple(inputs))
-    return plan.model_copy(update={"input": inputs[0]})
-
-
-def _with_expressions(node: Any, change: Callable[[Expr], Expr]) -> Any:
-    """One operator, or a part of one, with each of its expressions changed."""
-    if isinstance(node, (Column, Literal, Call)):
-        return change(node)
-    if isinstance(node, tuple):
-        return tuple(_with_expressions(each, change) for each in node)
-    if not isinstance(node, Node):
-        return node
-    own = {name: value for name, value in node if name not in ("input", "inputs", "left", "right")}
-    return node.model_copy(update={name: _with_expressions(value, change) for name, value in own.items()})
