@@ -77,10 +77,8 @@ def test_a_displayed_result_that_cannot_be_proven_is_not_logged(tracked):
 
 
 def test_a_displayed_result_that_depends_on_an_unproven_order_is_not_logged(tracked):
-    assert [*tracked("raw = pd.read_csv('a.csv')", "some = raw[raw.n > 3]", "some.head(2)")] == [
-        "raw",
-        "some",
-    ]
+    shuffled = "some = raw.sample(frac=1, random_state=__import__('numpy').random.default_rng(1))"
+    assert [*tracked("raw = pd.read_csv('a.csv')", shuffled, "some.head(2)")] == ["raw", "some"]
     assert "row order" in repr(current().status())
 
 

@@ -9,8 +9,9 @@ Everything here reads statements that were verified.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from typing import Any
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from typing import Any, TypeVar
 
 from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.statement import Records, Statement, parse
@@ -20,6 +21,7 @@ from zkp_nb.circuits.wording import listed, name_of, names_of, quoted
 from zkp_nb.formats.records import ProofEntry
 
 Document = Mapping[str, Any]
+T = TypeVar("T")
 
 
 def parts_of(document: Document) -> Sequence[Document]:
@@ -42,6 +44,32 @@ def opens_rows(freedoms: Iterable[Freedom]) -> bool:
 def picks_rows(freedoms: Iterable[Freedom]) -> bool:
     """Whether nothing says which rows a step has. Any other weak derivation, such as a split, says more."""
     return any(freedom.cause is Cause.ROWS for freedom in freedoms)
+
+
+def ordering_first(
+    steps: Iterable[T], statement_of: Callable[[T], Statement | None], records: Records
+) -> list[T]:
+    """The steps, with one that proves a row order moved before the first step that has the same tables.
+
+    Such a step may be logged long after a cheaper statement that left the order open. It takes that one's place, so
+    lineage and bounds follow from the step that determines the order. It may also read a row of constants.
+    """
+
+    def proves_order(step: T) -> bool:
+        statement = statement_of(step)
+        return statement is not None and statement.order_sources(records) is not None
+
+    places, placed = dict[object, int](), defaultdict[int, list[T]](list)
+    for place, step in enumerate(steps):
+        statement, first = statement_of(step), place
+        if statement is not None and statement.made:
+            inputs = frozenset(table for table in statement.inputs if records[table].n_rows != 1)
+            first = places.setdefault((statement.made, inputs), place)
+        if first < place and proves_order(step) and not proves_order(placed[first][0]):
+            placed[first].insert(0, step)
+        else:
+            placed[place].append(step)
+    return [step for group in placed.values() for step in group]
 
 
 class Chain:
@@ -182,6 +210,7 @@ def _followed(
 ) -> tuple[Chain, list[tuple[Freedom, ...]]]:
     proofs = [entry for entry in entries if isinstance(entry, ProofEntry)]
     parts = [(part, entry.unordered) for entry in proofs for part in parse(entry.statement).parts]
+    parts = ordering_first(parts, lambda pair: pair[0], records)
     chain = Chain((part for part, _ in parts), records, names)
     return chain, [chain.add(part, declared) for part, declared in parts if part.outputs]
 

@@ -10,7 +10,6 @@ from functools import partial
 from itertools import count
 from typing import Any, Final
 
-from zkp_nb.circuits.exactness import unordered
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook import session
@@ -179,15 +178,12 @@ class Worker:
 
     def _derive_exactly(self, job: Job, project: Project, name: str) -> Receipt | None:
         """Proves an optional job if that can be done exactly, and otherwise fails it."""
-        files = [each.receipt.file for each in [*self._versions.values()] if each.receipt]
-        records = {name: record for each in files for name, record in each.records().items()}
-        open_ = unordered((entry for each in files for entry in each.entries), records)
         workspace, derivation, parents = project.workspace, _derivation(job), committed(job.version.parents)
         workspace.tables.make_room()
         with workspace.tables.step():
             # One step for both, so that the plan is read and evaluated once.
             step = Step(workspace, job.frame, name, parents, (), (), job.written, self._progress)
-            if why := step.why_inexact(derivation, open_):
+            if why := step.why_inexact(derivation):
                 self._fail(job, why)
                 return None
             return step.derived(derivation, partial(project.parentage.chosen, job.variable), job.version.code)

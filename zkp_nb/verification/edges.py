@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, Literal
 
-from zkp_nb.circuits.exactness import Chain, opens_rows, picks_rows, weakness_of
+from zkp_nb.circuits.exactness import Chain, opens_rows, ordering_first, picks_rows, weakness_of
 from zkp_nb.circuits.expressions.range_analysis import TableBounds, follow, typed
 from zkp_nb.circuits.freedom import Freedom
 from zkp_nb.circuits.models.roles import Model, models_in
@@ -209,7 +209,9 @@ class _Ordering:
         self._known: dict[str, TableBounds | None] = {}
         self._origins: dict[str, ProvenanceEdge] = {}
         self._changes: list[ProvenanceEdge] = []
-        waiting = [each for each in said if each.outputs]
+        waiting = ordering_first(
+            (edge for edge in said if edge.outputs), lambda edge: edge.statement, records
+        )
         made = {each for change in waiting for each in change.outputs}
         self._begin([each for each in records if each not in made] if begin is None else begin)
         size = -1

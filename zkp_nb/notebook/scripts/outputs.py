@@ -7,10 +7,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from zkp_nb.circuits.exactness import unproven_columns
+from zkp_nb.circuits.exactness import ordering_first, unproven_columns
+from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.receipt import SUFFIX
-from zkp_nb.formats.records import AssertedEntry
+from zkp_nb.formats.records import AssertedEntry, ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.versions import State, Version
 from zkp_nb.receipt import Dataset, Receipt
@@ -123,12 +124,17 @@ def _origin(table: str, tracked: Receipt | None) -> Receipt | None:
     """
     if tracked is not None and tracked.status == "committed":
         return None
-    if tracked is not None and tracked.exact and table in made_by(tracked.file.entry):
-        return tracked
     project = session.project()
-    logged = (project.receipt(each.index) for each in project.ledger.find(table, ("outputs",)))
-    known = (each for each in (tracked, *logged) if each and table in made_by(each.file.entry))
+    indices = (each.index for each in project.ledger.find(table, ("outputs",)))
+    logged = (project.receipt(index) for index in indices if tracked is None or index != tracked.index)
+    known = [each for each in (tracked, *logged) if each and table in made_by(each.file.entry)]
+    records = {name: record for receipt in known for name, record in receipt.file.records().items()}
+    known = ordering_first(known, _statement, records)
     return min(known, key=lambda each: (not each.exact, each.status != "proven"), default=None)
+
+
+def _statement(receipt: Receipt) -> Statement | None:
+    return parse(entry.statement) if isinstance(entry := receipt.file.entry, ProofEntry) else None
 
 
 def _save(steps: list[Receipt], place: Path) -> tuple[Path, ...]:

@@ -11,7 +11,7 @@ from functools import cached_property
 from graphlib import CycleError, TopologicalSorter
 from typing import TYPE_CHECKING, Final, Literal
 
-from zkp_nb.circuits.exactness import Chain, opens_rows, picks_rows, weakness_of
+from zkp_nb.circuits.exactness import Chain, opens_rows, ordering_first, picks_rows, weakness_of
 from zkp_nb.circuits.lineage import Step, broken
 from zkp_nb.circuits.models.roles import NOUNS, models_in, only_models
 from zkp_nb.circuits.statement import Statement, parse
@@ -222,7 +222,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
     ranks: dict[str, tuple[int, bool]] = {}
     proven = {number: parse(entry.statement) for number, entry, _ in entries if isinstance(entry, ProofEntry)}
     chain = Chain((part for each in proven.values() for part in each.parts), records, names)
-    for number, entry, said in entries:
+    for number, entry, said in ordering_first(entries, lambda logged: proven.get(logged[0]), records):
         named = entry.named()
         state: State = "asserted"
         weak: list[str] = []

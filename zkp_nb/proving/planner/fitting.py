@@ -9,7 +9,7 @@ from functools import cached_property
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.formats.plan.expressions import Expr, Literal, walk
 from zkp_nb.formats.plan.operators import Plan, expressions_of, names_of, operators_of
-from zkp_nb.formats.plan.positions import position_dependence
+from zkp_nb.formats.plan.positions import position_dependence, top_sort
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.statements.plans.statement import evaluation_of, state_plan
 from zkp_nb.table import Table
@@ -38,6 +38,11 @@ class Planned:
         """The names of all its columns and tables."""
         schemas = {name: each.table.names for name, each in self.tables.items()}
         return {*schemas, *(name for each in operators_of(self.plan) for name in names_of(each, schemas))}
+
+    @property
+    def is_sorted(self) -> bool:
+        """Whether it states an order of its rows."""
+        return top_sort(self.plan) is not None
 
     def reads_order_of(self) -> set[str]:
         """Ids of the tables on whose row order its rows or values depend."""

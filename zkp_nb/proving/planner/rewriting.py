@@ -30,6 +30,7 @@ from zkp_nb.formats.plan.operators import (
     with_expressions,
     with_inputs,
 )
+from zkp_nb.formats.plan.positions import top_sort
 
 
 def pruned(plan: Plan, needed: Collection[str], schemas: Schemas) -> Plan:
@@ -68,13 +69,16 @@ def pruned(plan: Plan, needed: Collection[str], schemas: Schemas) -> Plan:
 def with_constants_from(plan: Plan, table: str, columns: Mapping[Literal, str], schemas: Schemas) -> Plan:
     """The plan with some literals read from the columns of a table of one row."""
     names = names_of(plan, schemas)
-    inputs = [with_constants_from(each, table, columns, schemas) for each in inputs_of(plan)]
-    if not any(part in columns for expr in expressions_of(plan) for part in walk(expr)):
-        return with_inputs(plan, inputs)
-    join = partial(_joined, table=table)
-    inputs[0] = _before_sort(inputs[0], join) if isinstance(plan, op.Project) else join(inputs[0])
+    # Only a final sort proves an order, so nothing may come between it and the projection above it.
+    sort = top_sort(plan) if isinstance(plan, op.Project) else None
+    operators = [sort, plan] if sort else [plan]
+    inputs = [with_constants_from(each, table, columns, schemas) for each in inputs_of(operators[0])]
+    if any(part in columns for it in operators for expr in expressions_of(it) for part in walk(expr)):
+        inputs[0] = op.Join(how="inner", left=inputs[0], right=op.Scan(table=table))
     read = {literal: Column(name=name) for literal, name in columns.items()}
-    return _only(with_inputs(with_expressions(plan, partial(replaced, new=read)), inputs), names, schemas)
+    for operator in operators:
+        inputs = [with_inputs(with_expressions(operator, partial(replaced, new=read)), inputs)]
+    return _only(inputs[0], names, schemas)
 
 
 def with_ranked_flags(plan: Plan, private: Collection[Literal], schemas: Schemas) -> Plan:
@@ -129,10 +133,6 @@ def with_names(node: Any, names: Mapping[str, str]) -> Any:
         for field, value in node
     }
     return node.model_copy(update=fields)
-
-
-def _joined(rows: Plan, table: str) -> Plan:
-    return op.Join(how="inner", left=rows, right=op.Scan(table=table))
 
 
 def _before_sort(rows: Plan, extend: Callable[[Plan], Plan]) -> Plan:

@@ -175,6 +175,29 @@ class FromHints:
         return [Reading(result, self.computed) for result in results]
 
 
+@dataclass(frozen=True)
+class Deferred:
+    """The readings of a step that was proven without its row order, kept for when a later step reads that.
+
+    It holds no frame and no variable of the session.
+
+    Attributes:
+        tables: the dataset id of each table that they scan.
+        columns: the names that the frame has.
+    """
+
+    kept: Sequence[Reading]
+    tables: Mapping[str, str]
+    written: Written
+    columns: Sequence[str]
+
+    def readings(self, inputs: Inputs) -> Sequence[Reading]:
+        """See `Derivation`."""
+        for name, dataset_id in self.tables.items():
+            inputs.committed(dataset_id, name)
+        return self.kept
+
+
 class Planning:
     """The search for a plan of one step.
 
@@ -219,6 +242,18 @@ class Planning:
     def is_composite(self) -> bool:
         """Whether each reading has more operations than the search can find."""
         return all(is_composite(reading.result) for reading in self.readings)
+
+    def deferred(self, columns: Sequence[str]) -> Deferred | None:
+        """What is needed to prove the row order later; None if the code defines none."""
+        kept, scanned = list[Reading](), set[str]()
+        for reading in self.readings:
+            if isinstance(result := reading.result, Result) and result.order:
+                kept.append(
+                    Reading(result, reading.computed, reading.codes, reading.places, reading.disclosed)
+                )
+                scanned.update(tables_of(result.plan))
+        ids = {name: self._inputs.tables[name].dataset_id for name in scanned}
+        return Deferred(kept, ids, replace(self._written, frames=()), columns) if kept else None
 
     def prefers_operator(self, *, hinted: bool) -> bool:
         """Whether the search goes before the plan: for a hint, or by the cost rule."""

@@ -1,7 +1,8 @@
-"""Finds out from the log whether a step reads a row order that is not proven, so that its receipt can say so."""
+"""Finds out from the log which row orders a step reads that are not proven, to prove them or to say so."""
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.exactness import unordered
@@ -17,10 +18,21 @@ def unordered_inputs(
     ledger: Ledger | RemoteLedger, statement: Statement, records: Records
 ) -> tuple[str, ...]:
     """The inputs whose row order the statement reads, and the logged steps leave open."""
+    read = orders_read(statement, records)
+    found = open_orders(ledger, read, records)
+    return tuple(table for table in read if table in found)
+
+
+def orders_read(statement: Statement, records: Records) -> list[str]:
+    """The inputs on whose row order the results of a statement depend."""
     reading = [part for part in statement.parts if part.outputs]
-    read = dict.fromkeys(table for part in reading for table in part.order_read(records))
+    return [*dict.fromkeys(table for part in reading for table in part.order_read(records))]
+
+
+def open_orders(ledger: Ledger | RemoteLedger, tables: Collection[str], records: Records) -> set[str]:
+    """Of some tables and those that they take their row order from, the ones whose order the log leaves open."""
     known, entries = dict(records), dict[int, ProofEntry]()
-    waiting, seen = [*read], {*read}
+    waiting, seen = [*tables], {*tables}
     while waiting:
         table = waiting.pop()
         for logged in ledger.find(table):
@@ -40,5 +52,4 @@ def unordered_inputs(
             parents = {it for part in parts if part.outputs for it in part.order_sources(known) or ()}
             waiting += parents - seen
             seen |= parents
-    found = unordered((entries[index] for index in sorted(entries)), known)
-    return tuple(table for table in read if table in found)
+    return unordered((entries[index] for index in sorted(entries)), known) & seen

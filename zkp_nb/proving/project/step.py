@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
 from itertools import chain
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from zkp_nb.circuits.exactness import Chain
-from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.errors import EntryTooLarge, OutOfMemory, ReceiptError, StatementError, TableError
 from zkp_nb.formats.records import MAX_LEAF_BYTES, AssertedEntry, ProofEntry
 from zkp_nb.progress import Progress
@@ -22,6 +23,7 @@ from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.inference.chance import NO_STATEMENT
 from zkp_nb.proving.inference.empty import check_provable
 from zkp_nb.proving.project.partitions.routing import file_name
+from zkp_nb.proving.project.row_order import open_orders, orders_read
 from zkp_nb.proving.statements.columns.flags import one_hot_claims
 from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.statements.sentences import stated
@@ -29,6 +31,7 @@ from zkp_nb.receipt import Receipt
 from zkp_nb.table.frames import at_hand
 
 if TYPE_CHECKING:
+    from zkp_nb.proving.planner.search import Fit
     from zkp_nb.proving.project.derivations import Derivation, Planning
     from zkp_nb.proving.project.workspace import Workspace
 
@@ -87,6 +90,8 @@ class Step:
         self._gate.clear_claims(statements)
         parts = [part for statement in statements for part in statement.parts]
         steps = [part for part in parts if any(map(self._is_intermediate, part.outputs))]
+        for part in parts:
+            self._prove_orders(orders_read(part, self._records(part)))
         receipt = self._recorder.prove_all(
             [*steps, conjunction([part for part in parts if part not in steps])], self._progress
         )
@@ -126,7 +131,7 @@ class Step:
             statement = search().statement
             # A join that also drops columns is two operations, and their plan proves the row order too.
             if statement and self._is_exact(statement) and not getattr(statement.claimed, "reduced", False):
-                return self._recorder.prove(statement, self._progress)
+                return self._prove_instead_of(code, statement, subject)
 
         # 2. The plan of the code.
         if code and (receipt := self._proven_by(code, subject)):
@@ -152,7 +157,8 @@ class Step:
         if found.statement and not (why and self._may_be_chance(found.statement, subject, origins)):
             if why and not self._is_exact(found.statement):
                 self._gate.explain(found.statement, f"No exact statement was found. {why}")
-            return self._recorder.prove(found.statement, self._progress)
+            has_plan = code and code.needs_constants and self._is_exact(found.statement)
+            return self._prove_instead_of(code if has_plan else None, found.statement, subject)
 
         # 4. What is left of the code's plan. It comes last, as its hidden constants are a further source.
         if code and (receipt := self._proven_by(code, subject, hide_constants=True, partial=True)):
@@ -161,8 +167,40 @@ class Step:
             found.why = code.why if found.why.startswith(NO_STATEMENT) else f"{code.why} {found.why}".strip()
         return found
 
+    def _prove(self, statement: Statement) -> Receipt:
+        self._prove_orders(orders_read(statement, self._records(statement)))
+        return self._recorder.prove(statement, self._progress)
+
+    def _prove_instead_of(self, code: Planning | None, statement: Statement, subject: BoundTable) -> Receipt:
+        """Proves a statement that the search found, and keeps the code's plan in case the row order is read."""
+        receipt = self._prove(statement)
+        if code and (deferred := code.deferred(self._content.table.names)):
+            self._workspace.deferred[subject.dataset_id] = deferred
+        return receipt
+
+    def _prove_orders(self, tables: Collection[str]) -> None:
+        """Proves the plans of the earlier steps that left the row order of these tables open."""
+        deferred = self._workspace.deferred
+        while tables and deferred:
+            unordered = open_orders(self._workspace.ledger, tables, {})
+            dataset_id = next((table for table in deferred if table in unordered), None)
+            if dataset_id is None or unordered.isdisjoint(tables):
+                return
+            step = deferred.pop(dataset_id)
+            if all(table in self._tables for table in (dataset_id, *step.tables.values())):
+                subject = self._workspace.subject(dataset_id, [*step.tables.values()], None)
+                planning = self._planning(step, subject, step.written)
+                # Without this proof the step that reads the order is still proven, though weak.
+                with suppress(EntryTooLarge, ReceiptError, OutOfMemory):
+                    fit = planning.fit(subject.table, subject.name, self._names(subject, step.columns))
+                    if fit and fit.planned.is_sorted:
+                        self._prove_fit(planning, fit, subject)
+
+    def _records(self, statement: Statement) -> Records:
+        return {name: self._tables[name].record for name in (*statement.inputs, *statement.outputs)}
+
     def _is_exact(self, statement: Statement) -> bool:
-        records = {name: self._tables[name].record for name in (*statement.inputs, *statement.outputs)}
+        records = self._records(statement)
         return not any(Chain((), records, {}).freedoms(part) for part in statement.parts if part.outputs)
 
     def _may_be_chance(self, statement: Statement, subject: BoundTable, origins: Sequence[str]) -> bool:
@@ -183,17 +221,15 @@ class Step:
             entry = self._gate.asserted(subject, origins, "", found, self._written, self._hints)
         return self._recorder.receipt(self._recorder.append(entry))
 
-    def why_inexact(self, derivation: Derivation | None, unordered: Collection[str]) -> str:
-        """Why no plan proves the frame exactly; "" if one does. Nothing is committed.
-
-        Args:
-            unordered: ids of tables whose row order is not proven.
-        """
+    def why_inexact(self, derivation: Derivation | None) -> str:
+        """Why no plan proves the frame exactly; "" if one does. It is not committed."""
         planning = self._code_planning(derivation)
         fit = planning and planning.fit(self._content.table)
         if not fit:
             return (planning and planning.why) or "Its code could not be followed."
-        depends = not fit.planned.reads_order_of().isdisjoint(unordered)
+        read = {table for table in fit.planned.reads_order_of() if table in self._tables}
+        self._prove_orders(read)
+        depends = not read.isdisjoint(open_orders(self._workspace.ledger, read, {}))
         return "It depends on a row order that is not proven." if depends else ""
 
     def _committed(self) -> tuple[BoundTable, Sequence[str]]:
@@ -252,7 +288,16 @@ class Step:
         self, planning: Planning, subject: BoundTable, *, hide_constants: bool = False, partial: bool = False
     ) -> Receipt | None:
         """The receipt of a plan that fits the table, if there is one. The options are as in `Planning.fit`."""
+        names = self._names(subject, self._content.table.names)
+        fit = planning.fit(subject.table, subject.name if hide_constants else "", names, partial=partial)
+        return self._prove_fit(planning, fit, subject) if fit else None
 
+    def _names(self, subject: BoundTable, columns: Sequence[str]) -> dict[str, str]:
+        """The committed name of each column of a frame."""
+        hidden = self._gate.naming_of(subject.dataset_id).hidden
+        return {name: hidden.get(name, name) for name in columns}
+
+    def _prove_fit(self, planning: Planning, fit: Fit, subject: BoundTable) -> Receipt | None:
         notes: list[str] = []
 
         def commit(frame: object, name: str) -> BoundTable:
@@ -265,15 +310,12 @@ class Step:
             notes.append(prove_training(self._workspace, planning, name, record, self._progress))
             return self._tables.bound(record.id)
 
-        hidden = self._gate.naming_of(subject.dataset_id).hidden
-        names = {name: hidden.get(name, name) for name in self._content.table.names}
-        fit = planning.fit(subject.table, subject.name if hide_constants else "", names, partial=partial)
-        statement = planning.statement(fit, subject, commit) if fit else None
+        statement = planning.statement(fit, subject, commit)
         if statement is None:
             return None
         for note in filter(None, notes):
             self._gate.explain(statement, note)
-        return self._recorder.prove(statement, self._progress)
+        return self._prove(statement)
 
     def _search(
         self, subject: BoundTable, code: Planning | None, chosen: Chosen, *, made_from: bool

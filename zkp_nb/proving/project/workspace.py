@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -28,6 +28,7 @@ from zkp_nb.table import ColumnType, Table
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
+    from zkp_nb.proving.project.derivations import Deferred
 
 
 @dataclass(eq=False)
@@ -37,6 +38,7 @@ class Workspace:
     Attributes:
         variable_of, written_of, parentage, published: as in `Project`.
         models: the claims so far that name a fitted model.
+        deferred: by dataset id, the plans that can prove a row order which a cheaper statement left open.
     """
 
     ledger: Ledger | RemoteLedger
@@ -49,6 +51,7 @@ class Workspace:
     published: set[str]
     streams: Streams
     models: Sequence[Claim] = ()
+    deferred: dict[str, Deferred] = field(default_factory=dict)
 
     def commit(
         self,
