@@ -71,7 +71,7 @@ def test_displayed_results_and_columns_are_proven(tracked, cell):
 
 
 def test_a_displayed_result_that_cannot_be_proven_is_not_logged(tracked):
-    assert [*tracked("raw = pd.read_csv('a.csv')", "raw.sample(3, random_state=1)", "raw")] == ["raw"]
+    assert [*tracked("raw = pd.read_csv('a.csv')", "raw.sample(3)", "raw")] == ["raw"]
     assert session.project().ledger.size == 1
     assert "not logged" in repr(current().status())
 
