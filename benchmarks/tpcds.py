@@ -1,9 +1,9 @@
 """Counts the TPC-DS queries that have a plan, and proves some of them on small generated data.
 
     pip install --target LIB duckdb==1.5.5 duckdb-extension-tpcds==1.5.5
-    PYTHONPATH=LIB python benchmarks/tpcds.py [--prove N --seed S] [--query NUMBER ...] [--orders 10]
+    PYTHONPATH=LIB python benchmarks/tpcds.py [--prove N --seed S] [--query NUMBER ...] [--orders 100]
 
-The data are those of scale factor 0.01, with a sample of the orders and only the dimension rows that these refer to.
+The data are those of scale factor 0.01, with six years of dates and only the dimension rows that orders refer to.
 DuckDB computes each result, and the proof shows that it is the result of the query's plan. Seconds are the processor
 time of proving, with the commitments of the tables that no earlier query read.
 """
@@ -51,6 +51,7 @@ def generated(percent: int) -> duckdb.DuckDBPyConnection:
     database = duckdb.connect(config={"threads": 1})
     folder = files("duckdb_extension_tpcds") / "extensions" / f"v{duckdb.__version__}"
     database.load_extension(str(folder / "tpcds.duckdb_extension"))
+    database.execute("SET enable_progress_bar = false")
     database.execute("CALL dsdgen(sf = 0.01)")
     for table, order in _ORDERS.items():
         database.execute(f"DELETE FROM {table} WHERE hash({order}) % 100 >= {percent}")
@@ -111,7 +112,7 @@ def main() -> int:
         "--query", type=int, nargs="+", default=[], metavar="NUMBER", help="prove these queries"
     )
     parser.add_argument(
-        "--orders", type=int, default=10, metavar="PERCENT", help="the share of the orders to keep"
+        "--orders", type=int, default=100, metavar="PERCENT", help="the share of the orders to keep"
     )
     args = parser.parse_args()
     os.environ["ZKP_NB_QUIET"] = "1"

@@ -172,6 +172,7 @@ select k, count(*), sum(w) from e group by rollup (k)
 select k, grouping(k), rank() over (partition by grouping(k) order by sum(a)) from t group by cube (k) order by grouping(k) desc, k
 select k, grouping(k) from t group by (k, a), ()
 select 1 from e group by ()
+select k, fsum(a) // 2, kahan_sum(a), sumKahan(b), favg(b) from t group by k
 select 1 from t having 1 < 2
 select k, (select count(*) from u where x = k), (select count(*) from u where x < t.k) from t group by rollup (k)
 select a, (select sum(n) from (select count(*) n from u where x = a group by rollup (y))) from t

@@ -43,7 +43,7 @@ from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.ties import numbered
 from zkp_nb.util.arrays import np
 
-MAX_JOINED: Final = 16
+MAX_JOINED: Final = 20
 """Tables in one inner join. Choosing their order takes cubic time."""
 
 

@@ -78,6 +78,10 @@ def _plain(function: str, over: Over, value: Expr) -> Expr:
     return over.aggregate(function, value)
 
 
+def _float(function: str, over: Over, value: Expr) -> Expr:
+    return over.names.typed(over.aggregate(function, value), "float64")
+
+
 def _quantile(over: Over, value: Expr, fraction: Expr = _HALF) -> Expr:
     if not (
         isinstance(fraction, Literal) and fraction.type == "number" and 0 <= Decimal(fraction.value) <= 1
@@ -188,7 +192,8 @@ _AGGREGATES: Final[dict[str, Callable[..., Expr]]] = {
     "count": lambda over, value=None: over.aggregate("count", value),
     "count_star": lambda over: over.aggregate("count"),
     **_each("count_if countif", partial(_plain, "sum")),
-    "mean": partial(_plain, "avg"),
+    **_each("fsum kahan_sum sumkahan", partial(_float, "sum")),
+    **_each("mean favg", partial(_plain, "avg")),
     "variance": partial(_plain, "var_samp"),
     "bool_and": partial(_plain, "min"),
     "bool_or": partial(_plain, "max"),
