@@ -31,6 +31,7 @@ MOVED: Final = {
     "cli.cases": "benchmark.cases",
     "table.athand": "table.column_cache",
     "notebook.held": "notebook.change_detection",
+    "notebook.sql.fallback": "notebook.sql.database",
     "notebook.scripts.writing_out": "notebook.scripts.cell_synthesis",
     "notebook.scripts.following": "notebook.scripts.tracer",
     "statements.partitions.predicates": "statements.operations.formulas",

@@ -12,7 +12,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import StatementError
-from zkp_nb.notebook.sql import fallback
+from zkp_nb.notebook.sql import database
 
 NARROW = pl.DataFrame({
     "g": ["a", "a", "b"],
@@ -32,8 +32,8 @@ POLARS_2 = pytest.mark.skipif(pl.__version__.startswith("1."), reason="polars 1 
 
 def assert_as_duckdb(query: str) -> None:
     wide = NARROW.with_columns(pl.col("i", "b", "u").cast(pl.Int64))  # DuckDB refuses what overflows
-    with duckdb.connect() as database:
-        expected = database.register("t", wide.to_arrow()).sql(query).fetchall()
+    with duckdb.connect() as connection:
+        expected = connection.register("t", wide.to_arrow()).sql(query).fetchall()
     assert zkp.sql(query, t=NARROW).rows() == expected
 
 
@@ -75,8 +75,8 @@ def test_duckdb_runs_what_polars_cannot() -> None:
 
 def test_duckdb_reads_only_the_given_tables(tmp_path) -> None:
     NARROW.write_parquet(file := tmp_path / "other.parquet")
-    assert fallback.execute(f"SELECT * FROM '{file}'", {}) is None
-    assert fallback.execute("SELECT * FROM NARROW", {}) is None
+    assert database.execute(f"SELECT * FROM '{file}'", {}) is None
+    assert database.execute("SELECT * FROM NARROW", {}) is None
 
 
 def test_dates_are_subtracted_as_dates() -> None:

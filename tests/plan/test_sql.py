@@ -124,6 +124,7 @@ select k, (select count(*) from u where u.k = t.k), sum((select max(y) from u wh
 select k from t group by k having sum(a) > (select min(x) from u) and k in (select z from v)
 select count(*), (select max(x) from u) from e
 select s like 'p%', s not like '_q', s ilike 'P%', starts_with(s, 'p'), suffix(s, 'q'), contains(s, ' ') from t
+select s like '%!.%' escape '!', s not ilike 'Pp%' escape 'p', strpos(s, 'q'), instr(s, ''), position('p' in s) from t
 select length(s), lower(s), ucase(s), trim(s), ltrim(s, 'p'), trim(trailing 'q' from s), replace(s, 'p', 'xy') from t
 select substring(s from 2 for 2), substr(s, -2), left(s, 2), left(s, -1), right(s, 2), right(s, -1), right(s, 0) from t
 select s || '-' || a, concat(s, '-', a), concat_ws('-', s, a, 'z'), split_part(s, ' ', 2), split_part(s, 'p', -1) from t
@@ -212,7 +213,6 @@ from t where (a, b) not in (select x, y from u where x + y > 0)
 """.strip().splitlines()
 
 REFUSALS = [
-    ("select a from t where s like 'secret' escape '!'", "ESCAPE"),
     ("select mystery('secret') from t", "MYSTERY"),
     ("select 'secret from t", "syntax error"),
     ("select a from t where 'secret' =", "syntax error"),

@@ -294,7 +294,9 @@ def prove(
                 each: _commit_source(table, variable_of(table) or each, query, sources, progress)
                 for each, table in query.tables.items()
             }
-            asked = Query(query.query, {each: dataset.id for each, dataset in datasets.items()})
+            asked = Query(
+                query.query, {each: dataset.id for each, dataset in datasets.items()}, query.orders()
+            )
         if not wanted and not named and query is None and variable is not None:
             _commit_beginnings(at_this_moment(variable), frame, progress)
         if not wanted and variable is not None:

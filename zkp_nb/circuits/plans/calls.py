@@ -14,17 +14,37 @@ from zkp_nb.circuits.plans.functions import Function, apply, is_true
 from zkp_nb.circuits.plans.keys import chain, constants, match
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.shuffles import shuffled
+from zkp_nb.circuits.plans.strings import programs
 from zkp_nb.circuits.plans.strings.encodings import as_labels
 from zkp_nb.circuits.plans.terms import ONE, ZERO, all_bits, any_bit
 from zkp_nb.circuits.plans.values import Value, are_inexact, key_of, unified
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.functions import FUNCTIONS as DECLARED
+from zkp_nb.formats.plan.functions import UNKNOWN
 
 _FEW: Final = 4
 """Up to this many keys, comparing with each is cheaper than a lookup."""
 
+_OF_STRINGS_OR_TIMES: Final = frozenset(
+    (
+        *programs.TESTS,
+        *programs.REWRITES,
+        "lower",
+        "upper",
+        "length",
+        "strptime",
+        "year",
+        "quarter",
+        "month",
+        "day",
+    )
+)
+
 
 def evaluate(rows: Rows, name: str, args: Sequence[Value]) -> Value:
     """A function on every live row."""
+    if rows.circuit.version > 1:
+        args = _converted(rows, name, args)
     if times.is_arithmetic(name, args):
         return times.arithmetic(rows, name, args)
     if name == "in" and len(args) > _FEW + 1 and all(map(_is_constant, args[1:])):
@@ -37,6 +57,30 @@ def evaluate(rows: Rows, name: str, args: Sequence[Value]) -> Value:
     except TypeError:
         raise Unsupported(f"The function {name!r} does not take {len(args)} arguments.") from None
     return function(rows, *args)
+
+
+def _converted(rows: Rows, name: str, args: Sequence[Value]) -> list[Value]:
+    """The arguments, after the conversions that need constraints."""
+    found, unifies = [*args], DECLARED.get(name, UNKNOWN).unifies
+    if unifies and len(zones := {arg.zone for arg in args if arg.zone and not _is_constant(arg)}) == 1:
+        found = [times.in_zone(rows, arg, *zones) if _is_constant(arg) else arg for arg in args]
+    if unifies and any(arg.kind in ("text", "time", "zoned time") for arg in args):
+        return [_without_numbers(rows, arg) for arg in found]
+    if found and name in _OF_STRINGS_OR_TIMES:
+        found[0] = _without_numbers(rows, found[0])
+    return found
+
+
+def _without_numbers(rows: Rows, value: Value) -> Value:
+    """Null in place of a number that is always null: a column of nulls is committed as integers."""
+    if (
+        value.kind != "number"
+        or value.null == ZERO
+        or (rows.circuit.proving and rows.values(value.present)[rows.mask].any())
+    ):
+        return value
+    rows.zero(value.present)
+    return Value("null", ZERO, ONE, clean=True)
 
 
 def _not_distinct(rows: Rows, a: Value, b: Value) -> Value:

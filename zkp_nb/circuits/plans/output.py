@@ -20,6 +20,7 @@ from zkp_nb.circuits.plans.placement import Placement
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.encodings import same_encoding
 from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, too_large
+from zkp_nb.circuits.plans.times import local_day
 from zkp_nb.circuits.plans.values import Value, of_column, rebuilt, terms_of, unified
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.errors import StatementError, StatementFalse
@@ -121,6 +122,8 @@ def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn, *, in_pl
         if not (in_place and is_compact_copy(target, value, shown, column)):
             value = reals.fixed(rows, value)
         return _Tied(column, [value.null], [shown.null], shown, value)
+    if rows.circuit.version > 1 and (value.kind, shown.kind) == ("zoned time", "time"):
+        value = local_day(rows, value)
     value, shown = same_encoding([rows, target], [value, shown])
     try:
         value, shown = unified(replace(value, literal=None), shown)

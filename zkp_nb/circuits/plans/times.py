@@ -12,8 +12,8 @@ from zkp_nb.circuits.plans import dates, zones
 from zkp_nb.circuits.plans.functions import Function, apply
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift
-from zkp_nb.circuits.plans.values import DAY, Value, described
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.circuits.plans.values import DAY, Value, described, of_literal
+from zkp_nb.formats.plan.expressions import Literal, Unsupported
 
 _TIMES: Final = ("time", "zoned time")
 _TEMPORAL: Final = (*_TIMES, "duration")
@@ -99,10 +99,25 @@ def _shifted(rows: Rows, value: Value, zone: str | None) -> Value:
     return replace(found, kind="zoned time" if is_local else "time", zone=zone if is_local else None)
 
 
+def in_zone(rows: Rows, value: Value, zone: str) -> Value:
+    """A local time, or a string literal that is one, as a time in this zone. Other values stay."""
+    if value.literal and value.literal.type == "string":
+        value = of_literal(Literal(type="timestamp", value=value.literal.value))
+    return _shifted(rows, value, zone) if value.kind == "time" else value
+
+
 def _local(rows: Rows, value: Value) -> Value:
     if value.kind not in (*_TIMES, "null"):
         raise Unsupported(f"Calendar functions are not supported for {described(value)}.")
     return _shifted(rows, value, value.zone) if value.kind == "zoned time" else replace(value, kind="time")
+
+
+def local_day(rows: Rows, value: Value) -> Value:
+    """The date of a local midnight. There is no proof for another time."""
+    local = _local(rows, value).cleaned()
+    return Value(
+        "time", _integer(rows, replace(local, kind="number", unit=local.unit / DAY)), local.null, DAY
+    )
 
 
 def _on_the_calendar(change: Callable[[Value], Value], rows: Rows, value: Value) -> Value:

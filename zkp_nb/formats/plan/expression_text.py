@@ -106,6 +106,8 @@ def _call(expr: Call, args: Sequence[Sql]) -> Sql:
             return Sql(f"({' || '.join(each.at(Level.ATOM) for each in args)})")
         case "in", [value, _, *_]:
             return Sql(f"{value.at(Level.SUM)} IN ({', '.join(texts[1:])})", Level.COMPARISON)
+        case "like" | "ilike", [value, pattern, escape]:
+            return Sql(f"{value:SUM} {name.upper()} {pattern:SUM} ESCAPE {escape:SUM}", Level.COMPARISON)
         case "case", [_, _, _, *_] if len(args) % 2:
             return Sql(f"CASE {_branches(texts)} END")
         case "map", [value, _, _, _, *_] if not len(args) % 2:

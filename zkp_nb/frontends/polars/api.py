@@ -91,7 +91,7 @@ class _SQLContext(Symbolic):
     def execute(self, query: str, *, eager: bool | None = None) -> frame.DataFrame:
         from zkp_nb.frontends.sql.running import run
 
-        return frame.DataFrame(*run(query, self._tables, polars=True))
+        return frame.DataFrame(*run(query, self._tables, "polars"))
 
 
 _MEMBERS: Final[dict[str, Any]] = {

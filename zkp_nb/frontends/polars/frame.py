@@ -73,7 +73,7 @@ class DataFrame(Table):
     def sql(self, query: str, *, table_name: str = "self") -> Any:
         from zkp_nb.frontends.sql.running import run
 
-        return type(self)(*run(query, {table_name: self}, polars=True))
+        return type(self)(*run(query, {table_name: self}, "polars"))
 
     # -- columns --------------------------------------------------------------------------------------
 

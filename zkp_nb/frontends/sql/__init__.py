@@ -46,15 +46,22 @@ def plan_of(query: str, schemas: Schemas, kinds: Kinds | None = None) -> Plan:
 
 
 def translated(
-    query: str, schemas: Schemas, kinds: Kinds, *, polars: bool = False, nulls_largest: bool = False
+    query: str,
+    schemas: Schemas,
+    kinds: Kinds,
+    *,
+    polars: bool = False,
+    durations: bool = False,
+    nulls_largest: bool = False,
 ) -> tuple[Plan, list[str]]:
     """The plan of a query, and the kinds of its columns. Raises as `plan_of`.
 
     Args:
         polars: the query rounds and subtracts dates as polars does.
+        durations: the difference of dates is a duration, as in polars, and not a number of days.
         nulls_largest: a descending order has nulls first unless the query says otherwise, as in polars.
     """
-    translator = Translator(schemas, kinds, polars=polars)
+    translator = Translator(schemas, kinds, polars=polars, durations=durations or polars)
     try:
         syntax = parse(query, functions.NAMES | measures.NAMES, nulls_largest=nulls_largest)
         relation = translator.query(syntax, Context(), "result")

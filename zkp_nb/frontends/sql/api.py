@@ -14,7 +14,7 @@ __all__ = ["sql"]
 
 def sql(query: str, /, **tables: Any) -> Any:
     """The result, in the library of the first table."""
-    result = DataFrame(*run(query, tables, polars=True))
+    result = DataFrame(*run(query, tables, "zkp"))
     name = table_names(query)[0]
     first = tables[name] if name in tables else CONTEXT.get().variable(name)
     return result if isinstance(first, DataFrame) else result.to_pandas()

@@ -54,9 +54,7 @@ class Connection(Symbolic):
             raise refusal(query, "The text of the query is not known.")
         created = _CREATE.match(query := with_parameters(query, params or parameters))
         try:
-            self._last = Relation(
-                *run(query[created.end() :] if created else query, self._tables, polars=False)
-            )
+            self._last = Relation(*run(query[created.end() :] if created else query, self._tables, "duckdb"))
         except Unsupported as error:
             self._last = Unknown(error.what)
             if changed := _CHANGE.match(query):

@@ -131,6 +131,14 @@ def _right(text: Expr, count: Expr) -> Expr:
     return of("substring", text, 1 - length) if length else of("substring", text, 1, 0)
 
 
+def _strpos(text: Expr, part: Expr) -> Expr:
+    """The position of the first occurrence, from 1; 0 if there is none."""
+    if not string_of(part, "a search string"):
+        return unless_null(text, ONE)
+    found, before = call("contains", text, part), of("split_part", text, part, 1)
+    return of("case", found, of("+", call("length", before), 1), call("not", found), 0, NULL)
+
+
 def _or_empty(text: Expr, found: Expr) -> Expr:
     return unless_null(text, call("coalesce", found, _EMPTY))
 
@@ -184,6 +192,7 @@ _FUNCTIONS: Final[dict[str, Callable[..., Expr]]] = {
     "last_day": lambda t: of("add_days", of("add_months", call("date_trunc", string("month"), t), 1), -1),
     "strftime": _strftime,
     "substring": _substring,
+    **dict.fromkeys(("strpos", "instr"), _strpos),
     "left": _left,
     "right": _right,
     "ltrim": lambda s, chars=_SPACES: call("ltrim", s, chars),

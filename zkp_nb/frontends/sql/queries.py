@@ -21,15 +21,19 @@ class Translator:
 
     Attributes:
         kinds: of the columns of each table, as far as they are known.
-        polars: rounding and date arithmetic are those of polars.
+        polars: rounding is that of polars.
+        durations: the difference of dates is a duration.
         renamings: the projections that only keep a table's column names from clashing with others.
         references: the columns that names have been resolved to so far.
     """
 
-    def __init__(self, schemas: Schemas, kinds: Mapping[str, Mapping[str, str]], *, polars: bool) -> None:
+    def __init__(
+        self, schemas: Schemas, kinds: Mapping[str, Mapping[str, str]], *, polars: bool, durations: bool
+    ) -> None:
         self.schemas, self.kinds, self.polars = schemas, kinds, polars
         self.names = Names(schemas)
         self.references: list[Expr] = []
+        self.durations = durations
         self.renamings: list[Project] = []
 
     def query(self, node: Syntax, context: Context, use: Use) -> Relation:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import typing
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from datetime import date, datetime
 from decimal import Decimal
 from itertools import pairwise
@@ -16,12 +18,13 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expression_text import printed
 from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported
 from zkp_nb.frontends.building import ANY_ORDER, copies
-from zkp_nb.frontends.pandas.cols import Col, Kind
+from zkp_nb.frontends.pandas.cols import Col, Kind, categories
 from zkp_nb.frontends.polars.api import converted
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.sql import translated
+from zkp_nb.frontends.sql.categories import Orders, with_category_order
 from zkp_nb.frontends.sql.syntax import folded, table_names
 from zkp_nb.frontends.symbolic import CONTEXT, literal, refusal
 
@@ -46,24 +49,44 @@ _COLUMN_KINDS: Final[dict[str, Kind]] = {
 }
 
 
-def run(query: Any, tables: Mapping[str, Any], *, polars: bool) -> tuple[Rows, dict[str, Col]]:
+def run(
+    query: Any, tables: Mapping[str, Any], engine: typing.Literal["duckdb", "polars", "zkp"]
+) -> tuple[Rows, dict[str, Col]]:
     """The rows and columns of a query's result.
 
     Args:
         tables: stand-ins by their names in the query. Others are found among the variables.
-        polars: polars runs it, and not DuckDB.
+        engine: what runs the query; `zkp` is `zkp.sql`.
     """
     if not isinstance(query, str):
         raise refusal(query, "The text of the query is not known.")
     given = {folded(name): each for name, each in tables.items()}
-    frames = {
-        name: converted(given[folded(name)] if folded(name) in given else CONTEXT.get().variable(name))
+    found = {
+        name: given[folded(name)] if folded(name) in given else CONTEXT.get().variable(name)
         for name in table_names(query)
     }
+    frames = {name: converted(table) for name, table in found.items()}
     schemas = {name: [*each.cols] for name, each in frames.items()}
     kinds = {name: {label: _kind(col) for label, col in each.cols.items()} for name, each in frames.items()}
     nullable = any(col.nullable for each in frames.values() for col in each.cols.values())
-    plan, outputs = translated(query, schemas, kinds, polars=polars, nulls_largest=polars and nullable)
+    in_duckdb = engine == "duckdb"
+    plan, outputs = translated(
+        query,
+        schemas,
+        kinds,
+        polars=engine == "polars",
+        durations=not in_duckdb,
+        nulls_largest=nullable and not in_duckdb,
+    )
+    columns = {name: _ordered(found[name], frame, in_duckdb=in_duckdb) for name, frame in frames.items()}
+    orders = {
+        name: orders_of({label: col.categories or () for label, col in cols.items()})
+        for name, cols in columns.items()
+    }
+    if (ranked := with_category_order(plan, schemas, orders, compares_constants=not in_duckdb)) != plan:
+        plan = ranked
+        for col in (col for cols in columns.values() for col in cols.values()):
+            categories(col)  # notes that constants come from the data
     named = plan.columns if isinstance(plan, op.Project) else copies(op.names_of(plan, schemas))
     plan, order = plan.input if isinstance(plan, op.Project) else plan, tuple[op.SortKey, ...]()
     if isinstance(plan, op.Sort):
@@ -77,6 +100,27 @@ def run(query: Any, tables: Mapping[str, Any], *, polars: bool) -> tuple[Rows, d
     )
     cols = (Col(it.expr, _COLUMN_KINDS.get(kind, "object")) for it, kind in zip(named, outputs, strict=True))
     return Rows(deferred.RowSet(base), order), dict(zip((each.name for each in named), cols, strict=True))
+
+
+def orders_of(labels: Mapping[str, Sequence[Any]]) -> Orders:
+    """The orders of columns with these categories, unless they are those of the values."""
+    orders = {}
+    for name, listed in labels.items():
+        with suppress(TypeError, Unsupported):  # Such labels cannot be committed either.
+            if [*listed] != sorted(listed):
+                orders[name] = tuple(map(literal, listed))
+    return orders
+
+
+def _ordered(table: Any, frame: Table, *, in_duckdb: bool) -> dict[str, Col]:
+    """The columns of categories that are not known to be unordered. DuckDB orders all of them."""
+    originals = table.cols.values() if isinstance(table, Table) else table.cols
+    pairs = zip(frame.cols, originals, strict=True)
+    return {
+        name: col
+        for name, col in pairs
+        if col.categories and (in_duckdb or getattr(col.dtype, "ordered", True))
+    }
 
 
 def _kind(col: Col) -> str:

@@ -65,6 +65,17 @@ def scalar(node: Syntax, bind: Bind, translator: Translator) -> Expr:
         only(node, "this", "expression", "negate")
         test = call(node.key, operand(node.this, bind), operand(node.expression, bind))
         return call("not", test) if node.args.get("negate") else test
+    if kind is exp.Escape:
+        only(node, "this", "expression")
+        if type(node.this) not in (exp.Like, exp.ILike):
+            raise unsupported_node(node.this)
+        like = expect(node.this, type(node.this), "this", "expression", "negate")
+        test = call(
+            like.key, *(operand(part, bind) for part in (like.this, like.expression, node.expression))
+        )
+        return call("not", test) if like.args.get("negate") else test
+    if kind is exp.StrPosition:
+        return functions.apply("strpos", _arguments(node, bind, "this", "substr"))
     if kind is exp.DPipe:
         only(node, "this", "expression", "safe")
         a, b = (_as_text(operand(each, bind), translator) for each in (node.this, node.expression))
@@ -202,7 +213,7 @@ def _sum(node: Syntax, bind: Bind, translator: Translator) -> Expr:
             return call("add_days", a, _times(b, sign))
         case 1, "int", "date":
             return call("add_days", b, a)
-        case -1, "date", "date" if not translator.polars:
+        case -1, "date", "date" if not translator.durations:
             return functions.apply("date_diff", [string("day"), b, a])
     return call("+" if sign > 0 else "-", a, b)
 

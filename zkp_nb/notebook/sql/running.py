@@ -5,7 +5,6 @@ from __future__ import annotations
 import weakref
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import pyarrow as pa
@@ -18,6 +17,8 @@ from zkp_nb.util.suggestions import did_you_mean
 if TYPE_CHECKING:
     import polars as pl
     from sqlglot import exp
+
+    from zkp_nb.frontends.sql.categories import Orders
 
 
 @dataclass(frozen=True)
@@ -32,6 +33,12 @@ class Queried:
     query: str
     tables: Mapping[str, object]
 
+    def orders(self) -> dict[str, Orders]:
+        """The ordered categories of each table."""
+        from zkp_nb.frontends.sql.running import orders_of
+
+        return {name: orders_of(_categories(frame)) for name, frame in self.tables.items()}
+
 
 _results: Final[dict[int, tuple[Callable[[], object], str, Mapping[str, Callable[[], object]]]]] = {}
 """By the id of each frame that a query gave. Neither it nor those that it came from are kept alive for that."""
@@ -44,7 +51,7 @@ def sql(query: str, /, **tables: object) -> Any:
     The result remembers its query, so `prove()` can prove how it was derived.
 
     Args:
-        query: a read-only query in the SQL dialect of polars. If polars cannot run it, DuckDB does, if installed.
+        query: a read-only query in the SQL dialect of DuckDB or of polars.
         tables: the pandas, polars or Arrow frames that it names. Global variables are found automatically.
 
     Raises:
@@ -60,28 +67,18 @@ def sql(query: str, /, **tables: object) -> Any:
     """
     import polars as pl
 
-    from zkp_nb.notebook.sql import memory, overflow, scopes
+    from zkp_nb.notebook.sql.results import result_of
 
     parsed = _read(query)
     found = _named(parsed, tables, variables())
     frames = {name: _as_polars(name, frame) for name, frame in found.items()}
-    streaming = memory.needs_streaming(parsed, frames)
     try:
-        result = overflow.execute(scopes.without_shadowing(query, parsed), frames, streaming=streaming)
+        result = result_of(query, parsed, frames, Queried(query, found).orders())
     except pl.exceptions.PolarsError as error:
-        other = _in_duckdb(query, frames)
-        result = _explain(error, found) if other is None else other
+        _explain(error, found)
     made = _like(next(iter(found.values()), None), result)
     _remember(made, query, found)
     return made
-
-
-def _in_duckdb(query: str, frames: Mapping[str, pl.DataFrame]) -> pl.DataFrame | None:
-    if find_spec("duckdb") is None:
-        return None
-    from zkp_nb.notebook.sql import fallback
-
-    return fallback.execute(query, frames)
 
 
 def queried(frame: object) -> Queried | None:
@@ -131,13 +128,17 @@ def _named(
     """The frames that a query names, in the order in which it does."""
     from sqlglot import exp
 
-    from zkp_nb.frontends.sql.syntax import cte_of
+    from zkp_nb.frontends.sql.syntax import cte_of, folded
 
     found: dict[str, object] = {}
-    for name in (each.name for each in query.find_all(exp.Table, bfs=False) if cte_of(each) is None):
-        if name in found:
+    for table in query.find_all(exp.Table, bfs=False):
+        name = table.name
+        if cte_of(table) or not isinstance(table.this, exp.Identifier) or folded(name) in map(folded, found):
             continue
-        frame = tables.get(name, variables.get(name))
+        known = tables if folded(name) in map(folded, tables) else variables
+        if name not in known:
+            name = next((key for key in known if folded(key) == folded(name)), name)
+        frame = known.get(name)
         if frame is None:
             raise StatementError(
                 f"There is no table called {name!r}.", todo=f"Give it: zkp.sql(query, {name}=frame)."
@@ -157,13 +158,58 @@ def _as_polars(name: str, frame: Any) -> pl.DataFrame:
     if isinstance(frame, pl.DataFrame):
         return frame
     try:
-        return pl.from_pandas(frame) if is_pandas(frame) else pl.DataFrame(pa.table(at_hand(frame)))
-    except (pa.ArrowException, TypeError, ValueError, pl.exceptions.PolarsError):
+        labels = {
+            column: found
+            for column, found in _categories(frame).items()
+            if all(isinstance(label, str) for label in found)
+        }
+        if is_pandas(frame):
+            intervals = [column for column in labels if _has_intervals(frame.dtypes.get(column))]
+            read = pl.from_pandas(
+                frame.assign(**{it: frame[it].cat.rename_categories(str) for it in intervals})
+            )
+        else:
+            read = pl.DataFrame(pa.table(at_hand(frame)))
+        return read.with_columns(
+            read[column].cast(pl.String).cast(pl.Enum(found)) for column, found in labels.items()
+        )
+    except (
+        pa.ArrowException,
+        TypeError,
+        ValueError,
+        pl.exceptions.PolarsError,
+        pl.exceptions.PanicException,
+    ):
         raise StatementError(
             f"The table {name!r} cannot be read by a query.",
             why="A column has values of several types, or of one that SQL does not know.",
             todo="Give the column one type, or leave it out.",
         ) from None
+
+
+def _categories(frame: Any) -> dict[str, list[object]]:
+    """The labels of each column of ordered categories. Intervals and periods are committed as strings."""
+    import polars as pl
+
+    if is_pandas(frame):
+        return {
+            str(name): [*map(str, dtype.categories)] if _has_intervals(dtype) else dtype.categories.tolist()
+            for name, dtype in getattr(frame.dtypes, "items", tuple)()
+            if getattr(dtype, "ordered", False)
+        }
+    if isinstance(frame, (pl.DataFrame, pl.LazyFrame)):
+        schema = frame.collect_schema()
+        return {
+            name: dtype.categories.to_list() for name, dtype in schema.items() if isinstance(dtype, pl.Enum)
+        }
+    if isinstance(frame, (pa.Table, pa.RecordBatch)):
+        ordered = (field.name for field in frame.schema if getattr(field.type, "ordered", False))
+        return {name: pa.table(frame)[name].combine_chunks().dictionary.to_pylist() for name in ordered}
+    return {}
+
+
+def _has_intervals(dtype: Any) -> bool:
+    return type(getattr(dtype, "categories", None)).__name__ in ("IntervalIndex", "PeriodIndex")
 
 
 def _like(frame: object, result: pl.DataFrame) -> Any:
@@ -205,10 +251,8 @@ def _explain(error: pl.exceptions.PolarsError, tables: Mapping[str, Any]) -> NoR
     ):
         raise StatementError(
             "The query cannot be run.",
-            why=f"The SQL of polars says: {said.partition('. ')[0]}.",
-            todo="Write it in another way."
-            if find_spec("duckdb")
-            else "Write it in another way, or install DuckDB, which runs more: pip install duckdb",
+            why=f"DuckDB fails, and polars says: {said.partition('. ')[0]}.",
+            todo="Write it in another way.",
         ) from None
     raise StatementError(
         "The query cannot be run.",

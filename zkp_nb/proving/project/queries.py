@@ -4,17 +4,24 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.proving.disclosure.written import EMBEDDED
 
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.operators import Plan
     from zkp_nb.frontends.masking import Mask
+    from zkp_nb.frontends.sql.categories import Orders
     from zkp_nb.proving.project.derivations import Inputs, Reading
+
+_DIALECTS: Final[tuple[Mapping[str, bool], ...]] = (
+    {},
+    {"nulls_largest": True, "durations": True},
+    {"nulls_largest": True, "polars": True},
+)
 
 
 @dataclass(frozen=True)
@@ -23,15 +30,18 @@ class Query:
 
     Attributes:
         tables: the dataset id of each table that it names.
+        orders: the ordered categories of each table.
     """
 
     text: str
     tables: Mapping[str, str]
+    orders: Mapping[str, Orders] = field(default_factory=dict)
 
     def readings(self, inputs: Inputs) -> list[Reading]:
-        """Its plan in the dialect of DuckDB, and in that of polars where it differs."""
+        """Its plan in the dialect of DuckDB, and in those of `zkp.sql` and polars where they differ."""
         # Imported on first use: the SQL parser takes a second to load.
         from zkp_nb.frontends.sql import translated
+        from zkp_nb.frontends.sql.categories import with_category_order
         from zkp_nb.proving.project.derivations import Reading
 
         schemas = {name: inputs.committed(each, name)[1].table.names for name, each in self.tables.items()}
@@ -39,12 +49,14 @@ class Query:
             name: {it.name: it.type.kind for it in inputs.tables[name].table.columns} for name in schemas
         }
 
-        def plan_of(polars: bool, mask: Mask | None = None) -> Plan:
+        def plan_of(dialect: Mapping[str, bool], mask: Mask | None = None) -> Plan:
             text = EMBEDDED.sub(partial(_masked, mask), self.text) if mask else self.text
-            return translated(text, schemas, kinds, polars=polars, nulls_largest=polars)[0]
+            plan = translated(text, schemas, kinds, **dialect)[0]
+            # The labels of categories come from the data, so a masked translation has none.
+            return plan if mask else with_category_order(plan, schemas, self.orders)
 
-        dialects = {plan_of(polars): polars for polars in (False, True)}
-        return [Reading(plan, masked=partial(plan_of, polars)) for plan, polars in dialects.items()]
+        dialects = {plan_of(dialect): dialect for dialect in _DIALECTS}
+        return [Reading(plan, masked=partial(plan_of, dialect)) for plan, dialect in dialects.items()]
 
 
 def _masked(mask: Mask, token: re.Match[str]) -> str:
