@@ -137,7 +137,7 @@ class Chain:
             yield from self._coarse.get(table, ())
         if unordered := self._unordered(step, declared):
             yield Freedom(
-                Cause.SPLIT if step.row_order is RowOrder.SAMPLED else Cause.ORDER,
+                Cause.SPLIT if step.draws_rows else Cause.ORDER,
                 f"{output} depends on the row order of {self._called(unordered)}, which is not proven: "
                 "the prover could pick it.",
             )

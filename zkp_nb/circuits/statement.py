@@ -308,6 +308,11 @@ class Statement(DocumentModel):
         """The output columns that it proves only approximately, and how closely."""
         return {}
 
+    @property
+    def draws_rows(self) -> bool:
+        """Whether the row order of its input decides only which rows a seed draws."""
+        return self.row_order is RowOrder.SAMPLED
+
     def order_read(self, records: Records) -> Collection[str]:
         """The inputs on whose row order its rows or values depend."""
         return self.inputs if self.row_order in (RowOrder.READ, RowOrder.ALIGNED, RowOrder.SAMPLED) else ()

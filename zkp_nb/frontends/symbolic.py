@@ -13,7 +13,7 @@ from datetime import date, datetime
 from decimal import Decimal
 from itertools import count
 from math import isinf, isnan
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import numpy as np
 
@@ -22,6 +22,9 @@ from zkp_nb.formats.plan.operators import Named, Plan, SortKey
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.models.objectives import Objective
+
+SPLIT_OF: Final = "split of"
+"""In the `attrs` of an added frame of places: the table whose rows they belong to."""
 
 
 @dataclass(frozen=True)
@@ -171,6 +174,7 @@ class Context:
         disclosed: the constants of the published models that the code uses.
         objectives: see `Result`.
         name_of: the variable that holds a real object, or "".
+        assigned: the real values of the variables into which the current statement unpacks.
     """
 
     def __init__(
@@ -191,6 +195,7 @@ class Context:
         self.disclosed: set[Expr] = set()
         self.objectives: dict[str, Objective | str] = {}
         self.name_of: Callable[[object], str] = lambda _: ""
+        self.assigned: list[Any] = []
         self._numbers = count(1)
 
     def fresh(self, stem: str) -> str:

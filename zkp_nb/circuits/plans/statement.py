@@ -40,6 +40,7 @@ from zkp_nb.formats.cells.types import MAX_SCALE
 from zkp_nb.formats.plan.expressions import Opaque
 from zkp_nb.formats.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
 from zkp_nb.formats.plan.positions import has_total_order, position_dependence, top_sort
+from zkp_nb.formats.plan.shuffles import chooses_places, only_draws
 from zkp_nb.formats.plan.text import describe
 from zkp_nb.formats.plan.ties import numbered, ties_in_order
 
@@ -163,6 +164,12 @@ class PlanStatement(Lowered):
 
     def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
         output = name_of(names, self.outputs[0])
+        if self.version > 1 and chooses_places(self.plan):
+            source = name_of(names, self.inputs[0])
+            yield Freedom(
+                Cause.SPLIT, f"How the rows of {source} are split is not proven: the prover could pick them."
+            )
+            return
         yield from tie_freedoms(self.plan, self._schemas(records), self.ties, output)
         yield from margin_freedoms(self.plan, self.floats, output)
 
@@ -188,6 +195,10 @@ class PlanStatement(Lowered):
         is_total &= not sites or {numbered(self.plan)[site] for site in sites} <= {*self.ties}
         return content, order if is_total else None
 
+    @property
+    def draws_rows(self) -> bool:
+        return only_draws(self.plan)
+
     def order_read(self, records: Records) -> Collection[str]:
         return self.positions(records)[0]
 
@@ -199,7 +210,9 @@ class PlanStatement(Lowered):
         return {name: [column.name for column in records[table].columns] for name, table in tables}
 
     def sentence_for(self, records: Records, names: Mapping[str, str]) -> str:
-        has_ties = any(freedom.cause is Cause.TIES for freedom in self.freedoms(records, names))
+        has_ties = any(
+            freedom.cause in (Cause.TIES, Cause.SPLIT) for freedom in self.freedoms(records, names)
+        )
         return self.sentence(names, has_ties=has_ties)
 
     def sentence(self, names: Mapping[str, str], *, has_ties: bool = False) -> str:

@@ -6,7 +6,8 @@ import re
 from random import Random
 from typing import Final, NamedTuple
 
-from zkp_nb.formats.plan.expressions import Call, Expr, Literal, Unsupported, call, walk
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Unsupported, call, columns_of, walk
 from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of
 
 MAX_ROWS: Final = 2**18
@@ -81,3 +82,30 @@ def shuffles_of(plan: Plan) -> list[Shuffle]:
     parts = (part for step in operators_of(plan) for expr in expressions_of(step) for part in walk(expr))
     calls = (part for part in parts if isinstance(part, Call) and part.function == "shuffled")
     return [*dict.fromkeys(Shuffle.of(*part.args[1:]) for part in calls)]
+
+
+def only_draws(plan: Plan) -> bool:
+    """Whether the row order of its one table decides no more than which rows a shuffle draws, and their order."""
+    shown = columns_of(*expressions_of(plan)) if isinstance(plan, op.Project) else None
+    rows = plan.input if isinstance(plan, op.Project) else plan
+    match rows.input if isinstance(rows, op.Sort) else rows:
+        case op.Filter(input=op.Scan(position=position)):
+            return shown is not None and position not in shown and bool(shuffles_of(plan))
+    return False
+
+
+def chosen_places(table: str, position: str) -> Plan:
+    """The plan that gives each row of a table a place from 1 on, in an order that the prover chooses."""
+    place = f"{position} place"
+    rows = op.Window(
+        input=op.Scan(table=table, position=position),
+        measures=(op.Measure(name=place, function="row_number"),),
+    )
+    in_order = op.Sort(input=rows, keys=(op.SortKey(expr=Column(name=position)),))
+    return op.Project(input=in_order, columns=(op.Named(name="place", expr=Column(name=place)),))
+
+
+def chooses_places(plan: Plan) -> bool:
+    """Whether it is a plan of `chosen_places`."""
+    scan = next(operators_of(plan))
+    return isinstance(scan, op.Scan) and plan == chosen_places(scan.table, scan.position or "")

@@ -112,6 +112,11 @@ class Evaluator:
             name, spec, {it.arg: self.value(node, scope) for it, node in pairs if node}, scope, run
         )
 
+    def expect(self, target: ast.expr) -> None:
+        """Notes the real values of a tuple of variables that is about to be assigned."""
+        names = _unpacked_names(target) if isinstance(target, (ast.Tuple, ast.List)) else []
+        CONTEXT.get().assigned = [self._session.get(name) for name in names]
+
     def assign(self, target: ast.expr, value: Any, scope: Scope) -> None:
         """Binds a name, unpacks, or changes an object."""
         match target:
@@ -310,6 +315,12 @@ class Evaluator:
                 )
         text = ast.unparse(node).partition("\n")[0].replace("`", "'")
         return text if len(text) <= 80 else f"...{text[-77:]}"
+
+
+def _unpacked_names(target: ast.expr) -> list[str]:
+    if isinstance(target, (ast.Tuple, ast.List)):
+        return [name for part in target.elts for name in _unpacked_names(part)]
+    return [target.id if isinstance(target, ast.Name) else ""]
 
 
 def _imported(library: Library, name: str) -> Any:

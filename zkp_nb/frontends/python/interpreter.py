@@ -71,6 +71,7 @@ class Interpreter:
                     for changed in changed_by(value):
                         evaluator.forget(changed, scope, found)
             case ast.Assign(targets=targets, value=value):
+                evaluator.expect(targets[0])
                 found = evaluator.value(value, scope)
                 for target in targets:
                     evaluator.assign(target, found, scope)
@@ -139,6 +140,7 @@ class Interpreter:
         return self._guesses[self.guessed - 1] if self.guessed <= len(self._guesses) else True
 
     def _loop(self, loop: ast.For, scope: Scope) -> None:
+        self._evaluator.expect(loop.target)
         source = self._evaluator.value(loop.iter, scope)
         if isinstance(source, Symbolic) and source.is_over_rows():
             self._loop_over_rows(loop, source, scope)

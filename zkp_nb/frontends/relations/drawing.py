@@ -6,10 +6,14 @@ from dataclasses import dataclass, replace
 from numbers import Integral
 from typing import Any
 
-from zkp_nb.formats.plan.expressions import Expr, Unsupported, all_of, call
+import numpy as np
+import pandas as pd
+
+from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, all_of, call
+from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.formats.plan.shuffles import Shuffle, check_limits
 from zkp_nb.frontends.relations.rows import Rows, ascending
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, literal, refusal
+from zkp_nb.frontends.symbolic import CONTEXT, SPLIT_OF, Symbolic, literal, refusal
 
 
 @dataclass(frozen=True)
@@ -18,13 +22,13 @@ class Draw(Symbolic):
 
     Attributes:
         total: the number of rows that it is drawn from.
-        shuffle: gives the places; None if they are the positions.
+        shuffle: gives the places, or is a table that lists them; None if they are the positions.
         is_sorted: the rows are ordered by their places. Otherwise they keep their order.
         is_rest: it has all other rows instead.
     """
 
     total: int
-    shuffle: Shuffle | None
+    shuffle: Shuffle | Rows | None
     start: int
     stop: int
     is_sorted: bool = True
@@ -52,19 +56,41 @@ class Draw(Symbolic):
     def _place(self, rows: Rows) -> Expr:
         if self.shuffle is None:
             return rows.position()
+        if isinstance(self.shuffle, Rows):
+            return call(
+                "-",
+                self.shuffle.lookup(Column(name="place"), self.shuffle.key, [rows.position()]),
+                literal(1),
+            )
         CONTEXT.get().places.add(literal(self.shuffle.draw))
         return self.shuffle.applied(rows.position())
 
 
-def count_of(*tables: Any) -> int:
-    """The number of rows of stand-ins that are equally long. It must be public, as that of a committed table is."""
-    if any(vars(table).get("group_scope") for table in tables if isinstance(table, Symbolic)):
+def _counted(*tables: Any) -> Rows:
+    """The rows of one of some equally long stand-ins. Their number must be public, as that of a committed table is."""
+    states = [vars(table) for table in tables if isinstance(table, Symbolic)]
+    if any(state.get("group_scope") for state in states):
         raise Unsupported("Rows that are drawn from each group cannot be proven.")
-    rows = [vars(table).get("rows") for table in tables if isinstance(table, Symbolic)]
-    counts = (each.count for each in rows if isinstance(each, Rows) and each.count is not None)
-    if (count := next(counts, None)) is None:
-        raise refusal(tables[0], "The table that the rows are drawn from must be committed first.")
-    return count
+    for state in states:
+        if isinstance(rows := state.get("rows"), Rows) and rows.count is not None:
+            return rows
+    raise refusal(tables[0], "The table that the rows are drawn from must be committed first.")
+
+
+def count_of(*tables: Any) -> int:
+    """The number of rows of equally long stand-ins."""
+    return _counted(*tables).count or 0
+
+
+def chosen(train: Any, test: Any, *tables: Any) -> tuple[Draw, Draw]:
+    """The draws of two arrays of positions that nothing determines. A hidden table lists a place for each row."""
+    rows, total, taken = _counted(*tables), count_of(*tables), np.concatenate([test, train])
+    if len(np.intersect1d(taken, np.arange(total))) < len(taken):
+        raise Unsupported("The rows of the split are not known.")
+    places = pd.DataFrame({"place": np.argsort(np.append(taken, np.setdiff1d(np.arange(total), taken))) + 1})
+    places.attrs[SPLIT_OF] = table = tables_of(rows.result(()).plan)[0]
+    listed = Rows.scan(CONTEXT.get().add_source(places, f"{table[:150]}: split"))
+    return Draw(total, listed, len(test), len(taken)), Draw(total, listed, 0, len(test))
 
 
 def seeded(total: int, seed: Any, draw: int = 0) -> Shuffle:

@@ -1,18 +1,25 @@
-"""Stands for `train_test_split`, `shuffle` and the splitters whose rows follow from a seed and the row count."""
+"""Stands for `train_test_split`, `shuffle` and the splitters of cross-validation.
+
+Rows that do not follow from a seed and the row count are read from the real results, and count as chosen.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import KW_ONLY, dataclass, replace
 from itertools import pairwise
 from math import ceil, floor
 from numbers import Integral
 from typing import Any, Final
 
+import numpy as np
+import pandas as pd
+
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.shuffles import Shuffle
-from zkp_nb.frontends.relations.drawing import Draw, count_of, seeded
-from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.relations.drawing import Draw, chosen, count_of, seeded
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
 
 
 def _sizes(total: int, train_size: Any, test_size: Any, default: float) -> tuple[int, int]:
@@ -47,14 +54,43 @@ def train_test_split(
     """The training and the test part of each table."""
     total = count_of(*tables)
     train, test = _sizes(total, train_size, test_size, 0.25)
-    if stratify is not None:
-        raise Unsupported("Which rows a stratified split has cannot be proven.")
-    if shuffle:
-        order = seeded(total, random_state)
-        draws = Draw(total, order, test, test + train), Draw(total, order, 0, test)
-    else:
+    if not shuffle:
         draws = Draw(total, None, 0, train), Draw(total, None, train, train + test)
+    else:
+        try:
+            if stratify is not None:
+                raise Unsupported("Which rows a stratified split has cannot be proven.")
+            order = seeded(total, random_state)
+            draws = Draw(total, order, test, test + train), Draw(total, order, 0, test)
+        except Unsupported:
+            # The parts of a single frame have nothing to keep together, and the statement `split` is cheaper.
+            if len(tables) == 1:
+                raise
+            draws = chosen(*_real_positions(tables, train, test, random_state, stratify), *tables)
     return [_taken(table, draw) for table in tables for draw in draws]
+
+
+def _real_positions(tables: Sequence[Any], train: int, test: int, seed: Any, stratify: Any) -> Sequence[Any]:
+    """The positions of the training and the test rows: from the labels of the real parts, or by splitting again."""
+    context = CONTEXT.get()
+    for table, *parts in zip(tables, context.assigned[::2], context.assigned[1::2], strict=False):
+        if isinstance(table, Table) and all(isinstance(part, pd.Series | pd.DataFrame) for part in parts):
+            real = context.real_of(table)
+            index = (
+                real.index if isinstance(real, pd.Series | pd.DataFrame) else pd.RangeIndex(count_of(*tables))
+            )
+            found = [index.get_indexer(part.index) for part in parts] if index.is_unique else []
+            if [*map(len, found)] == [train, test] and len(np.union1d(*found)) == train + test:
+                return found
+    labels = None if stratify is None else context.real_of(stratify)
+    if not isinstance(seed, Integral) or (labels is None) != (stratify is None):
+        raise Unsupported(
+            "Which rows the split has is not known.", todo="Split frames, or write a `random_state`."
+        )
+    from sklearn.model_selection import train_test_split as split
+
+    rows = np.arange(count_of(*tables))
+    return [*split(rows, train_size=train, test_size=test, random_state=seed, stratify=labels)]
 
 
 def shuffle(*tables: Any, random_state: Any = None, n_samples: Any = None) -> Any:
@@ -72,11 +108,26 @@ class _Splitter(Symbolic):
         return self.n_splits
 
     def split(self, X: Any, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
-        return iter([*self._draws(count_of(X, y))])
+        try:
+            draws = [*self._draws(count_of(X, y))]
+        except Unsupported:
+            # The variables of a loop hold the positions of its last turn, and only its frames are left to prove.
+            arrays = [real for real in CONTEXT.get().assigned if isinstance(real, np.ndarray)]
+            if len(arrays) != 2 or any(array.ndim != 1 or array.dtype.kind != "i" for array in arrays):
+                raise
+            draws = [chosen(arrays[0], arrays[1], X, y)]
+        yield from draws
 
     def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
         """The training and the test rows of each split."""
-        raise NotImplementedError
+        raise Unsupported("Which rows a stratified or grouped split has cannot be proven.")
+
+
+class _DataSplitter(_Splitter):
+    """A splitter whose rows depend on labels or groups."""
+
+    def __init__(self, n_splits: int = 5, **options: Any) -> None:
+        super().__init__(n_splits)
 
 
 @dataclass
@@ -144,4 +195,14 @@ class TimeSeriesSplit(_Splitter):
 MEMBERS: Final[dict[str, Any]] = {
     member.__name__: member
     for member in (train_test_split, shuffle, KFold, RepeatedKFold, ShuffleSplit, TimeSeriesSplit)
-}
+} | dict.fromkeys(
+    (
+        "GroupKFold",
+        "GroupShuffleSplit",
+        "RepeatedStratifiedKFold",
+        "StratifiedGroupKFold",
+        "StratifiedKFold",
+        "StratifiedShuffleSplit",
+    ),
+    _DataSplitter,
+)

@@ -153,6 +153,10 @@ class PlanConstants:
                     yield from (rows, *draw)
                 case Call(function="<" | ">=", args=(Call(function="shuffled"), bound)):
                     yield bound
+                case Call(
+                    function="<" | ">=", args=(Call(function="-", args=(Column(), Literal(value="1"))), bound)
+                ):
+                    yield bound
                 case Call(function="<" | ">=", args=(Column(name=name), bound)) if name in positions:
                     yield bound
 

@@ -18,7 +18,8 @@ from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.formats.plan.expressions import Column, Expr, Literal
 from zkp_nb.formats.plan.operators import Plan, Scan, names_of, tables_of
-from zkp_nb.frontends.symbolic import Result
+from zkp_nb.formats.plan.shuffles import chosen_places
+from zkp_nb.frontends.symbolic import SPLIT_OF, Result
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim, resolved
 from zkp_nb.proving.disclosure.gate import Gate
@@ -204,12 +205,14 @@ class Planning:
     Attributes:
         why: the reason why none was found, or "".
         needs_constants: a plan was refused because its private constants were not allowed a table.
+        earlier: the steps that make intermediate tables of the latest `statement`.
     """
 
     def __init__(self, derivation: Derivation, inputs: Inputs, gate: Gate, written: Written) -> None:
         self._derivation, self._inputs, self._gate, self._written = derivation, inputs, gate, written
         self.why, self.needs_constants = "", False
         self.inputs, self.written = inputs, written
+        self.earlier: list[Statement] = []
         self._outcomes: dict[tuple[int, Table, Plan], Planned | StatementError] = {}
 
     @cached_property
@@ -298,11 +301,16 @@ class Planning:
         def committed(name: str, tried: BoundTable) -> BoundTable:
             if tried.table not in self._inputs.new:
                 return tried
-            bound = commit(self._inputs.new[tried.table], name)
+            frame = self._inputs.new[tried.table]
+            if source := getattr(frame, "attrs", {}).get(SPLIT_OF):
+                bound = self._chosen_places(tried.table, name, source, subject)
+            else:
+                bound = commit(frame, name)
             # The evaluation is cached by table object.
             is_same = bound.table.schema_json() == tried.table.schema_json()
             return replace(bound, table=tried.table) if is_same else bound
 
+        self.earlier = []
         tables = {name: committed(name, tried) for name, tried in fit.planned.tables.items()}
         notes = [f"Column {quoted(name)} is not proven. {why}" for name, why in fit.unproven.items()]
         notes += [
@@ -329,6 +337,19 @@ class Planning:
             )
         except _Private as error:
             raise StatementError(str(error)) from None
+
+    def _chosen_places(self, places: Table, name: str, source: str, subject: BoundTable) -> BoundTable:
+        """Commits the places of a chosen split, and states that they number the rows of its source."""
+        assert subject.commit
+        bound, table = (
+            replace(subject.commit(places, name), commit=subject.commit),
+            self._inputs.tables[source],
+        )
+        position = unused(
+            "row", [*table.table.names, *(it.removesuffix(" place") for it in table.table.names)]
+        )
+        self.earlier.append(Planned(chosen_places(source, position), {source: table}).statement(bound))
+        return bound
 
     def _search(
         self, reading: Reading, table: Table, name: str, names: Mapping[str, str] | None, partial: bool

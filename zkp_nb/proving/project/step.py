@@ -315,6 +315,8 @@ class Step:
             return None
         for note in filter(None, notes):
             self._gate.explain(statement, note)
+        for earlier in planning.earlier:
+            self._recorder.prove(earlier, self._progress)
         return self._prove(statement)
 
     def _search(

@@ -30,6 +30,7 @@ Rule: TypeAlias = Literal[
     "query",
     "leakage",
     "keys",
+    "split",
     "precision",
 ]
 

@@ -86,6 +86,11 @@ class Independence:
         graph, called = self._graph, f"label {self._called(label)}"
         origin = graph.reach([label], operands)
         follow = graph.apart_from(label, operands, graph.dependencies, row_wise=True)
+        if graph.has_plans:
+            # Imported on first use: building the classes of plans takes time.
+            from zkp_nb.verification.auditing.splits import apart_from_label
+
+            follow = apart_from_label(graph, label, follow)
         rows = Node(label.table, aspect=Aspect.ROWS)
         for node in (*predictions, rows):
             reached = graph.reach([node], follow)

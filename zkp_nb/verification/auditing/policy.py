@@ -154,6 +154,25 @@ def _columns(value: object) -> tuple[str, ...] | bool:
     return tuple(map(str, names))
 
 
+def _copies(value: object) -> dict[str, str]:
+    names = [value] if isinstance(value, str) else value if isinstance(value, (list, tuple)) else ()
+    pairs = [*value.items()] if isinstance(value, Mapping) else [(name, name) for name in names]
+    if not pairs or not all(isinstance(name, str) and name for pair in pairs for name in pair):
+        raise ValueError(
+            'must be a list of column names, or give their names in the source, as in { label = "ill" }.'
+        )
+    return dict(pairs)
+
+
+def _size(value: object) -> int | float:
+    """A share is a float, so that it is rounded as in scikit-learn."""
+    if isinstance(value, int) and not isinstance(value, bool) and value > 0:
+        return value
+    if not isinstance(value, (float, Decimal)) or not 0 < float(value) < 1:
+        raise ValueError("must be a number of rows, or a share between 0 and 1.")
+    return float(value)
+
+
 def _certificates(value: object, info: ValidationInfo) -> tuple[x509.Certificate, ...]:
     """The certificates in a PEM or DER file, or in PEM text."""
     if not isinstance(value, (str, PathLike)):
@@ -320,6 +339,18 @@ class ClaimRule(_Section):
         return self
 
 
+class SplitRule(_Section):
+    """`[[splits]]`: how a test table was drawn from a source, and the tables that must have none of its rows."""
+
+    source: Name
+    test: Name
+    train: Names = ()
+    seed: Annotated[int, Field(ge=0, lt=2**32)] | None = None
+    test_size: Annotated[int | float, PlainValidator(_size)] | None = None
+    test_start: Count | None = None
+    unchanged_columns: Annotated[dict[str, str], PlainValidator(_copies)] = Field(default_factory=dict)
+
+
 class AuditPolicy(_Section):
     """What an audit demands. The empty policy is the strict default."""
 
@@ -329,6 +360,7 @@ class AuditPolicy(_Section):
     allow: Allowed = Field(default_factory=Allowed)
     tables: dict[str, TableRule] = Field(default_factory=dict)
     models: dict[str, ModelRule] = Field(default_factory=dict)
+    splits: Annotated[tuple[SplitRule, ...], _FILLED, _LIST] = ()
     claims: Annotated[tuple[ClaimRule, ...], _FILLED, _LIST] = ()
 
     @property
@@ -392,6 +424,7 @@ _SECTIONS: Final[Mapping[str, type[_Section]]] = {
     "allow": Allowed,
     "tables": TableRule,
     "models": ModelRule,
+    "splits": SplitRule,
     "claims": ClaimRule,
 }
 

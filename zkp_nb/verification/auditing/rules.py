@@ -30,6 +30,7 @@ from zkp_nb.verification.auditing.policy import (
     PUBLIC,
     AnyPolicy,
     AuditPolicy,
+    ClaimRule,
     ErrorLimits,
     ModelRule,
     TableRule,
@@ -88,6 +89,7 @@ class _Auditor:
         self._trace, self._policy, self._verifier = trace, policy, verifier
         self._files = {each.name: each.file for each in trace.receipts if each.file}
         self._graph = FlowGraph(trace)
+        self._pinned = {*policy.trust.sources, *(rule.id for rule in policy.named.values() if rule.id)}
         self._approved: set[str] = set()
         """The tables that are the result of a query in the policy."""
         self._endorsements = Endorsements(policy)
@@ -115,20 +117,47 @@ class _Auditor:
                 findings += rule()
         for name, table in self._policy.tables.items():
             findings += self._table(name, table)
+        findings += self._splits()
         on_claims: list[Finding] = []
         required: list[ProvenanceEdge] = []
         for claim in self._policy.claims:
             found, matched = check_claim(claim, self._trace, self._called, self._bounds, self._policy)
-            on_claims += found
+            on_claims += found if matched else self._as_split(claim) or found
             required += matched
         findings += self._models(required)
         findings += [*self._independence(required), *self._precision(required), *on_claims]
         return Audit(tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table)
 
+    def _splits(self) -> Iterator[Finding]:
+        if self._policy.splits or self._graph.has_plans:
+            # Imported on first use: building the classes of plans takes time.
+            from zkp_nb.verification.auditing.splits import check_split, seed_notes
+
+            yield from seed_notes(self._graph, self._policy)
+            for rule in self._policy.splits:
+                yield from check_split(rule, self._graph, self._called, self._policy, self._pinned)
+
+    def _as_split(self, rule: ClaimRule) -> list[Finding]:
+        """A claim of kind `split` is also met by plans that each draw one part."""
+        is_narrowed = rule.parameters or rule.columns or rule.condition or rule.results
+        if rule.kind != "split" or is_narrowed or not self._graph.has_plans:
+            return []
+        from zkp_nb.verification.auditing.splits import as_split
+
+        with suppress(ZkpError):  # reported as a finding on the claim
+            tables, subject = (
+                [self._called(name).id for name in rule.tables],
+                self._policy.tables.get(rule.tables[0]),
+            )
+            parents = [
+                self._called(name).id for name in rule.tables[1:] if subject and name in subject.sources
+            ]
+            if finding := as_split(self._graph, tables, parents, self._policy):
+                return [finding]
+        return []
+
     def _independence(self, required: Iterable[ProvenanceEdge]) -> Iterable[Finding]:
-        policy = self._policy
-        pinned = {*policy.trust.sources, *(rule.id for rule in policy.named.values() if rule.id)}
-        checker = Independence(self._graph, policy.allow, pinned, self._approved)
+        checker = Independence(self._graph, self._policy.allow, self._pinned, self._approved)
         facts = [fact for fact in self._trace.order.facts if fact.proven and fact.kind in ALWAYS_CHECKED]
         return dict.fromkeys(finding for fact in (*facts, *required) for finding in checker.check(fact))
 

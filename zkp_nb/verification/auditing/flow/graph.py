@@ -73,6 +73,12 @@ class FlowGraph:
         )
         return replace(flow, carried=tuple(carried))
 
+    @cached_property
+    def has_plans(self) -> bool:
+        """Whether a step is a plan that needs no legacy code."""
+        statements = (edge.statement for edge in self.trace.order.changes)
+        return any(statement and statement.is_plan and not statement.is_legacy for statement in statements)
+
     def columns(self, table: str) -> list[str]:
         """The column names of a table."""
         return [column.name for column in self.trace.records[table].columns]

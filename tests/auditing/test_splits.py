@@ -1,0 +1,154 @@
+"""Splits in tracked code, and what an audit shows of them."""
+
+import numpy as np
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.notebook.conftest import notebook  # noqa: F401
+from zkp_nb.notebook import session
+from zkp_nb.verification.auditing.policy import PolicyError
+
+DRAW = np.random.default_rng(0)
+PATIENTS = pd.DataFrame(
+    {"id": DRAW.permutation(24), "age": DRAW.integers(18, 90, 24), "ill": DRAW.permutation(24) % 2}
+)
+BEGINNING = """
+import pandas as pd, zkp_nb as zkp
+from sklearn.model_selection import GroupKFold, KFold, train_test_split
+X, y = patients[["id", "age"]], patients.ill
+"""
+
+
+class Sender:
+    def __init__(self, shell):
+        self.shell = shell
+        shell.set(patients=PATIENTS.copy())
+        shell.run("%zkp_track on")
+        self.run(BEGINNING)
+
+    def run(self, *cells):
+        for cell in cells:
+            self.shell.run(cell)
+        self.shell.run("%zkp_track wait")
+
+    def receipt(self, name):
+        return session.tracking.version_of(self.shell.run(name)).receipt
+
+    def audit(self, *more, allow=(), **policy):
+        receipts = [version.receipt for version in session.tracking.versions() if version.receipt]
+        allowed = dict.fromkeys(["untrusted_setup", *allow], True)
+        return zkp.audit([*receipts, *more], {"allow": allowed, **policy})
+
+    def failures(self, allow=(), **rule):
+        audit = self.audit(allow=allow, splits=[{"source": "patients", "test": "scored", **rule}])
+        return " ".join(finding.detail for finding in audit.failures if finding.rule == "split")
+
+
+@pytest.fixture
+def sender(notebook):  # noqa: F811
+    return Sender(notebook)
+
+
+def test_a_seeded_split_passes_a_strict_policy_and_nothing_else_does(sender):
+    sender.run(
+        "X_train, X_test, y_train, y_test = train_test_split(X, y, random_state=7)",
+        "scored = X_test.assign(label=y_test)",
+    )
+    assert "the owner chose the seed 7" in sender.receipt("scored").sentence
+    rule = {"source": "patients", "train": ["X_train", "y_train"], "test": "scored", "seed": 7, "test_size": 0.25,
+            "unchanged_columns": {"label": "ill", "age": "age"}}  # fmt: skip
+    tables = {
+        "patients": {"id": sender.receipt("patients").file.entry.record.id},
+        "scored": {"from": "patients"},
+    }
+    split = {"kind": "split", "tables": ["X_train", "X_test", "X"]}
+    strict = sender.audit(splits=[rule], tables=tables, claims=[split])
+    assert strict.ok, strict
+    assert "`X_train` and `scored` have no row of `patients` in common." in str(strict)
+    assert "sender" not in " ".join(finding.detail for finding in strict.findings if finding.rule == "split")
+    assert "the seed 7, which the sender chose, as it did the order" in str(sender.audit())
+
+    assert "demands the first shuffle with the seed 8" in sender.failures(seed=8)
+    assert "demands 12 rows" in sender.failures(test_size=0.5)
+    assert "demands test_start = 0" in sender.failures(seed=7, test="X_train")
+    assert "do not show that `X` and `scored` have no row" in sender.failures(train="X")
+    assert "do not show that each row" in sender.failures(unchanged_columns={"label": "id"})
+    assert not sender.audit(claims=[{"kind": "split", "tables": ["X_test", "y_test"]}]).ok
+
+    sender.run(
+        "picked = patients[patients.id.isin([3, 8, 21])]",
+        "ranked = X.sort_values('id').reset_index(drop=True)\nreordered = ranked.sample(6, random_state=7)",
+        "other = X.sample(18, random_state=1)",
+        "mixed = X_test.assign(label=y_train.values[:6])",
+    )
+    assert "may have picked" in sender.failures(test="picked")
+    assert "picked" in sender.failures(test="reordered", seed=7)
+    assert "do not show that `other`" in sender.failures(train="other")
+    assert "do not show that each row" in sender.failures(test="mixed", unchanged_columns={"label": "ill"})
+
+
+def test_training_labels_are_no_leakage_but_test_labels_are(sender):
+    sender.run(
+        "train, test = train_test_split(patients, random_state=7)",
+        "fair = test.assign(guess=(test.age > 100 * train.ill.mean()).astype(int))",
+    )
+    assert sender.audit(sender.shell.run("fair.zkp.prove(zkp.confusion('ill', 'guess'))")).ok
+    sender.run(
+        "other = patients.sample(18, random_state=1)",
+        "unfair = test.assign(guess=(test.age < 100 * other.ill.mean()).astype(int))",
+    )
+    audit = sender.audit(sender.shell.run("unfair.zkp.prove(zkp.confusion('ill', 'guess'))"))
+    assert [finding.rule for finding in audit.failures] == ["leakage"]
+
+
+def test_a_model_is_trained_on_the_other_rows(sender):
+    sender.run(
+        "from sklearn.linear_model import LogisticRegression",
+        "X_train, X_test, y_train, y_test = train_test_split(X, y, random_state=7)",
+        "model = LogisticRegression().fit(X_train, y_train)",
+        "scored = pd.DataFrame({'label': y_test, 'guess': model.predict(X_test)})",
+    )
+    rule = {"source": "patients", "test": "scored", "train": "model", "seed": 7}
+    audit = sender.audit(sender.shell.run("scored.zkp.prove(zkp.confusion('label', 'guess'))"), splits=[rule])
+    assert audit.ok, audit
+    sender.run("whole = LogisticRegression().fit(X, y)", "seen = X_test.assign(guess=whole.predict(X_test))")
+    assert "do not show that `whole`" in sender.failures(train="whole")
+
+
+@pytest.mark.parametrize(
+    "split",
+    [
+        "X_train, X_test, y_train, y_test = train_test_split(X, y, stratify=y)",
+        "for train, test in GroupKFold(3).split(X, y, X.id % 6):\n"
+        "    X_train, X_test, y_test = X.iloc[train], X.iloc[test], y.iloc[test]",
+    ],
+    ids=["stratified", "grouped"],
+)
+def test_a_chosen_split_keeps_features_and_labels_together(sender, split):
+    sender.run(split, "scored = X_test.assign(label=y_test)")
+    assert not sender.receipt("X_test").exact
+    rule = {"train": "X_train", "unchanged_columns": {"label": "ill", "id": "id"}}
+    policy = {
+        "splits": [{"source": "patients", "test": "scored", **rule}],
+        "tables": {"scored": {"from": "patients"}},
+    }
+    assert "set allow.chosen_splits" in sender.failures(**rule)
+    audit = sender.audit(allow=["chosen_splits"], **policy)
+    assert audit.ok, audit
+    assert "The policy demands" in sender.failures(["chosen_splits"], seed=0)
+
+
+def test_a_seed_from_the_data_stays_private(sender):
+    sender.run("seed = int(patients.age.max()) + 100_000", "some = patients.sample(5, random_state=seed)")
+    receipt = sender.receipt("some")
+    assert not receipt.exact
+    assert str(sender.shell.run("seed")) not in receipt.sentence
+
+
+@pytest.mark.parametrize(
+    "rule", [{"seed": -1}, {"test_size": 1.5}, {"test_size": True}, {"unchanged_columns": []}, {"sed": 1}]
+)
+def test_invalid_rules(rule):
+    with pytest.raises(PolicyError, match=r"splits #1\."):
+        zkp.audit([], {"splits": [{"source": "a", "test": "b", **rule}]})

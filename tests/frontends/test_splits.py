@@ -1,0 +1,34 @@
+"""Splits and samples have the rows and the order that scikit-learn and pandas give them."""
+
+import pandas as pd
+import pytest
+
+from tests.frontends.following import Followed
+from zkp_nb.formats.plan.operators import tables_of
+from zkp_nb.formats.plan.positions import top_sort
+
+IMPORTS = "from sklearn import model_selection as ms\nfrom sklearn.utils import shuffle\n"
+FRAMES = {"t": pd.DataFrame({"x": [row * 7 % 23 for row in range(23)], "y": range(23)})}
+
+CASES = """
+ms.train_test_split(t, t.y, random_state=3)[0]
+ms.train_test_split(t.values, t.y, train_size=0.5, test_size=4, random_state=3)[2].to_frame()
+ms.train_test_split(t, train_size=0.7, random_state=3)[1]
+ms.train_test_split(t, test_size=0.3, shuffle=False)[1]
+t.iloc[list(ms.KFold(4, shuffle=True, random_state=3).split(t))[2][0]]
+t.iloc[list(ms.KFold(4).split(t))[3][1]]
+t.iloc[list(ms.RepeatedKFold(n_splits=3, n_repeats=2, random_state=3).split(t))[4][1]]
+t.iloc[list(ms.ShuffleSplit(3, random_state=3).split(t))[2][0]]
+t.iloc[list(ms.TimeSeriesSplit(3, gap=1, max_train_size=6).split(t))[2][0]]
+shuffle(t, t.y, random_state=3)[0]
+t.sample(frac=0.5, random_state=3).sample(frac=1, random_state=None).sort_values("y")
+t.sample(frac=0.5, random_state=3)
+t.sample(frac=1, random_state=3).head(4)
+"""
+
+
+@pytest.mark.parametrize("code", CASES.strip().split("\n"))
+def test_the_plan_gives_the_real_rows_in_their_order(code):
+    plan = Followed(IMPORTS + code, FRAMES).fit().planned.plan
+    assert top_sort(plan)
+    assert tables_of(plan) == ("t",)

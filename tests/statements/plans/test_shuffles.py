@@ -1,0 +1,103 @@
+"""The function `shuffled`: equal to numpy's shuffle, within its limits, and binding for the prover."""
+
+import numpy as np
+import pandas as pd
+import pytest
+
+from tests.statements.plans.building import K, P, T, X, number, ordered, select, where
+from tests.statements.plans.checking import check
+from tests.statements.plans.forger import Forger, table
+from tests.statements.plans.test_forgeries import proven
+from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
+from zkp_nb.errors import StatementFalse, ZkpError
+from zkp_nb.formats.plan.expressions import Unsupported, call
+from zkp_nb.formats.plan.shuffles import MAX_DRAWN, MAX_ROWS, Shuffle, check_limits
+from zkp_nb.verification.verifiers import verify_all
+
+SHUFFLE = Shuffle(5, 0)  # numpy draws the rows 2, 0, 1, 3, 4
+PLACE = SHUFFLE.applied(P)
+FIRST_TWO = select(ordered(where(T, "<", PLACE, number(2)), PLACE), X)
+ROWS = {"t": table(x=[10, 11, 12, 13, 14])}
+BY_KEY = select(ordered(T, P), place=SHUFFLE.applied(K))
+
+
+@pytest.mark.parametrize("seed", [0, 1, 42, 2**31, 2**32 - 1])
+def test_the_places_are_those_of_numpy(seed):
+    for rows in (1, 2, 3, 8, 9, 255, 256, 257, 1500):
+        generator = np.random.RandomState(seed)
+        for draw in range(3):
+            assert Shuffle(rows, seed, draw).places() == np.argsort(generator.permutation(rows)).tolist()
+
+
+@pytest.mark.parametrize(
+    "shuffles",
+    [
+        [Shuffle(0, 1)],
+        [Shuffle(5, 2**32)],
+        [Shuffle(MAX_ROWS + 1, 1)],
+        [Shuffle(MAX_ROWS, 1), Shuffle(1, 2)],
+        [Shuffle(1024, 1, MAX_DRAWN // 1024)],
+        [Shuffle(1, 1, 10**6)],
+    ],
+)
+def test_the_work_of_the_verifier_is_limited(shuffles):
+    check_limits(Shuffle(MAX_ROWS, 2**32 - 1, MAX_DRAWN // MAX_ROWS - 1))
+    with pytest.raises(Unsupported):
+        check_limits(*shuffles)
+
+
+@pytest.mark.parametrize(
+    "args",
+    [(P,), (P, number(5)), (P, number(5), X), (P, number(5), number(-1)), (P, number(5), number("0.5")),
+     (P, number(10**9), number(0)), (call("/", P, number(2)), number(5), number(0))],
+)  # fmt: skip
+def test_malformed_calls_are_refused(args):
+    with pytest.raises(Unsupported):
+        Forger(select(T, x=call("shuffled", *args)), ROWS, ROWS["t"], version=2)
+
+
+def test_version_1_has_no_shuffle():
+    with pytest.raises(Unsupported, match="'shuffled' is not supported"):
+        Forger(FIRST_TWO, ROWS, table(x=[12, 10]))
+
+
+@pytest.mark.parametrize(
+    ("false", "lies", "kind"),
+    [
+        ([13, 14], {"_listed 0": [2, 3, 4, 0, 1]}, Balance),
+        ([10, 12], {"_listed 0": {0: 0, 2: 1}}, Balance),
+        ([12, 10, 14], {"is_nonnegative 0": {4: 0}}, Nonnegative),
+        ([12, 11], {}, Balance),
+    ],
+    ids=["other_rows", "other_order", "row_let_in", "row_exchanged"],
+)
+def test_forged_draws(false, lies, kind):
+    assert Forger(FIRST_TWO, ROWS, table(x=[12, 10]), version=2).violated() == []
+    assert kind in Forger(FIRST_TWO, ROWS, table(x=false), lies, version=2).violated()
+
+
+def test_other_places_break_only_the_public_list():
+    forger = Forger(FIRST_TWO, ROWS, table(x=[13, 14]), {"_listed 0": [2, 3, 4, 0, 1]}, version=2)
+    assert forger.violated() == forger.violated(with_output=False) == [Balance]
+
+
+def test_positions_that_are_looked_up():
+    keys = {"t": table(k=[4, 0, 2])}
+    honest = Forger(BY_KEY, keys, table(place=[4, 1, 0]), version=2)
+    assert honest.violated() == []
+    copy = next(name for name in honest.columns_by_name if name.startswith("copied"))
+    assert Forger(BY_KEY, keys, table(place=[3, 1, 0]), {copy: {0: 3}}, version=2).violated() == [Balance]
+    assert Zero in Forger(BY_KEY, {"t": table(k=[4, None, 2])}, table(place=[4, 1, 0]), version=2).violated()
+    for key in (5, -1):
+        with pytest.raises(StatementFalse):
+            check(BY_KEY, {"t": pd.DataFrame({"k": [key]})}, pd.DataFrame({"place": [0]}))
+
+
+@pytest.mark.parametrize("verifier", ["native", "reference"])
+def test_both_verifiers_accept_a_proof_and_only_for_its_seed(verifier, monkeypatch):
+    forger = Forger(FIRST_TWO, ROWS, table(x=[12, 10]), version=2)
+    key, context, statement, claims = proven(FIRST_TWO, forger, monkeypatch)
+    verify_all(key, context, statement, claims, verifier=verifier)
+    forged = Forger(FIRST_TWO, ROWS, table(x=[13, 14]), {"_listed 0": [2, 3, 4, 0, 1]}, version=2)
+    with pytest.raises(ZkpError):
+        verify_all(*proven(FIRST_TWO, forged, monkeypatch), verifier=verifier)

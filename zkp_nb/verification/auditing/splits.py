@@ -1,0 +1,177 @@
+"""Checks splits: how the test rows were drawn, and that the training rows are others."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Sequence
+from itertools import combinations
+from math import ceil
+
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.plan.shuffles import shuffles_of
+from zkp_nb.verification.auditing.findings import Finding
+from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph, Follow
+from zkp_nb.verification.auditing.flow.model import Node
+from zkp_nb.verification.auditing.flow.parts import Numbering, Part, Parts, View
+from zkp_nb.verification.auditing.policy import AuditPolicy, SplitRule
+from zkp_nb.verification.provenance import Table
+
+
+def seed_notes(graph: FlowGraph, policy: AuditPolicy) -> Iterator[Finding]:
+    """A note on the seeds that the sender chose."""
+    statements = (edge.statement for edge in graph.trace.order.changes)
+    plans = (statement.plan for statement in statements if isinstance(statement, PlanStatement))
+    seeds = {shuffle.seed for plan in plans for shuffle in shuffles_of(plan)}
+    if chosen := sorted(seeds.difference(rule.seed for rule in policy.splits)):
+        yield Finding(
+            "split",
+            True,
+            f"Rows are drawn with the {'seed' if len(chosen) == 1 else 'seeds'} {listed(map(str, chosen))}, which the "
+            "sender chose, as it did the order of the rows of any source whose id you did not note before. "
+            "To fix both, add [[splits]] with a seed, and give the id of its source.",
+        )
+
+
+def check_split(
+    rule: SplitRule,
+    graph: FlowGraph,
+    called: Callable[[str], Table],
+    policy: AuditPolicy,
+    pinned: Collection[str],
+) -> Iterator[Finding]:
+    """Yields the findings on one `[[splits]]`."""
+    try:
+        source, test, *training = (called(name).id for name in (rule.source, rule.test, *rule.train))
+    except ZkpError as error:
+        yield Finding("split", False, str(error))
+        return
+    parts, names = Parts(graph, source), graph.trace.names
+    origin, tested, view = name_of(names, source), name_of(names, test), parts.view(test)
+    numbering = view.part.numbering if view else None
+    if view is None or numbering is None or numbering.domain.numbering or not len(view.part):
+        yield Finding(
+            "split",
+            False,
+            f"The steps do not show that {tested} is a part of a split of {origin}: the sender may have picked its "
+            "rows. As the source, name the table that was split, after any filter or sort.",
+        )
+        return
+    ok, how = _how_drawn(rule, view.part, numbering)
+    detail = (
+        f"{tested} has {len(view.part):,} of the {count_of(len(numbering.domain), 'row')} of {origin}{how}"
+    )
+    if numbering.choice is not None:
+        allowed = ok and (policy.allow.chosen_splits or policy.allow.weak)
+        hint = " To accept that, set allow.chosen_splits." if ok and not allowed else ""
+        yield Finding("split", allowed, detail + hint, waived=allowed)
+    else:
+        note = f" The policy does not give the id of {origin}, so the sender may have chosen the order of its rows."
+        yield Finding("split", ok, detail + ("" if source in pinned else note))
+    for table in training:
+        ok = _is_apart(parts, table, view.part, ())
+        detail = f"{name_of(names, table)} and {tested} have no row of {origin} in common."
+        yield Finding("split", ok, detail if ok else f"The steps do not show that {detail}")
+    if columns := rule.unchanged_columns:
+        changed = [name for name, original in columns.items() if view.copies.get(name) != original]
+        detail = (
+            f"row of {tested} has {listed(map(quoted, changed or columns))} from its own row of {origin}."
+        )
+        yield Finding(
+            "split", not changed, f"The steps do not show that each {detail}" if changed else f"Each {detail}"
+        )
+
+
+def _how_drawn(rule: SplitRule, part: Part, numbering: Numbering) -> tuple[bool, str]:
+    """Whether the test rows are drawn as the rule demands, and the end of the sentence that says how."""
+    start, total, shuffle = (
+        (part.mask & -part.mask).bit_length() - 1,
+        len(numbering.domain),
+        numbering.shuffle,
+    )
+    own_order, faults = Numbering(numbering.domain), list[str]()
+    if numbering.choice is not None:
+        how = ", which the sender could pick."
+    elif (numbering.order if shuffle else numbering) != own_order or part.mask != (
+        1 << len(part)
+    ) - 1 << start:
+        return False, ", but not one range of one shuffle: the sender may have picked them."
+    elif shuffle:
+        repeat = f"shuffle {shuffle.draw + 1}" if shuffle.draw else "the shuffle"
+        chooser = "the policy gives" if rule.seed == shuffle.seed else "the sender chose"
+        how = f": those from place {start:,} on in {repeat} with the seed {shuffle.seed}, which {chooser}."
+    else:
+        how = f": those from position {start:,} on, without a shuffle."
+    if rule.seed is not None and (shuffle is None or (shuffle.seed, shuffle.draw) != (rule.seed, 0)):
+        faults.append(f"the first shuffle with the seed {rule.seed}")
+    first = 0 if rule.test_start is None and rule.seed is not None else rule.test_start
+    if first is not None and (first != start or numbering.choice is not None):
+        faults.append(f"test_start = {first}")
+    if (size := rule.test_size) is not None:
+        rows = size if isinstance(size, int) else ceil(size * total)
+        faults += [] if rows == len(part) else [count_of(rows, "row")]
+    return not faults, how + (f" The policy demands {listed(faults)}." if faults else "")
+
+
+def _is_apart(parts: Parts, table: str, test: Part, seen: Sequence[str]) -> bool:
+    """Whether a table has only other rows of the root; or, like a model, is made from such rows alone."""
+    if view := parts.view(table):
+        return view.part.is_apart_from(test)
+    graph = parts.graph
+
+    def reads_others(step: Derivation) -> bool:
+        read = [(name, part) for name, part in parts.read_by(step) if parts.root in graph.ancestors(name)]
+        return bool(read) and all(
+            _is_apart(parts, name, test, (*seen, table)) if part is None else part.is_apart_from(test)
+            for name, part in read
+        )
+
+    steps = (step for step in graph.derivations(table) if step.edge.proven and not step.edge.grows)
+    return table not in seen and any(reads_others(step) for step in steps if not step.edge.unproven)
+
+
+def as_split(
+    graph: FlowGraph, tables: Sequence[str], parents: Collection[str], policy: AuditPolicy
+) -> Finding | None:
+    """A finding if steps that each make one part show what a statement of kind `split` about these tables would."""
+    for root in (table for step in graph.derivations(tables[0]) for table in step.edge.inputs):
+        parts, others = Parts(graph, root), [table for table in tables if table != root]
+        views = [view for table in others if (view := parts.view(table)) and _is_plain(graph, table, view)]
+        if len(views) < len(others) or not {*parents} <= {root} or root == tables[0]:
+            continue
+        numberings = {view.part.numbering for view in views}
+        is_drawn = all(it and not it.domain.numbering for it in numberings) and len(numberings) == 1
+        is_chosen = any(it and it.choice is not None for it in numberings)
+        is_allowed = not is_chosen or policy.allow.chosen_splits or policy.allow.weak
+        if is_drawn and is_allowed and all(a.part.is_apart_from(b.part) for a, b in combinations(views, 2)):
+            names = graph.trace.names
+            split = f"the split of {name_of(names, root)} into {listed(name_of(names, table) for table in others)}"
+            return Finding("claim", True, f"The steps show {split}, with no row in two parts.")
+    return None
+
+
+def _is_plain(graph: FlowGraph, table: str, view: View) -> bool:
+    return view.copies == {name: name for name in graph.columns(table)}
+
+
+def apart_from_label(graph: FlowGraph, label: Node, follow: Follow) -> Follow:
+    """`follow`, but it stops at values that a step reads only in other rows of a split than those of the label."""
+    splits: list[tuple[Parts, Part]] = []
+    for root in graph.ancestors(label.table):
+        steps = (step for table in graph.ancestors(root) for step in graph.derivations(table))
+        if root != label.table and all(step.flow.row_wise for step in steps):
+            parts = Parts(graph, root)
+            if (view := parts.view(label.table)) and view.part.numbering and label.column in view.own:
+                splits.append((parts, view.part))
+
+    def followed(node: Node, step: Derivation) -> Iterator[Node]:
+        barred = set[tuple[str, str]]()
+        for parts, test in splits:
+            read = parts.read_by(step)
+            mixed = {table for table, part in read if part is None or not part.is_apart_from(test)}
+            for table in {table for table, _ in read} - mixed:
+                if view := parts.view(table):
+                    barred.update((table, name) for name in view.own)
+        return (found for found in follow(node, step) if (found.table, found.column) not in barred)
+
+    return followed
