@@ -35,6 +35,11 @@ class Sender:
     def receipt(self, name):
         return session.tracking.version_of(self.shell.run(name)).receipt
 
+    def training(self, model):
+        receipts = [*session.project().history(self.shell.run(f"zkp.commit_model({model})"))]
+        assert "trained" in {edge.kind for edge in zkp.trace(receipts).order.changes}
+        return receipts
+
     def audit(self, *more, allow=(), **policy):
         receipts = [version.receipt for version in session.tracking.versions() if version.receipt]
         allowed = dict.fromkeys(["untrusted_setup", *allow], True)
@@ -110,10 +115,11 @@ def test_a_model_is_trained_on_the_other_rows(sender):
         "scored = pd.DataFrame({'label': y_test, 'guess': model.predict(X_test)})",
     )
     rule = {"source": "patients", "test": "scored", "train": "model", "seed": 7}
-    audit = sender.audit(sender.shell.run("scored.zkp.prove(zkp.confusion('label', 'guess'))"), splits=[rule])
-    assert audit.ok, audit
+    metric = sender.shell.run("scored.zkp.prove(zkp.confusion('label', 'guess'))")
+    assert not sender.audit(metric, *sender.training("model"), splits=[rule]).failures
     sender.run("whole = LogisticRegression().fit(X, y)", "seen = X_test.assign(guess=whole.predict(X_test))")
-    assert "do not show that `whole`" in sender.failures(train="whole")
+    audit = sender.audit(*sender.training("whole"), splits=[{**rule, "train": "whole"}])
+    assert ["do not show that `whole`" in finding.detail for finding in audit.failures] == [True]
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ from tests.statements.plans.building import K, P, T, X, number, ordered, select,
 from tests.statements.plans.checking import check
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import proven
+from zkp_nb.circuits.plans import output
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.errors import StatementFalse, ZkpError
 from zkp_nb.formats.plan.expressions import Unsupported, call
@@ -67,13 +68,20 @@ def test_version_1_has_no_shuffle():
         ([13, 14], {"_listed 0": [2, 3, 4, 0, 1]}, Balance),
         ([10, 12], {"_listed 0": {0: 0, 2: 1}}, Balance),
         ([12, 10, 14], {"is_nonnegative 0": {4: 0}}, Nonnegative),
-        ([12, 11], {}, Balance),
     ],
-    ids=["other_rows", "other_order", "row_let_in", "row_exchanged"],
+    ids=["other_rows", "other_order", "row_let_in"],
 )
 def test_forged_draws(false, lies, kind):
     assert Forger(FIRST_TWO, ROWS, table(x=[12, 10]), version=2).violated() == []
     assert kind in Forger(FIRST_TWO, ROWS, table(x=false), lies, version=2).violated()
+
+
+@pytest.mark.parametrize(
+    ("false", "rows", "kind"), [([12, 11], [2, 1], Balance), ([10, 12], [0, 2], Nonnegative)]
+)
+def test_honest_places_allow_no_other_row_or_order(false, rows, kind, monkeypatch):
+    monkeypatch.setattr(output, "_places", lambda *_: np.array(rows))
+    assert kind in Forger(FIRST_TWO, ROWS, table(x=false), version=2).violated()
 
 
 def test_other_places_break_only_the_public_list():
