@@ -343,7 +343,7 @@ def test_an_asserted_step_before_one_of_several_parts(here: Path) -> None:
     (here / "cut.py").write_text(
         "import pandas as pd\n"
         "df = pd.read_parquet('people.parquet', columns=['state', 'income'])\n"
-        "some = df.sample(11, random_state=1)\n"
+        "some = df.sample(11)\n"
         "some.to_parquet('some.parquet', index=False)\n"
         "df['income'] = [hash((v, 7)) % 1013 for v in df['income']]\n"
         "df['code'] = df['state'].map({'CA': 0, 'NY': 1, 'TX': 2})\n"
