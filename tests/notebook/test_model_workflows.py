@@ -35,7 +35,7 @@ DATA = {
 
 
 @pytest.mark.parametrize("name", DATA)
-def test_the_chain_from_raw_data_to_the_score_is_exact_but_for_the_split(notebook, name):
+def test_the_chain_from_raw_data_to_the_score_is_exact(notebook, name):
     pytest.importorskip("sklearn")
     *preparation, model, metric = DATA[name]
     for cell in [
@@ -60,5 +60,5 @@ def test_the_chain_from_raw_data_to_the_score_is_exact_but_for_the_split(noteboo
     answer = trace.came_from("score", "raw")
     assert answer.ok, answer.sentence
     weak = {table.record.name for table in answer.tables if any(step.weakness for step in table.steps)}
-    assert weak == {"test"}, answer.sentence
+    assert weak == set(), answer.sentence
     assert {"clean", "logged", "scaled", "test", "scored"} <= {each.record.name for each in answer.tables}
