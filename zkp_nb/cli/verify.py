@@ -25,7 +25,9 @@ if TYPE_CHECKING:
 _NARROWEST: Final = 40
 """Columns of a terminal, at least."""
 
-_SAID: Final = ("status", "kind", "inputs", "outputs", "sentence", "receipts", "doubt", "exact", "weakness")
+_SAID: Final = (
+    "status", "kind", "inputs", "outputs", "sentence", "actions", "receipts", "doubt", "exact", "weakness",
+)  # fmt: skip
 """What the JSON of a trace has of each step and fact."""
 
 
@@ -334,6 +336,7 @@ def _verdict_document(file: str, verdict: Verdict) -> dict[str, Any]:
         "reason": verdict.reason,
         "assumptions": verdict.assumptions,
         "sentence": verdict.sentence,
+        "actions": verdict.actions,
         "results": verdict.results.to_json(),
         "failure": verdict.failure,
         "origin": verdict.origin,

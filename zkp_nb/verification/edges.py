@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import Final, Literal
 
 from zkp_nb.circuits.exactness import Chain, opens_rows, ordering_first, picks_rows, weakness_of
@@ -51,6 +52,7 @@ class ProvenanceEdge:
         unordered: inputs whose row order is open according to its entry.
         reason: why an asserted change has no proof, in its owner's words.
         models: the inputs that it uses only as models, by id.
+        records, names: of its tables, by id.
     """
 
     status: Literal["proven", "asserted"]
@@ -68,6 +70,18 @@ class ProvenanceEdge:
     unordered: tuple[str, ...] = field(default=(), repr=False)
     reason: str = field(default="", repr=False)
     models: Mapping[str, Model] = field(default_factory=dict, repr=False, compare=False)
+    records: Records = field(default_factory=dict, repr=False, compare=False)
+    names: Names = field(default_factory=dict, repr=False, compare=False)
+
+    @cached_property
+    def actions(self) -> tuple[str, ...]:
+        """What a plan does, as a short list of sentences. Any other step has its `sentence` as the one item."""
+        # Imported on first use: no verdict rests on it.
+        from zkp_nb.verification.actions import actions_of
+
+        if self.statement is None or not self.records:
+            return (self.sentence,)
+        return actions_of(self.statement, self.records, self.names)
 
     @property
     def unproven(self) -> tuple[str, ...]:
@@ -132,6 +146,8 @@ def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, ProvenanceE
                     types=types,
                     unordered=entry.unordered,
                     models=models_in(part, records),
+                    records=records,
+                    names=names,
                 )
                 yield part.canonical(), said
         elif isinstance(entry, AssertedEntry):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Final, Literal
 
 from zkp_nb.verification.known import Head
@@ -89,6 +90,19 @@ class Verdict:
     def results(self) -> Results:
         """The proven values, typed; empty unless `ok`."""
         return self._results if self.ok else Results()
+
+    @cached_property
+    def actions(self) -> tuple[str, ...]:
+        """What its steps do, as a short list of sentences; empty unless `ok`.
+
+        A step that is not a plan has its sentence as the one item. `sentence` has the whole query of a plan.
+        """
+        # Imported on first use: no verdict rests on it.
+        from zkp_nb.verification.actions import receipt_actions
+
+        if not self.ok:
+            return ()
+        return receipt_actions(self._results.statements, self._results.records) or (self.sentence,)
 
     @property
     def unsupported(self) -> bool:
