@@ -106,6 +106,7 @@ nav:
       - specification/plans.md
       - specification/operations.md
       - specification/floats.md
+      - specification/trees.md
       - specification/training.md
       - specification/strings.md
       - specification/facts.md

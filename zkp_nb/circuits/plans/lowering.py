@@ -24,6 +24,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.encodings import choose_label_encoding
 from zkp_nb.circuits.plans.strings.order import Budget
 from zkp_nb.circuits.plans.ties import Site
+from zkp_nb.circuits.plans.trees.predicting import predicted
 from zkp_nb.circuits.plans.values import Value, of_column
 from zkp_nb.circuits.plans.windows import windowed
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
@@ -196,6 +197,8 @@ class Lowering:
                 return outer_join(plan.how, left, right, conjuncts(plan.on), needed)
             case op.Aggregate() | op.Window():
                 return self._aggregated(plan, needed)
+            case op.Predict():
+                return predicted(self._lower(plan.input), plan, self._model(plan), needed)
             case op.Union():
                 names = names_of(plan, self._schemas)
                 return reduce(union, [self._as_named(each, names, needed) for each in plan.inputs])
@@ -206,6 +209,14 @@ class Lowering:
                 guide = Guide(relation.rows, relation.columns, self._shown[plan])
                 site = self._site(plan, "a limit", relation.only(needed))
                 return sliced(relation, plan.keys, plan.offset, plan.limit, guide.is_shown, site)
+
+    def _model(self, plan: op.Predict) -> Source:
+        """The table of a model. Its cells are untyped, so nothing else may read them."""
+        model, operators = self._sources[plan.model], op.operators_of(self._plan)
+        scanned = [self._sources[scan.table] for scan in operators if isinstance(scan, op.Scan)]
+        if any(table.dataset == model.dataset for table in (*scanned, self._output)):
+            raise Unsupported("The table of a model cannot also be data of the same plan.")
+        return model
 
     def _scan(self, plan: op.Scan, needed: Collection[str]) -> Relation:
         source = self._sources[plan.table]

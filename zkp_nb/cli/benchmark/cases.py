@@ -348,8 +348,16 @@ def _floats(frame: pd.DataFrame) -> pd.DataFrame:
     return pd.DataFrame({"x": np.random.default_rng(SEED).lognormal(size=len(frame))})
 
 
+def _trees(frame: pd.DataFrame) -> Case:
+    from zkp_nb.cli.benchmark.trees import predictions
+
+    features, scores, claim = predictions(len(frame))
+    return Case(scores, [claim], [*claim.others], features)
+
+
 ON_REQUEST: Final[dict[str, Callable[[pd.DataFrame], Case]]] = {
     "mean:float": _float_mean,
+    "predict:trees": _trees,
     "query:log": _logarithm,
     "query:like": _like,
     "query:like-hashed": lambda frame: _like(frame, packed=False),

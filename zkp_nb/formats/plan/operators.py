@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Annotated, Any, Literal, TypeAlias
+from typing import Annotated, Any, Final, Literal, TypeAlias
 
 from pydantic import Field
 
@@ -106,6 +106,10 @@ class Window(Node):
     measures: tuple[Measure, ...]
 
 
+MAX_SCORES: Final = 128
+"""Of a tree ensemble, for each row."""
+
+
 class Forest(Node):
     """The public shape of a tree ensemble. Its table begins with the same numbers, so only one shape fits a table.
 
@@ -120,8 +124,8 @@ class Forest(Node):
     """
 
     rounds: Annotated[int, Field(ge=1, le=2**24)]
-    groups: Annotated[int, Field(ge=1, le=128)] = 1
-    values: Annotated[int, Field(ge=1, le=128)] = 1
+    groups: Annotated[int, Field(ge=1, le=MAX_SCORES)] = 1
+    values: Annotated[int, Field(ge=1, le=MAX_SCORES)] = 1
     exponent: Annotated[int, Field(ge=-1200, le=1200)]
     float32: bool = False
     labels: Literal["none", "int", "bool", "string"] = "none"

@@ -21,6 +21,8 @@ FRONT_ENDS: Final = {
     "polars": "polars.api",
     "polars.selectors": "polars.selectors",
     "sklearn": "sklearn.api",
+    "xgboost": "sklearn.boosting_api",
+    "lightgbm": "sklearn.boosting_api",
     "datasets": "datasets",
     "duckdb": "sql.duckdb_api",
     "zkp_nb": "sql.api",

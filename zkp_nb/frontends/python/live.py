@@ -47,7 +47,9 @@ def copied(value: Any, depth: int) -> Any:
     if isinstance(value, ModuleType):
         return Library(value.__name__)
     module = type(value).__module__
-    if module.startswith("sklearn.") and hasattr(type(value), "fit"):
+    if (module.startswith("sklearn.") and hasattr(type(value), "fit")) or (
+        module.startswith(("xgboost.", "lightgbm.")) and hasattr(type(value), "predict")
+    ):
         return front_end("sklearn").of_real(value)
     if isinstance(value, np.ndarray) and value.size <= MAX_ARRAY:
         return value.copy()

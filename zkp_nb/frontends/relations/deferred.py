@@ -111,7 +111,17 @@ class LookedUp:
     value: Expr
 
 
-Definition: TypeAlias = Computed | Windowed | Measured | LookedUp
+@dataclass(frozen=True)
+class Predicted:
+    """An output of a tree ensemble; see `op.Prediction`."""
+
+    model: str
+    forest: op.Forest
+    features: tuple[Expr, ...]
+    score: int | None
+
+
+Definition: TypeAlias = Computed | Predicted | Windowed | Measured | LookedUp
 
 
 @dataclass
@@ -162,7 +172,7 @@ def row_wise_definitions(exprs: Iterable[Expr]) -> Iterator[Definition]:
         if name not in seen:
             seen.add(name)
             yield definition
-            if isinstance(definition, Computed | LookedUp):
+            if isinstance(definition, Computed | Predicted | LookedUp):
                 pending += definitions_in(_reads(definition)).items()
 
 
@@ -226,6 +236,8 @@ def _reads(definition: Definition) -> list[Expr]:
     match definition:
         case Computed():
             return [definition.expr]
+        case Predicted():
+            return [*definition.features]
         case Windowed():
             return [*definition.partition, *definition.measure.exprs]
         case LookedUp():
@@ -240,6 +252,8 @@ def _operator(definition: Definition) -> object:
             return definition.partition
         case Measured():
             return definition.groups
+        case Predicted():
+            return definition.model, definition.features
         case LookedUp():
             return definition.rows, definition.ours, definition.theirs, definition.equality
     return None
@@ -267,6 +281,14 @@ def _extended(
         _named(name, it.measure) for name, it in batch.items() if isinstance(it, Windowed | Measured)
     )
     match first:
+        case Predicted(model, forest, features):
+            outputs = tuple(
+                op.Prediction(name=name, score=it.score)
+                for name, it in batch.items()
+                if isinstance(it, Predicted)
+            )
+            predict = op.Predict(input=plan, model=model, forest=forest, features=features, outputs=outputs)
+            return predict, (*names, *batch)
         case Windowed():
             return op.Window(input=plan, partition=first.partition, measures=measures), (*names, *batch)
         case Measured():

@@ -43,7 +43,7 @@ def other_class(name: str) -> type[Estimator]:
 
 def of_real(real: Any) -> Any:
     """The stand-in for an estimator whose fitting was not followed, such as one that was loaded from a file."""
-    if not type(real).__module__.startswith("sklearn."):
+    if not type(real).__module__.startswith(("sklearn.", "xgboost.", "lightgbm.")):
         return real if real is None or isinstance(real, str) else models.Model()
     name, attributes = type(real).__name__, vars(real)
     cls = _CLASSES.get(name) or other_class(name)

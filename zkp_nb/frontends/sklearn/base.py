@@ -21,6 +21,7 @@ from zkp_nb.frontends.polars import api as polars
 from zkp_nb.frontends.polars.table import Table as PolarsTable
 from zkp_nb.frontends.sklearn.parameters import Parameters
 from zkp_nb.frontends.symbolic import CONTEXT, Source, Symbolic, ignore, refusal
+from zkp_nb.frontends.trees.table import ModelTable
 
 _NOT_LEARNED: Final = "What the estimator learned is not known. Keep the fitted estimator in a variable."
 
@@ -62,6 +63,7 @@ class Estimator(Symbolic):
         training: the table that it was fitted on, if that is known.
         received: gives a frame in the container in which it gets its input, for code of the user's.
         target: what it was fitted to predict.
+        trees: the table of a tree ensemble, once it is an input of the plan.
         locate: gives its real counterpart where no variable holds it, as inside a pipeline.
     """
 
@@ -76,12 +78,13 @@ class Estimator(Symbolic):
         self.received: Callable[[DataFrame], Any] = container_of(None)
         self._output: str | None = None
         self.target: Any = None
+        self.trees: tuple[ModelTable, Source] | None = None
         self._table: tuple[Parameters, Source] | None = None
 
     def cloned(self) -> Self:
         """An unfitted copy."""
         found = copy(self)
-        found.training, found._table = None, None
+        found.training, found._table, found.trees = None, None, None
         return found
 
     def set_params(self, **params: Any) -> Self:
@@ -98,6 +101,7 @@ class Estimator(Symbolic):
         # With weights or the like, the table alone does not tell what it learns.
         known = isinstance(X, Table | PolarsTable) and (not options or self.harmless is None)
         self.training, self.target, self._table = features(X) if known else None, y, None
+        self.trees = None
         self.received = self.received if type(X) is DataFrame else container_of(X)
         return self
 

@@ -14,7 +14,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.python.scopes import Instance
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
 from zkp_nb.frontends.sklearn.custom import Custom
-from zkp_nb.frontends.sklearn.models import Regressor, published_output
+from zkp_nb.frontends.sklearn.models import Regressor, whole_output
 from zkp_nb.frontends.sklearn.parameters import Parameters
 from zkp_nb.frontends.sklearn.scaling import FunctionTransformer
 from zkp_nb.frontends.sklearn.training import note_objective
@@ -114,9 +114,9 @@ class Pipeline(Estimator):
         last, frame = self.steps_of()[-1], features(X)
         # A linear model is one table, with its coefficients and with what its steps learned.
         if method != "score" and not isinstance(last, Regressor):
-            published = published_output(self, method, frame)
-            if published is not None:
-                return published
+            found = whole_output(self, method, frame)
+            if found is not None:
+                return found
         with self.as_whole() if isinstance(last, Regressor) else nullcontext():
             return getattr(last, method)(self._prepared(frame), *args)
 

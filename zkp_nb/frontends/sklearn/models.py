@@ -21,6 +21,7 @@ from zkp_nb.frontends.sklearn.fitted import ModelUnclear, classes_of, parts_of
 from zkp_nb.frontends.sklearn.parameters import Parameters
 from zkp_nb.frontends.sklearn.predictions import prediction
 from zkp_nb.frontends.sklearn.training import note_objective
+from zkp_nb.frontends.sklearn.trees import tree_output
 from zkp_nb.frontends.symbolic import CONTEXT, Result, Source
 
 _NOT_LINEAR: Final = (
@@ -111,14 +112,22 @@ def published_output(model: Estimator, method: str, frame: DataFrame) -> Any:
     return _array(frame, [a.subtract(constant(1), output), output] if method == "predict_proba" else [output])
 
 
+def whole_output(model: Estimator, method: str, frame: DataFrame) -> Any:
+    """What a method gives, if the model is published or is one table of trees; otherwise None."""
+    if (published := published_output(model, method, frame)) is not None:
+        return published
+    cols = tree_output(model, method, frame)
+    return None if cols is None else _array(frame, cols)
+
+
 class Model(Estimator):
-    """Any other estimator. Its predictions are opaque columns until the user publishes it."""
+    """Any other estimator. Unless it is a tree ensemble, its predictions are opaque until the user publishes it."""
 
     harmless = None
 
     def _predicted(self, method: str, frame: DataFrame, count: int = 1) -> Any:
-        published = published_output(self, method, frame)
-        return _array(frame, [c.opaque(_NOT_LINEAR, "float")] * count) if published is None else published
+        found = whole_output(self, method, frame)
+        return _array(frame, [c.opaque(_NOT_LINEAR, "float")] * count) if found is None else found
 
     def predict(self, X: Any) -> Any:
         return self._predicted("predict", features(X))

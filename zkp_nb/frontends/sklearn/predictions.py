@@ -86,7 +86,8 @@ def _check_size(trees: Sequence[Any]) -> None:
     if sum(tree.n_leaves for tree in trees) > MAX_LEAVES:
         raise ModelUnclear(
             f"The model has more than {MAX_LEAVES} leaves, too many for proofs.",
-            todo="Fit a smaller one, as with max_depth=4, or n_estimators=5 and max_depth=2.",
+            todo="Leave out `zkp.predicted`: in tracked code, `df.assign(guess=model.predict(X))` is proven for "
+            "trees of any size, and keeps the model hidden.",
         )
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from zkp_nb.frontends.sklearn.fitted import ModelUnclear
 from zkp_nb.frontends.sklearn.models import LINEAR
 from zkp_nb.frontends.sklearn.parameters import Parameters, is_linear
+from zkp_nb.frontends.trees.table import model_table
 
 
 def table_of(model: object) -> object:
@@ -15,6 +16,8 @@ def table_of(model: object) -> object:
     """
     if is_linear(model, LINEAR):
         return Parameters(model).frame
+    if trees := model_table(model):
+        return trees.frame
     raise ModelUnclear(
         f"This `{type(model).__name__}` is not a fitted linear model or tree ensemble.",
         todo="Fit it first. docs/models.md lists the models that are supported.",

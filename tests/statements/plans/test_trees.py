@@ -1,0 +1,115 @@
+"""The operator `predict` against the real libraries, and against forged witnesses."""
+
+from __future__ import annotations
+
+import numpy as np
+import pandas as pd
+import pytest
+from lightgbm import LGBMClassifier, LGBMRegressor
+from sklearn import ensemble, preprocessing
+from sklearn.compose import make_column_transformer
+from sklearn.impute import SimpleImputer
+from sklearn.pipeline import make_pipeline
+from sklearn.tree import DecisionTreeClassifier
+from xgboost import XGBClassifier, XGBRegressor
+
+from tests.statements.plans.building import P, T, ordered, select
+from tests.statements.plans.checking import check
+from tests.statements.plans.forger import Forger
+from zkp_nb.circuits.plans.constraints import Balance, Nonnegative
+from zkp_nb.errors import StatementFalse
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column
+from zkp_nb.frontends.trees.table import model_table
+from zkp_nb.table import from_frame
+
+XGB = {"n_estimators": 4, "max_depth": 3, "n_jobs": 1, "enable_categorical": True}
+LGB = {
+    "n_estimators": 4,
+    "num_leaves": 6,
+    "n_jobs": 1,
+    "verbose": -1,
+    "min_child_samples": 2,
+    "min_data_per_group": 2,
+}
+
+
+def encoding(last):
+    numbers = make_pipeline(SimpleImputer(), preprocessing.StandardScaler())
+    one_hot = preprocessing.OneHotEncoder(handle_unknown="ignore")
+    return make_pipeline(make_column_transformer((numbers, ["a", "b"]), (one_hot, ["c", "d"])), last)
+
+
+# Each model with its columns and its target.
+MODELS = {
+    "tree": (lambda: DecisionTreeClassifier(random_state=0), "abd", "name"),
+    "forest": (lambda: ensemble.RandomForestClassifier(4, random_state=0), "abd", "flag"),
+    "extra": (lambda: ensemble.ExtraTreesRegressor(3, random_state=0), "bd", "amount"),
+    "boosting": (lambda: ensemble.GradientBoostingClassifier(n_estimators=3, random_state=0), "bd", "name"),
+    "histogram": (lambda: ensemble.HistGradientBoostingRegressor(max_iter=3, min_samples_leaf=3), "abcd", "amount"),
+    "xgboost": (lambda: XGBRegressor(**XGB), "abcd", "amount"),
+    "xgboost-classes": (lambda: XGBClassifier(**XGB, missing=0), "abd", "number"),
+    "lightgbm": (lambda: LGBMRegressor(**LGB), "abcd", "amount"),
+    "lightgbm-classes": (lambda: LGBMClassifier(**LGB, zero_as_missing=True), "abcd", "name"),
+    "pipeline": (lambda: encoding(ensemble.RandomForestRegressor(3, random_state=0)), "abcd", "amount"),
+}  # fmt: skip
+
+
+def sample(seed, rows, step):
+    """Training values are even multiples of a step, so test values lie on them and on their midpoints."""
+    draw = np.random.default_rng(seed)
+    a, b, d = (draw.integers(-6, 7, rows) // step * step for _ in range(3))
+    c = pd.Categorical(draw.choice(["u", "vv", "w", "z", None], rows), ["u", "vv", "w", "z"])
+    frame = pd.DataFrame({"a": np.where(draw.random(rows) < 0.2, np.nan, a / 10), "b": b / 3, "c": c, "d": d})
+    amount = a + b * d / 3 + 5 * (c.codes % 2) + draw.normal(0, 1, rows)
+    number = np.digitize(amount, [-1, 4])
+    return frame.assign(
+        amount=amount, number=number, flag=amount > 1, name=np.array(["lo", "mid", "hi"])[number]
+    )
+
+
+def planned(model, columns):
+    table = model_table(model)
+    predict = op.Predict(
+        input=T, model="model", forest=table.forest, features=tuple(Column(name=columns[at]) for at in table.columns),
+        outputs=(op.Prediction(name="y", score=None if table.forest.classes else 0),),
+    )  # fmt: skip
+    return select(ordered(predict, P), Column(name="y")), table
+
+
+@pytest.mark.parametrize("seed", [0, 1])
+@pytest.mark.parametrize("name", MODELS)
+def test_predictions_are_those_of_the_library(name, seed):
+    make, columns, target = MODELS[name]
+    train, test = sample(seed, 80, 2), sample(seed + 10, 40, 1)[[*columns]]
+    model = make().fit(train[[*columns]], train[target])
+    plan, table = planned(model, columns)
+    frames, predicted = {"t": test, "model": table.frame}, model.predict(test)
+    check(plan, frames, pd.DataFrame({"y": predicted}))
+    predicted[0] = predicted[predicted != predicted[0]][0]
+    with pytest.raises(StatementFalse):
+        check(plan, frames, pd.DataFrame({"y": predicted}))
+
+
+def test_no_cell_of_a_path_can_be_forged():
+    rows = pd.DataFrame({"a": [0.5, 1.5, 2.5, 3.5, -1.5]})
+    plan, table = planned(DecisionTreeClassifier().fit(rows, [0, 1, 0, 1, 1]), "a")
+    frames, result = {"t": rows, "model": table.frame}, pd.DataFrame({"y": [0, 1, 0, 1, 1]})
+    choices = check(plan, frames, result).choices
+
+    def forger(lies=()):
+        inputs = {name: from_frame(frame) for name, frame in frames.items()}
+        return Forger(plan, inputs, from_frame(result), lies, choices, version=2)
+
+    honest = forger()
+    assert honest.violated() == []
+    for name, wire in honest.columns_by_name.items():
+        if wire.rows in (5, 100):  # the cells and walks, and the steps and nodes
+            forged = forger()
+            forged._cells[wire] = honest.cells(wire).astype(object) + (np.arange(wire.rows) == 0)
+            assert forged.violated(with_output=False), name
+    compared = next(it for it in honest.constraints if isinstance(it, Nonnegative) and it.rows == 100)
+    (right,) = (wire for wire, factor in compared.term.linear[0] if factor == -(2**64))
+    turned = forger()
+    turned._cells[right] = honest.cells(right) ^ (np.arange(100) == 0)
+    assert {*turned.violated(with_output=False)} == {Nonnegative, Balance}

@@ -1,0 +1,82 @@
+"""Rounds an exact quotient to the nearest binary float, with ties to even, as IEEE 754 does."""
+
+from __future__ import annotations
+
+from functools import cache
+from typing import NamedTuple
+
+from zkp_nb.circuits.plans.floats.decoding import BIAS, FRACTION_BITS, IMPLICIT
+from zkp_nb.circuits.plans.floats.gadgets import at_least_zero, big, others, power_of_two, ranged
+from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.terms import ONE, Term
+from zkp_nb.util.arrays import np
+
+
+class _Nearest(NamedTuple):
+    """`(positive - negative) * significand * 2^top / power`, where `power` is `2^shift`.
+
+    Attributes:
+        positive, negative: bits on all rows. Where both are 0, the other terms mean nothing.
+    """
+
+    positive: Term
+    negative: Term
+    significand: Term
+    top: int
+    shift: Term
+    power: Term
+
+
+def _nearest(rows: Rows, number: Term, divisor: Term, bits: int) -> _Nearest:
+    """`number / divisor` with a significand of that many bits. The divisor is positive."""
+    top = max(number.size.bit_length() - bits, 0)
+    bottom, space = divisor * (1 << top), rows.space
+    positive = rows.subset(lambda: rows.values(number) > 0)
+    negative = others(rows, positive).subset(lambda: rows.values(number) < 0)
+    nonzero = Rows(space, (positive.live + negative.live).within(0, 1))
+    others(rows, nonzero).zero(number)
+
+    @cache
+    def shifts_and_floors() -> tuple[Integers, Integers]:
+        sizes, bottoms = np.abs(big(rows, number)), np.maximum(big(rows, bottom), 1)
+        length = np.frompyfunc(int.bit_length, 1, 1)
+        shifts = bits - length(sizes) + length(bottoms)
+        floors = ((sizes << shifts) // bottoms).astype(np.int64)
+        excess = floors >> bits
+        return (shifts - excess) * nonzero.mask, floors >> excess
+
+    shift = space.wire(0, 0, lambda: shifts_and_floors()[0])
+    power = power_of_two(nonzero, shift, bits + bottom.high.bit_length())
+    odd = space.bit(lambda: shifts_and_floors()[1] & 1)
+    half = space.word(0, 0, lambda: (shifts_and_floors()[1] >> 1) % (1 << bits - 2))
+    floor = 2 * ranged(nonzero, half, bits - 2) + odd + (1 << bits - 1)
+    # With a wrong sign or shift, the remainder is outside [0, bottom).
+    remainder = ((positive.live - negative.live).within(-1, 1) * number * power - floor * bottom).flat()
+    at_least_zero(nonzero, remainder, bottom.high)
+    remainder = remainder.within(0, bottom.high - 1)
+    at_least_zero(nonzero, bottom - 1 - remainder, bottom.high)
+    beyond_half = 2 * remainder - bottom + odd - 1
+    up = space.bit(lambda: nonzero.values(beyond_half) >= 0)
+    at_least_zero(nonzero, (2 * up - 1) * beyond_half + up - 1, bottom.high)
+    return _Nearest(positive.live, negative.live, floor + up, top, shift, power)
+
+
+def nearest_code(rows: Rows, number: Term, divisor: Term) -> Term:
+    """The code of the float64 nearest to a quotient, less that of 0.0. It is 0 on rows that are not live."""
+    found = _nearest(rows, number, divisor, FRACTION_BITS + 1)
+    size = (found.top + FRACTION_BITS + BIAS - 1 - found.shift) * IMPLICIT + found.significand
+    return ((found.positive - found.negative) * size - found.negative).within(-(2**63), 2**63 - 1).flat()
+
+
+def nearest_integer(rows: Rows, number: Term, bits: int) -> Term:
+    """An integer, rounded to that many significant bits."""
+    found = _nearest(rows, number, ONE, bits)
+    scaled = (found.positive - found.negative).within(-1, 1) * found.significand * (1 << found.top)
+    nonzero = Rows(rows.space, (found.positive + found.negative).within(0, 1))
+    rounded = rows.space.wire(
+        -2 * number.size, 2 * number.size, lambda: big(rows, scaled) // np.maximum(big(rows, found.power), 1)
+    )
+    nonzero.zero(rounded * found.power - scaled)
+    others(rows, nonzero).zero(rounded)
+    return rounded

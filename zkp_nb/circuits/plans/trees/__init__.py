@@ -1,0 +1,1 @@
+"""The operator `predict`: tree ensembles from a committed table of nodes (docs/specification/trees.md)."""
