@@ -16,7 +16,7 @@ from sklearn.impute import SimpleImputer
 from sklearn.linear_model import LinearRegression, LogisticRegression, RidgeClassifier
 from sklearn.metrics import f1_score
 from sklearn.pipeline import Pipeline, make_pipeline, make_union
-from sklearn.tree import DecisionTreeRegressor
+from sklearn.neighbors import KNeighborsRegressor
 N = ["x", "p"]
 from sklearn.base import BaseEstimator, TransformerMixin
 
@@ -136,7 +136,7 @@ def test_a_loaded_pipeline_is_followed_by_what_it_learned():
 
 
 def test_other_models_leave_their_column_unproven():
-    code = "m = DecisionTreeRegressor().fit(t[N], t.g); u.assign(h=m.predict(u[N]))"
+    code = "m = KNeighborsRegressor(1).fit(t[N], t.g); u.assign(h=m.predict(u[N]))"
     assert "zkp.predicted" in Followed(PREAMBLE + code, FRAMES).fit(partial=True).unproven["h"]
 
 

@@ -1,4 +1,4 @@
-"""What a notebook proves of a model's predictions: nothing before the user names the model."""
+"""What a notebook proves of a model's predictions: the model stays hidden until the user names it."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ model = DecisionTreeClassifier(max_depth=1, min_samples_leaf=10).fit(sales[cols]
 scored = sales.copy()
 scored["dear"] = model.predict(scored[cols])
 """
+HIDDEN = "predicted_class(model"
 THRESHOLD = b"11.05"
 SPLIT = "CASE WHEN price < 11.055 THEN FALSE ELSE TRUE END AS dear"
 
@@ -37,10 +38,8 @@ def scored(sales: Notebook) -> Notebook:
 
 def test_a_model_is_told_once_the_user_names_it(scored: Notebook) -> None:
     receipt = scored.run("scored.zkp.prove()")
-    assert not receipt.exact
-    (reason,) = receipt.disclosed.withheld
-    assert "a proof would disclose the model" in reason
-    assert 'zkp.predicted("column", model)' in reason
+    assert receipt.exact
+    assert HIDDEN in receipt.sentence
     assert THRESHOLD not in logged()
     receipt = scored.run('import zkp_nb as zkp\nscored.zkp.prove(zkp.predicted("dear", model))')
     assert SPLIT in receipt.sentence
@@ -53,13 +52,13 @@ def test_a_model_is_told_once_the_user_names_it(scored: Notebook) -> None:
     scored.run("again = sales.copy()\nagain['high'] = eval('model.predict(sales[cols])')")
     assert "price < 11.055" in scored.run("again.zkp.prove()").sentence
     scored.run("model.fit(sales[cols], sales['price'] > 16)\nscored['dear'] = model.predict(scored[cols])")
-    assert not scored.run("scored.zkp.prove()").exact
+    assert HIDDEN in scored.run("scored.zkp.prove()").sentence
 
 
 def test_a_reason_says_nothing_of_the_model(scored: Notebook) -> None:
     scored.run("model = DecisionTreeClassifier().fit(sales[cols], sales['id'] == 3)")
     scored.run("scored['dear'] = model.predict(scored[cols])")
-    assert "what a model predicts" in scored.run("scored.zkp.prove()").disclosed.withheld[0]
+    assert HIDDEN in scored.run("scored.zkp.prove()").sentence
     with pytest.raises(StatementError, match="fitted to fewer than 10 rows"):
         scored.run('%zkp_prove scored predicted("dear", model)')
 
@@ -70,7 +69,7 @@ def test_readers_of_another_ledger_do_not_know_it(
     assert scored.run('%zkp_prove scored predicted("dear", model)').status == "proven"
     monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "other"))
     scored.run("%zkp_commit sales")
-    assert not scored.run("scored.zkp.prove()").exact
+    assert HIDDEN in scored.run("scored.zkp.prove()").sentence
 
 
 @pytest.mark.parametrize(
