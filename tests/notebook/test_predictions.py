@@ -19,7 +19,7 @@ model = DecisionTreeClassifier(max_depth=1, min_samples_leaf=10).fit(sales[cols]
 scored = sales.copy()
 scored["dear"] = model.predict(scored[cols])
 """
-HIDDEN = "predicted_class(model"
+HIDDEN = "predicted_class("
 THRESHOLD = b"11.05"
 SPLIT = "CASE WHEN price < 11.055 THEN FALSE ELSE TRUE END AS dear"
 
@@ -126,7 +126,7 @@ def test_code_around_a_published_pipeline_is_one_plan(sales: Notebook) -> None:
         "out = sales.assign(p=model.predict_proba(sales[cols])[:, 1])"
     )
     code = "few = sales[sales.id > 5]\nfew = few.assign(q=model.predict_proba(few[cols])[:, 0] * 2)\nfew.zkp.prove()"
-    assert not sales.run(code).exact
+    assert "predicted_score(model" in sales.run(code).sentence
     assert sales.run("out.zkp.prove(zkp.predicted('p', model, method='predict_proba'))").exact
     receipt = sales.run(code)
     assert receipt.exact
