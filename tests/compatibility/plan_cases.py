@@ -378,6 +378,8 @@ def _operators() -> Iterator[tuple[str, Case]]:
         "filter": select(some, everything),
         "filter in order": select(sort(some, "p"), "id x s"),
         "empty output": select(where(T, "(> x 99)"), "x"),
+        "shuffle": select(T, "id", out="(shuffled p 8 0)"),
+        "local constant": select(where(T, "(>= zoned @2024-01-31)"), "id"),
         "distinct": aggregate(T, "g a"),
         "distinct floats": aggregate(T, "f"),
         "distinct reals": aggregate(select(T, z="(sqrt pos)"), "z"),

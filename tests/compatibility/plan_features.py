@@ -62,7 +62,8 @@ def required(version: int) -> set[str]:
             if version == 1
         ),
         "open output order" if version == 1 else "narrow",  # Only the other version has it.
-        *(f"function {name}" for name in (*quantizing.FUNCTIONS, "checked") if version == 1),
+        *(f"function {name}" for name in (*quantizing.FUNCTIONS, "checked", "shuffled") if version == 1),
+        *(["operator predict"] if version == 1 else []),
     }
 
 

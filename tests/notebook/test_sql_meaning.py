@@ -68,6 +68,16 @@ def test_a_local_constant_is_not_read_in_utc():
         check(plan, {"t": T}, pd.DataFrame({"n": [6]}))
 
 
+def test_both_verifiers_accept_local_days_and_a_column_of_nulls(project):
+    query = """SELECT CAST(ts AS DATE) AS day, coalesce(upper(nothing), 'none') AS s
+        FROM t WHERE ts >= '2024-06-01 20:00'"""
+    rows = T[["ts", "nothing"]]
+    project.commit(rows, "t")
+    receipt = project.prove(zkp.sql(query, t=rows), [zkp.query(query, t=rows)], name="days")
+    assert receipt.exact
+    assert zkp.verify(receipt.to_bytes(), verifier="both").ok
+
+
 def test_names_are_resolved_as_in_duckdb():
     assert [*zkp.sql("SELECT * EXCLUDE (n) FROM T", t=T[["N", "s"]])] == ["s"]
     assert [*zkp.sql("SELECT * FROM a JOIN b USING (N)", a=T[["N"]], b=T[["N", "s"]])] == ["N", "s"]

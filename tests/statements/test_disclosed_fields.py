@@ -61,8 +61,8 @@ def test_an_unclassified_field_is_a_constant():
         (17, Role.LABEL)
     ]
     planned = Planned(Sampled(table="t", step=17), {})
-    assert private_argument(planned, Written.of([3]))
-    assert not private_argument(planned, Written.of([17]))
+    assert private_argument(planned, Written.of([3]), ())
+    assert not private_argument(planned, Written.of([17]), ())
 
 
 @pytest.fixture

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import os
 from dataclasses import replace
+from datetime import date
 
 import numpy as np
+import pandas as pd
 import pytest
 
 from tests.statements.frames import committed, edited
@@ -20,7 +22,7 @@ from zkp_nb.proving.protocol import CommittedTable, Task
 from zkp_nb.proving.statements.plans import statement as plan_statement
 from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.table import Column as TableColumn
-from zkp_nb.table import ColumnType, Table, to_ints
+from zkp_nb.table import ColumnType, Table, from_frame, to_ints
 from zkp_nb.verification.verifiers import Claim, verify_all
 
 K, X, J, Y, S = (Column(name=name) for name in "kxjys")
@@ -88,6 +90,25 @@ def test_comparison(false, lies, kind):
 def test_a_checked_condition(cells, lies, violated):
     plan, keys = select(T, k=call("checked", call(">=", X, number(20)), K)), [1, 1, 2]
     assert Forger(plan, {"t": table(k=keys, x=cells)}, table(k=keys), lies, version=2).violated() == violated
+
+
+def test_a_number_is_not_taken_for_a_null_string():
+    plan = select(T, k=call("is_null", call("coalesce", X, S)))
+    for cells, violated in (([None, None], []), ([None, 7], [Zero])):
+        rows = table(x=pd.array(cells, "Int64"), s=["a", None])
+        assert Forger(plan, {"t": rows}, table(k=[False, True]), version=2).violated() == violated
+
+
+@pytest.mark.parametrize(
+    ("time", "day", "holds"),
+    [("00:00", 2, True), ("00:00", 1, False), ("00:01", 2, False), ("01:00", 2, False)],
+    ids=["local midnight", "the day in UTC", "after midnight", "midnight in UTC"],
+)
+def test_a_zoned_time_is_a_date_only_at_local_midnight(time, day, holds):
+    rows = from_frame(pd.DataFrame({"x": [pd.Timestamp(f"2024-01-02 {time}", tz="Europe/Paris")]}))
+    days = from_frame(pd.DataFrame({"x": [date(2024, 1, day)]}))
+    horizon = 60 * 365  # the days from 1970 for which the zone's offsets are listed
+    assert (Forger(select(T, x=X), {"t": rows}, days, (), [horizon], version=2).violated() == []) == holds
 
 
 def test_an_empty_result():
