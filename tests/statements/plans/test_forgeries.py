@@ -11,6 +11,7 @@ import pandas as pd
 import pytest
 
 from tests.statements.frames import committed, edited
+from tests.statements.plans import checking
 from tests.statements.plans.forger import Forger, table
 from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, Zero
 from zkp_nb.errors import ProofRejected, StatementFalse
@@ -105,10 +106,14 @@ def test_a_number_is_not_taken_for_a_null_string():
     ids=["local midnight", "the day in UTC", "after midnight", "midnight in UTC"],
 )
 def test_a_zoned_time_is_a_date_only_at_local_midnight(time, day, holds):
-    rows = from_frame(pd.DataFrame({"x": [pd.Timestamp(f"2024-01-02 {time}", tz="Europe/Paris")]}))
-    days = from_frame(pd.DataFrame({"x": [date(2024, 1, day)]}))
-    horizon = 60 * 365  # the days from 1970 for which the zone's offsets are listed
-    assert (Forger(select(T, x=X), {"t": rows}, days, (), [horizon], version=2).violated() == []) == holds
+    def frames(time, day):
+        moment = pd.Timestamp(f"2024-01-02 {time}", tz="Europe/Paris")
+        return pd.DataFrame({"x": [moment]}), pd.DataFrame({"x": [date(2024, 1, day)]})
+
+    plan, (midnight, same_day) = select(T, x=X), frames("00:00", 2)
+    choices = checking.check(plan, {"t": midnight}, same_day).choices
+    rows, days = map(from_frame, frames(time, day))
+    assert (Forger(plan, {"t": rows}, days, (), choices, version=2).violated() == []) == holds
 
 
 def test_an_empty_result():

@@ -34,7 +34,8 @@ def shuffled(rows: Rows, position: Value, *settings: Value) -> Value:
             raise StatementFalse("The plan shuffles more rows than its shuffle has.")
         return np.where(rows.mask, numbers.astype(np.int64), -1)
 
-    return Value("number", *look_up(rows, [position.number], table, [table.space.index], [place], positions))
+    (found,) = look_up(rows, [position.number], table, [table.space.index], [place], positions)
+    return Value("number", found)
 
 
 def _listed(circuit: Circuit, shuffle: Shuffle) -> tuple[Rows, Term]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
 import numpy as np
 import pandas as pd
@@ -352,7 +352,7 @@ def _trees(frame: pd.DataFrame) -> Case:
     from zkp_nb.cli.benchmark.trees import predictions
 
     features, scores, claim = predictions(len(frame))
-    return Case(scores, [claim], [*claim.others], features)
+    return Case(scores, [claim], cast("list[pd.DataFrame]", [*claim.others]), features)
 
 
 ON_REQUEST: Final[dict[str, Callable[[pd.DataFrame], Case]]] = {

@@ -43,7 +43,7 @@ def predictions(rows: int) -> tuple[pd.DataFrame, pd.DataFrame, Claim]:
     model = ensemble_table(Ensemble([*map(Input, range(_FEATURES))], [trees]))
     predict = op.Predict(
         input=op.Scan(table="rows", position="row"), model="model", forest=model.forest,
-        features=tuple(Column(name=name) for name in frame), outputs=(op.Prediction(name="score", score=0),),
+        features=tuple(Column(name=name) for name in frame.columns), outputs=(op.Prediction(name="score", score=0),),
     )  # fmt: skip
     ordered = op.Sort(input=predict, keys=(op.SortKey(expr=Column(name="row")),))
     plan = op.Project(input=ordered, columns=(op.Named(name="score", expr=Column(name="score")),))

@@ -87,7 +87,7 @@ def _real_positions(tables: Sequence[Any], train: int, test: int, seed: Any, str
         raise Unsupported(
             "Which rows the split has is not known.", todo="Split frames, or write a `random_state`."
         )
-    from sklearn.model_selection import train_test_split as split
+    from sklearn.model_selection import train_test_split as split  # type: ignore[import-untyped]
 
     rows = np.arange(count_of(*tables))
     return [*split(rows, train_size=train, test_size=test, random_state=seed, stratify=labels)]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import reduce
-from typing import Any, Final
+from typing import Final
 
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -17,7 +17,7 @@ from zkp_nb.frontends.symbolic import CONTEXT
 from zkp_nb.frontends.trees.ensemble import Link
 from zkp_nb.frontends.trees.table import model_table
 
-_LABEL_KINDS: Final[dict[str, Any]] = {"int": "int", "bool": "bool", "string": "string"}
+_LABEL_KINDS: Final[dict[str, c.Kind]] = {"int": "int", "bool": "bool", "string": "string"}
 
 
 def tree_output(model: Estimator, method: str, frame: DataFrame) -> list[Col] | None:
@@ -43,7 +43,7 @@ def tree_output(model: Estimator, method: str, frame: DataFrame) -> list[Col] | 
     )
 
     def output(score: int | None) -> Col:
-        kind = _LABEL_KINDS[table.forest.labels] if score is None else "float"
+        kind: c.Kind = _LABEL_KINDS[table.forest.labels] if score is None else "float"
         return Col(define("prediction", Predicted(source.table, table.forest, features, score)), kind, False)
 
     if method == "predict" and table.forest.classes:

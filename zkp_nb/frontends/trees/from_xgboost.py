@@ -27,7 +27,7 @@ def read(model: object, given: Prepared) -> Ensemble | None:
     booster = model if type(model).__name__ == "Booster" else held.get("_Booster")
     if booster is None:
         return None
-    learner = json.loads(booster.save_raw("json"))["learner"]  # type: ignore[attr-defined]
+    learner = json.loads(booster.save_raw("json"))["learner"]  # type: ignore[union-attr]
     outer, objective = learner["gradient_booster"], learner["objective"]["name"]
     saved, shape = outer.get("gbtree", outer)["model"], learner["learner_model_param"]
     if "trees" not in saved:

@@ -134,7 +134,7 @@ def _scaled(held: Mapping[str, Any], at: int, values: Array) -> Array:
     """The same operations as the scaler's, since each of them rounds."""
     if "min_" in held:
         values = values * held["scale_"][at] + held["min_"][at]
-        return np.clip(values, *held["feature_range"]) if held["clip"] else values
+        return np.asarray(np.clip(values, *held["feature_range"])) if held["clip"] else values
     middle = held.get("center_", held.get("mean_") if held.get("with_mean") else None)
     values = values if middle is None else values - middle[at]
     values = values if held["scale_"] is None else values / held["scale_"][at]

@@ -22,11 +22,11 @@ from zkp_nb.frontends.sql.syntax import folded
 from zkp_nb.notebook.sql import database, memory, overflow, scopes
 
 _FAILURES: Final = (pl.exceptions.PolarsError, pl.exceptions.PanicException)
-_KINDS: Final = {
+_KINDS: Final[dict[object, str]] = {
     pl.Boolean: "bool", pl.Date: "date", pl.Datetime: "timestamp", pl.Decimal: "decimal",
     **dict.fromkeys((pl.Float32, pl.Float64), "float64"), **dict.fromkeys((pl.String, pl.Categorical, pl.Enum), "text"),
 }  # fmt: skip
-_DIGITS: Final = {pl.Float32: 6, pl.Float64: 12}
+_DIGITS: Final[dict[object, int]] = {pl.Float32: 6, pl.Float64: 12}
 """The digits in which floats agree, whatever the order of a sum."""
 
 
@@ -43,7 +43,8 @@ def result_of(
     names = {folded(name.name) for name in query.find_all(exp.Identifier)}
     named = [column for frame in tables.values() for column in frame if folded(column.name) in names]
     stored = {column.name: column.dtype for frame in tables.values() for column in frame}
-    own, failure = None, pl.exceptions.ComputeError()
+    own = None
+    failure: pl.exceptions.PolarsError = pl.exceptions.ComputeError()
     # The table functions of polars read files.
     if all(isinstance(table.this, exp.Identifier) for table in query.find_all(exp.Table)):
         streaming = memory.needs_streaming(query, tables)

@@ -165,13 +165,13 @@ def _as_polars(name: str, frame: Any) -> pl.DataFrame:
         }
         if is_pandas(frame):
             intervals = [column for column in labels if _has_intervals(frame.dtypes.get(column))]
-            read = pl.from_pandas(
+            read: pl.DataFrame = pl.from_pandas(
                 frame.assign(**{it: frame[it].cat.rename_categories(str) for it in intervals})
             )
         else:
             read = pl.DataFrame(pa.table(at_hand(frame)))
         return read.with_columns(
-            read[column].cast(pl.String).cast(pl.Enum(found)) for column, found in labels.items()
+            read[column].cast(pl.String).cast(pl.Enum([*map(str, found)])) for column, found in labels.items()
         )
     except (
         pa.ArrowException,
@@ -204,7 +204,8 @@ def _categories(frame: Any) -> dict[str, list[object]]:
         }
     if isinstance(frame, (pa.Table, pa.RecordBatch)):
         ordered = (field.name for field in frame.schema if getattr(field.type, "ordered", False))
-        return {name: pa.table(frame)[name].combine_chunks().dictionary.to_pylist() for name in ordered}
+        columns: dict[str, Any] = {name: pa.table(frame)[name].combine_chunks() for name in ordered}
+        return {name: column.dictionary.to_pylist() for name, column in columns.items()}
     return {}
 
 

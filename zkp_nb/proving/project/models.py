@@ -108,7 +108,7 @@ def _planned(
         return planning.public(planned, reading, model.table).plan
 
     rows, statistics = public(objective.rows), objective.statistics and public(objective.statistics)
-    objective = Objective(**dict(objective) | {"rows": rows, "statistics": statistics})
+    objective = Objective.model_validate(dict(objective) | {"rows": rows, "statistics": statistics})
     plan = Join(how="inner", left=rows, right=statistics) if statistics else rows
     return _PlannedTraining(plan, {name: tables[name] for name in tables_of(rows)}, objective)
 

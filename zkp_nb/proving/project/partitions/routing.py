@@ -240,7 +240,7 @@ class Streams:
         content = workspace.tables.read(self.rows(frame), variable=variable)
         aligned = content.table.aligned(like)
         name = name or (None if content.known else file_name(frame))
-        content = workspace.screened(replace(content, table=aligned), (), workspace.written(variable))
+        content = workspace.screened(replace(content, table=aligned), (), workspace.written(variable, frame))
         # The parts of an interrupted proof are about the record that it had, which the log lacks.
         key = sha256_hex(repr(("output", content.digest, name, variable and variable.name)).encode())
         if not content.known and (note := self._vault.note(key)):
