@@ -126,7 +126,7 @@ def walked(model: Model, cells: Cells, count: int, features: int) -> Walks:
     def places() -> Places:
         """Of each step's code among those for going left, followed by those for going right."""
         going_left: Places = of_steps(model.feature) * count + paths().walks % count
-        return going_left + 2 * cells.rows.count * paths().rights
+        return np.asarray(going_left + 2 * cells.rows.count * paths().rights)
 
     def codes() -> Integers:
         return np.concatenate([_codes(cells, goes_right=side) for side in (False, True)])[places()]
