@@ -22,6 +22,7 @@ from zkp_nb.formats.plan import operators as op
 _DISPATCH = (
     ("function", calls.FUNCTIONS),
     ("function", functions.FUNCTIONS),
+    ("function", strings.FUNCTIONS),
     ("function", quantizing.FUNCTIONS),
     ("float overload", floats._OVERLOADS),
 )

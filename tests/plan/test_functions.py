@@ -9,15 +9,19 @@ import pytest
 
 import zkp_nb
 from zkp_nb.circuits.plans import calls, functions, quantizing
+from zkp_nb.circuits.plans.strings import functions as strings
 from zkp_nb.formats.plan.expression_text import printed
 from zkp_nb.formats.plan.expressions import Call, Column, Unsupported, call
 from zkp_nb.formats.plan.functions import FUNCTIONS
 
 
 def test_the_declared_functions_are_those_with_a_circuit():
-    assert (
-        FUNCTIONS.keys() == calls.FUNCTIONS.keys() | functions.FUNCTIONS.keys() | quantizing.FUNCTIONS.keys()
-    )
+    assert FUNCTIONS.keys() == {
+        *calls.FUNCTIONS,
+        *functions.FUNCTIONS,
+        *quantizing.FUNCTIONS,
+        *strings.FUNCTIONS,
+    }
 
 
 BUILDERS = {"expressions": "call", "building": "of", "cols": "computed"}

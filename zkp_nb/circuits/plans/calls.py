@@ -8,13 +8,12 @@ from functools import partial, reduce
 from inspect import signature
 from typing import Final
 
-from zkp_nb.circuits.plans import times
+from zkp_nb.circuits.plans import functions, times
 from zkp_nb.circuits.plans.floats.functions import extreme
 from zkp_nb.circuits.plans.functions import Function, apply, is_true
 from zkp_nb.circuits.plans.keys import chain, constants, match
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.shuffles import shuffled
-from zkp_nb.circuits.plans.strings import programs
 from zkp_nb.circuits.plans.strings.encodings import as_labels
 from zkp_nb.circuits.plans.terms import ONE, ZERO, all_bits, any_bit
 from zkp_nb.circuits.plans.values import Value, are_inexact, key_of, unified
@@ -24,21 +23,6 @@ from zkp_nb.formats.plan.functions import UNKNOWN
 
 _FEW: Final = 4
 """Up to this many keys, comparing with each is cheaper than a lookup."""
-
-_OF_STRINGS_OR_TIMES: Final = frozenset(
-    (
-        *programs.TESTS,
-        *programs.REWRITES,
-        "lower",
-        "upper",
-        "length",
-        "strptime",
-        "year",
-        "quarter",
-        "month",
-        "day",
-    )
-)
 
 
 def evaluate(rows: Rows, name: str, args: Sequence[Value]) -> Value:
@@ -66,9 +50,17 @@ def _converted(rows: Rows, name: str, args: Sequence[Value]) -> list[Value]:
         found = [times.in_zone(rows, arg, *zones) if _is_constant(arg) else arg for arg in args]
     if unifies and any(arg.kind in ("text", "time", "zoned time") for arg in args):
         return [_without_numbers(rows, arg) for arg in found]
-    if found and name in _OF_STRINGS_OR_TIMES:
+    if found and _reads_strings_or_times(name):
         found[0] = _without_numbers(rows, found[0])
     return found
+
+
+def _reads_strings_or_times(name: str) -> bool:
+    if name in FUNCTIONS or name in functions.FUNCTIONS:
+        return name in ("year", "quarter", "month", "day")
+    from zkp_nb.circuits.plans.strings.programs import REWRITES, TESTS
+
+    return name in (*TESTS, *REWRITES, "length", "strptime")
 
 
 def _without_numbers(rows: Rows, value: Value) -> Value:

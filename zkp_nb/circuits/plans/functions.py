@@ -11,7 +11,6 @@ from typing import Final, TypeAlias
 
 from zkp_nb.circuits.plans.floats import functions as floats
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.strings import functions as strings
 from zkp_nb.circuits.plans.strings.encodings import as_labels, same_encoding
 from zkp_nb.circuits.plans.strings.order import as_ranks
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
@@ -23,7 +22,7 @@ Function: TypeAlias = Callable[..., Value]
 
 def apply(rows: Rows, name: str, args: list[Value]) -> Value:
     """A function on every live row."""
-    function = FUNCTIONS.get(name)
+    function = FUNCTIONS.get(name) or _string_function(name)
     if function is None:
         raise Unsupported(f"The function {name!r} is not supported.")
     try:
@@ -31,6 +30,13 @@ def apply(rows: Rows, name: str, args: list[Value]) -> Value:
     except TypeError:
         raise Unsupported(f"The function {name!r} does not take {len(args)} arguments.") from None
     return floats.apply(rows, name, function, args)
+
+
+def _string_function(name: str) -> Function | None:
+    """Imported on first use: the verdict on a plan without string functions does not rest on their compiler."""
+    from zkp_nb.circuits.plans.strings import functions as strings
+
+    return strings.FUNCTIONS.get(name)
 
 
 def _null_of(*values: Value) -> Term:
@@ -216,7 +222,6 @@ def _remainder(rows: Rows, a: Value, b: Value) -> Value:
 
 
 FUNCTIONS: Final[dict[str, Function]] = {
-    **strings.FUNCTIONS,
     "and": _and,
     "or": _or,
     "not": _not,

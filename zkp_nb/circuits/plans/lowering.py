@@ -24,7 +24,6 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.encodings import choose_label_encoding
 from zkp_nb.circuits.plans.strings.order import Budget
 from zkp_nb.circuits.plans.ties import Site
-from zkp_nb.circuits.plans.trees.predicting import predicted
 from zkp_nb.circuits.plans.values import Value, of_column
 from zkp_nb.circuits.plans.windows import windowed
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
@@ -198,6 +197,9 @@ class Lowering:
             case op.Aggregate() | op.Window():
                 return self._aggregated(plan, needed)
             case op.Predict():
+                # Imported on first use: the verdict on other plans does not rest on it.
+                from zkp_nb.circuits.plans.trees.predicting import predicted
+
                 return predicted(self._lower(plan.input), plan, self._model(plan), needed)
             case op.Union():
                 names = names_of(plan, self._schemas)
