@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pandas as pd
@@ -13,7 +14,7 @@ from pandera.errors import SchemaError, SchemaErrors
 
 import zkp_nb as zkp
 from tests.statements.frames import committed
-from zkp_nb.errors import StatementError
+from zkp_nb.errors import StatementError, StatementFalse
 
 LOANS = pd.DataFrame(
     {
@@ -70,6 +71,26 @@ def holds(check: Any, *errors: type[Exception]) -> bool:
 def test_we_agree_with_pandera(schema: pa.DataFrameSchema) -> None:
     ours = holds(lambda: zkp.conforms(schema).state(committed(LOANS)), StatementError)
     assert ours == holds(lambda: schema.validate(LOANS), SchemaError, SchemaErrors)
+
+
+def test_the_error_lists_the_columns_that_pandera_lists():
+    schema = pa.DataFrameSchema(
+        {
+            "id": Column(int, Check.gt(1)),
+            "age": Column(int, unique=True),
+            "rate": Column(float),
+            "state": Column(int, Check.ge(0)),
+            "day": Column(),
+            "absent": Column(),
+        }
+    )
+    with pytest.raises(SchemaErrors) as theirs:
+        schema.validate(LOANS, lazy=True)
+    with pytest.raises(StatementFalse, match="5 checks fail") as ours:
+        zkp.conforms(schema).state(committed(LOANS))
+    listed = {name for name in schema.columns if re.search(rf"\b{name}\b", str(ours.value))}
+    assert listed == {"absent", *theirs.value.failure_cases["column"].dropna()}
+    assert "day" not in listed
 
 
 def test_a_model_is_proven(project: zkp.Project) -> None:

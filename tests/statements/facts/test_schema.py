@@ -157,3 +157,17 @@ def test_a_schema_for_another_type_is_refused() -> None:
     case.statement = parse(document)
     with pytest.raises(StatementError, match="not of the schema's type"):
         _ = case.programs
+
+
+def test_every_failing_column_is_listed_and_nothing_is_logged(project):
+    rules = {"age": (18, 120), "member": None, "state": {"allowed": ["CA"], "nullable": False}}
+    project.commit(FRAME, "people")
+    size = project.ledger.size
+    with pytest.raises(StatementFalse) as caught:
+        project.prove(FRAME, [claims.conforms(rules)])
+    assert str(caught.value) == (
+        "3 checks fail. 1 value of column 'age' of `people` is not what the schema allows. "
+        "1 value of column 'state' of `people` is null. "
+        "1 value of column 'state' of `people` is not what the schema allows."
+    )
+    assert project.ledger.size == size

@@ -21,7 +21,7 @@ from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.statements.facts.distribution import state_share
 from zkp_nb.proving.statements.facts.keys import state_unique
-from zkp_nb.proving.statements.facts.schema import state_conforms
+from zkp_nb.proving.statements.facts.schema import Failures, state_conforms
 
 _KINDS: Final = {
     "Bool": ("bool",),
@@ -75,8 +75,10 @@ def state_schema(subject: BoundTable, given: PanderaSchema, *, partial: bool) ->
         raise StatementError(
             "The schema is not one of a table.", todo="Pass a DataFrameSchema or a DataFrameModel."
         )
-    columns = [*_matched(subject, whole)]
-    _check_names(subject, whole, [*dict.fromkeys(each.name for each, _ in columns)])
+    failures = Failures()
+    columns = [*_matched(subject, whole, failures)]
+    with failures.collected():
+        _check_names(subject, whole, [*dict.fromkeys(each.name for each, _ in columns)])
     unprovable = [f"{_name(each)} of the whole table" for each in whole.checks]
     unprovable += ["the index"] if whole.index is not None else []
     unprovable += [
@@ -91,35 +93,41 @@ def state_schema(subject: BoundTable, given: PanderaSchema, *, partial: bool) ->
     rules: dict[str, dict[str, Any]] = {}
     others: list[Statement] = []
     for column, rule in columns:
-        _check_type(subject, column, whole.dtype or rule.dtype)
-        fields = rules.setdefault(column.name, {})
-        if not rule.nullable or any(not each.ignore_na for each in rule.checks if _provable(each)):
+        checks, fields = [*filter(_provable, rule.checks)], rules.setdefault(column.name, {})
+        if not rule.nullable or any(not check.ignore_na for check in checks):
             fields["nullable"] = False
-        terms = [term for check in filter(_provable, rule.checks) for term in _apply(check, column, fields)]
-        if terms:
-            others.append(_everywhere(subject, column, reduce(and_, terms)))
+        with failures.collected():  # values of the wrong type cannot be compared
+            _check_type(subject, column, whole.dtype or rule.dtype)
+            if terms := [term for check in checks for term in _apply(check, column, fields)]:
+                others.append(_everywhere(subject, column, reduce(and_, terms)))
         if rule.unique:
-            others.append(state_unique(subject, [column.name]))
+            with failures.collected():
+                others.append(state_unique(subject, [column.name]))
     if unique := whole.unique:
         names = [unique] if isinstance(unique, str) else unique
         several = all(isinstance(each, str) for each in names)
-        others += (state_unique(subject, each) for each in ([names] if several else names))
-    return conjunction([state_conforms(subject, rules or None), *others])
+        for key in [names] if several else names:
+            with failures.collected():
+                others.append(state_unique(subject, key))
+    return conjunction([state_conforms(subject, rules or None, failures), *others])
 
 
-def _matched(subject: BoundTable, whole: Any) -> Iterator[tuple[SourceColumn, Any]]:
+def _matched(subject: BoundTable, whole: Any, failures: Failures) -> Iterator[tuple[SourceColumn, Any]]:
     """Each column that the schema describes, with its description. Without columns, `dtype` describes them all."""
     source = subject.source
     for name, rule in whole.columns.items():
         found = [it for it in source.names if re.match(name, it)] if rule.regex else [str(name)]
-        if rule.required and not found:
-            raise StatementFalse(
-                f"No column of `{subject.name}` matches {name!r}, which the schema requires."
-            )
-        yield from ((source.column(each), rule) for each in found if rule.required or each in source.names)
+        found = [column for column in found if column in source.names]
+        with failures.collected():
+            if rule.required and not found:
+                raise StatementFalse(
+                    f"No column of `{subject.name}` matches {name!r}, which the schema requires."
+                )
+        yield from ((source.column(column), rule) for column in found)
     if not whole.columns:
         for column in source.columns:
-            _check_type(subject, column, whole.dtype)
+            with failures.collected():
+                _check_type(subject, column, whole.dtype)
 
 
 def _check_names(subject: BoundTable, whole: Any, described: list[str]) -> None:

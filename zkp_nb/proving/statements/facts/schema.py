@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from typing import Any
 
 import numpy as np
@@ -18,6 +19,32 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 
 
+class Failures:
+    """Collects failed checks, so that one error lists them all."""
+
+    def __init__(self) -> None:
+        self._errors: list[StatementFalse] = []
+
+    @contextmanager
+    def collected(self) -> Iterator[None]:
+        """Runs one check, and keeps its failure."""
+        try:
+            yield
+        except StatementFalse as error:
+            self._errors.append(error)
+
+    def raise_if_any(self) -> None:
+        """Raises `StatementFalse` with every failure."""
+        if len(self._errors) == 1:
+            raise self._errors[0]
+        if self._errors:
+            raise StatementFalse(
+                f"{len(self._errors):,} checks fail.",
+                why=" ".join(error.what for error in self._errors),
+                todo=" ".join(dict.fromkeys(error.todo for error in self._errors if error.todo)),
+            )
+
+
 def state_not_null(subject: BoundTable, names: Sequence[str]) -> NotNull:
     """States that columns have no nulls; all columns where none is named.
 
@@ -26,17 +53,23 @@ def state_not_null(subject: BoundTable, names: Sequence[str]) -> NotNull:
     """
     source = source_of(subject)
     columns = distinct(source, names or source.names)
+    failures = Failures()
     for column in columns:
-        _check_nulls(column)
+        with failures.collected():
+            _check_nulls(column)
+    failures.raise_if_any()
     return NotNull(inputs=(subject.dataset_id,), columns=tuple(column.name for column in columns))
 
 
-def state_conforms(subject: BoundTable, schema: Mapping[str, object] | None) -> Conforms:
+def state_conforms(
+    subject: BoundTable, schema: Mapping[str, object] | None, failures: Failures | None = None
+) -> Conforms:
     """States that columns hold what their types and a schema allow.
 
     Args:
         schema: by column, None for what the type allows, a pair of bounds, a list or set of allowed values,
             or a mapping with some of `low`, `high`, `allowed`, `nullable`. By default every column by its type.
+        failures: those of other checks, to be reported with its own.
 
     Raises:
         StatementFalse: a value is not allowed.
@@ -54,8 +87,14 @@ def state_conforms(subject: BoundTable, schema: Mapping[str, object] | None) -> 
             why=error.what,
             todo="Commit the allowed values as a table of one column, and claim in_key.",
         ) from None
+    failures = failures or Failures()
     for rule in rules:
-        _check(source.column(rule.column), rule)
+        if not rule.nullable:
+            with failures.collected():
+                _check_nulls(source.column(rule.column))
+        with failures.collected():
+            _check_values(source.column(rule.column), rule)
+    failures.raise_if_any()
     return statement
 
 
@@ -79,9 +118,7 @@ def _rule(column: SourceColumn, given: object) -> Rule:
     return Rule(column=column.name, type=column.type.to_json(), **fields)
 
 
-def _check(column: SourceColumn, rule: Rule) -> None:
-    if not rule.nullable:
-        _check_nulls(column)
+def _check_values(column: SourceColumn, rule: Rule) -> None:
     wrong = np.zeros(column.source.extent.rows, np.bool_)
     if not (column.type.is_hashed or column.type.wide):
         low, high = bounds_of(column, rule.low, rule.high)
