@@ -106,6 +106,12 @@ def test_variables_are_proven_before_displayed_results(notebook, tracked):
     assert [version.name.split()[0] for version in versions] == ["raw", "first", "last", "twice", "output"]
 
 
+def test_a_displayed_result_has_the_number_of_its_cell(notebook, tracked):
+    tracked("raw = pd.read_csv('a.csv')")
+    number = notebook.shell.run_cell("raw.head(3)", store_history=True).execution_count
+    assert [*tracked()] == ["raw", f"output {number}"]
+
+
 def test_displayed_results_can_be_skipped(notebook, tracked):
     cells = "%zkp_track on --skip-displayed", "raw = pd.read_csv('a.csv')", "raw.head(3)", "twice = raw.n * 2"
     assert [*tracked(*cells)] == ["raw", "twice"]

@@ -263,7 +263,7 @@ class Tracker:
         with suppress(Exception):  # as above; displayed results are logged on a best-effort basis
             self._take_others(look, made, digests)
             if shown is not None:
-                self._take_shown(look, getattr(result, "result", None), *shown)
+                self._take_shown(look, result, *shown)
         self._tables.clear()
 
     def _touched(self, digests: Mapping[str, bytes | None]) -> list[str]:
@@ -312,9 +312,10 @@ class Tracker:
             if name not in digests and not name.startswith("_") and is_plain_column(value):
                 self._offer(look, name, value, look.now.get(name, _NONE), each)
 
-    def _take_shown(self, look: _Look, value: object, last: LastExpression, made: Made) -> None:
-        if (frame := as_table(value)) is not None:
-            self._offer(look, f"output {len(cells())}", frame, look.sources(made), made, last)
+    def _take_shown(self, look: _Look, result: object, last: LastExpression, made: Made) -> None:
+        if (frame := as_table(getattr(result, "result", None))) is not None:
+            number = getattr(result, "execution_count", None) or len(cells())  # a script has no prompts
+            self._offer(look, f"output {number}", frame, look.sources(made), made, last)
 
     def _offer(
         self,

@@ -16,7 +16,9 @@ from zkp_nb.notebook.views.folding import FOLD_ABOVE, folded_graph, opening_grap
 from zkp_nb.notebook.views.graph import Graph, Node
 from zkp_nb.notebook.views.markup import Content, element, folded, prose, table
 from zkp_nb.notebook.views.picture import chain_words, graph_svg, legend
+from zkp_nb.notebook.views.saved_graph import SavedGraph
 from zkp_nb.notebook.views.words import SHAPES
+from zkp_nb.util.modules import imported
 
 GRAPH_TYPE: Final = "application/vnd.zkp.graph+json"
 """MIME type by which the Jupyter extension knows a graph, to show the saved picture once the widget is gone."""
@@ -48,24 +50,37 @@ class GraphView:
     def _repr_mimebundle_(self, **_: object) -> Bundle:
         return graph_bundle(self)
 
+    def _ipython_display_(self) -> None:
+        ipython = imported("IPython")
+        shell = ipython and ipython.get_ipython()
+        if self.watch is None or getattr(shell, "kernel", None) is None:
+            raise NotImplementedError  # IPython then shows the MIME bundle
+        widget = _widget_bundle(self)
+        self.watch(SavedGraph(shell, self.read, lambda graph: _static_bundle(graph) | widget).update)
+
 
 def graph_bundle(view: GraphView) -> Bundle:
     """All forms of a graph; the picture only where QuickJS is installed, the widget where anywidget is too."""
-    graph = view.read()
+    return _static_bundle(view.read()) | _widget_bundle(view)
+
+
+def _static_bundle(graph: Graph) -> Bundle:
     bundle: Bundle = {"text/plain": graph_text(graph)}
     try:
         picture = graph_svg(opening_graph(graph))
     except ImportError:
         return bundle | {"text/html": graph_html(graph)}
-    bundle |= {"text/html": graph_html(graph, picture), "image/svg+xml": picture}
+    return bundle | {"text/html": graph_html(graph, picture), "image/svg+xml": picture}
+
+
+def _widget_bundle(view: GraphView) -> Bundle:
     try:
         from zkp_nb.notebook.views.graphwidget import GraphWidget
-    except ImportError:
-        return bundle
-    shown = GraphWidget(view)._repr_mimebundle_()
-    if shown is not None:
-        bundle |= dict.fromkeys((WIDGET_TYPE, GRAPH_TYPE), shown[0][WIDGET_TYPE])
-    return bundle
+
+        shown = GraphWidget(view)._repr_mimebundle_()
+    except ImportError:  # of anywidget or QuickJS
+        return {}
+    return {} if shown is None else dict.fromkeys((WIDGET_TYPE, GRAPH_TYPE), shown[0][WIDGET_TYPE])
 
 
 def graph_text(graph: Graph) -> str:

@@ -1,0 +1,24 @@
+"""What a notebook saves of a graph, with a real kernel."""
+
+import nbclient
+import nbformat
+
+CELLS = (
+    "%load_ext zkp_nb\nimport pandas as pd\nfrom zkp_nb.notebook import session\n%zkp_track on",
+    "session.lock.acquire()  # holds the proofs back\nbase = pd.DataFrame({'x': range(9)})",
+    "small = base[base.x < 4]",
+    "print(base.shape, [version.state for version in session.tracking.versions()])\n%zkp_graph",
+    "session.lock.release()\n%zkp_track wait",
+)
+
+
+def test_a_graph_that_was_shown_early_is_saved_in_its_final_state(tmp_path, monkeypatch):
+    monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
+    saved = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(cell) for cell in CELLS])
+    nbclient.execute(saved, cwd=tmp_path, timeout=300)
+    printed, graph = saved.cells[3].outputs
+    assert "['pending', 'pending']" in printed.text
+    assert "small [proven, dev]" in graph.data["text/plain"]
+    assert "pending" not in graph.data["text/plain"]
+    assert "proven" in graph.data["image/svg+xml"]
+    assert "application/vnd.jupyter.widget-view+json" in graph.data
