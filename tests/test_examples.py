@@ -25,6 +25,8 @@ from zkp_nb.notebook import session, shell
 from zkp_nb.notebook.accessors import ZkpAccessor
 from zkp_nb.notebook.magics import ZkpMagics
 from zkp_nb.proving import claims
+from zkp_nb.verification.auditing import AuditPolicy
+from zkp_nb.verification.auditing.claim_names import is_stated_by
 from zkp_nb.verification.provenance import Answer
 
 CLASSES = (ZkpAccessor, zkp.Project, zkp.Receipt, zkp.Dataset, zkp.Verdict, zkp.Trace, Answer)
@@ -88,6 +90,19 @@ def new_session(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Non
     session.close()
 
 
+def assert_a_policy_finds(claim):
+    """A policy that uses the claim's Python name matches a statement that its example proved."""
+    (rule,) = AuditPolicy.read({"claims": [{"kind": claim, "tables": "any"}]}).claims
+    project = session.project()
+    proven = [project.receipt(line.index).results for line in project.log() if line.status == "proven"]
+    assert any(
+        is_stated_by(rule.kind, part, results.records)
+        for results in proven
+        for statement in results.statements
+        for part in statement.parts
+    ), f"{claim} needs an entry in claim_names.py"
+
+
 @pytest.mark.parametrize("name", PUBLIC)
 def test_example(name: str, request: pytest.FixtureRequest) -> None:
     test = doctest.DocTestParser().get_doctest(inspect.getdoc(PUBLIC[name]) or "", {}, name, None, 0)
@@ -107,6 +122,8 @@ def test_example(name: str, request: pytest.FixtureRequest) -> None:
     report: list[str] = []
     runner = doctest.DocTestRunner(verbose=False, optionflags=doctest.ELLIPSIS | doctest.NORMALIZE_WHITESPACE)
     failed, _ = runner.run(test, out=report.append, clear_globs=False)
+    if name in claims.__all__ and not failed:
+        assert_a_policy_finds(name)
     for value in test.globs.values():
         if isinstance(value, zkp.Project):
             value.close()

@@ -25,29 +25,36 @@ from zkp_nb.verification.differences import differences
 
 
 def confirm_query(
-    query: str, document: ReceiptFile, records: Mapping[str, DatasetRecord], held: str | None = None
+    query: str,
+    document: ReceiptFile,
+    records: Mapping[str, DatasetRecord],
+    held: str | None = None,
+    called: Mapping[str, str] | None = None,
 ) -> str:
     """What is confirmed, in words, with everything that limits it. The receipt must have been verified.
 
     Args:
         held: the dataset id of a table that the reader has, which must be the query's result.
+        called: the reader's name for each input, by dataset id. By default the query must use the committed names.
 
     Raises:
         ReceiptError: it cannot be confirmed.
     """
     statement = _statement_of(document)
     kinds: dict[str, dict[str, str]] = {}
+    renames: dict[str, str] = {}
     for table, dataset in zip(operators.tables_of(statement.plan), statement.inputs, strict=True):
-        if table != records[dataset].name:
+        if called is None and table != records[dataset].name:
             raise _unconfirmed(f"Its table {table!r} was committed as {records[dataset].name!r}.")
-        kinds[table] = {each.name: str(each.type["kind"]) for each in records[dataset].columns}
+        renames[table] = table if called is None else called[dataset]
+        kinds[renames[table]] = {each.name: str(each.type["kind"]) for each in records[dataset].columns}
     schemas = {table: [*columns] for table, columns in kinds.items()}
     try:
         plan = plan_of(query, schemas, kinds)
     except Unsupported as error:
         raise _unconfirmed(str(error)) from None
     forms = Forms(schemas)
-    asked, proven = forms.of(plan), forms.of(statement.plan)
+    asked, proven = forms.of(plan), forms.of(_renamed(statement.plan, renames))
     # One order may go on where the other ends.
     same_order = all(a == b for a, b in zip(asked.order, proven.order, strict=False))
     if (asked.rows, asked.columns) != (proven.rows, proven.columns) or not same_order:
@@ -103,6 +110,15 @@ def _statement_of(document: ReceiptFile) -> PlanStatement:
     if not isinstance(statement, PlanStatement) or statement.kind == "trained":
         raise _unconfirmed(f"Its statement is of the kind {statement.kind!r}, not 'plan'.")
     return statement
+
+
+def _renamed(plan: operators.Plan, names: Mapping[str, str]) -> operators.Plan:
+    """The plan with other names for the tables that it reads."""
+    if isinstance(plan, operators.Scan):
+        return plan.model_copy(update={"table": names[plan.table]})
+    if isinstance(plan, operators.Predict):
+        plan = plan.model_copy(update={"model": names[plan.model]})
+    return operators.with_inputs(plan, [_renamed(child, names) for child in operators.inputs_of(plan)])
 
 
 def _proven_keys(statement: PlanStatement) -> int:

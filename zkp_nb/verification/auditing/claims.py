@@ -15,6 +15,7 @@ from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import ZkpError
+from zkp_nb.verification.auditing.claim_names import is_stated_by
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.auditing.policy import AuditPolicy, ClaimRule, Threshold
 from zkp_nb.verification.auditing.precision import error_of
@@ -26,7 +27,7 @@ from zkp_nb.verification.results.readers import results_of
 _SYMMETRIC: Final = ("disjoint-keys", "class-balance")
 """Facts that say the same of each of their tables."""
 
-_KEYS: Final = {"disjoint-keys": ("on", "other_on"), "in-key": ("columns", "key")}
+KEY_PARAMETERS: Final = {"disjoint-keys": ("on", "other_on"), "in-key": ("columns", "key")}
 """The parameters that name the key in each of two tables. Unless the policy says otherwise they must be equal, or a
 prover could compare with any column."""
 
@@ -77,12 +78,12 @@ def check_claim(
     edges = [*trace.order.facts, *(step for step in trace.order.changes if parents.isdisjoint(step.outputs))]
     # The prover picks how coarse a copy or a rounded sum is, so the policy has to say what it accepts.
     fitting, coarse, hint = list[_Match](), Decimal(0), ""
-    copies = ((copy, unit, trace.order.facts) for copy, unit in _copies(tables[0], trace))
+    copies = ((copy, unit, trace.order.facts) for copy, unit in rounded_copies(tables[0], trace))
     for table, copy_unit, candidates in ((tables[0], Decimal(0), edges), *copies):
         for edge in candidates:
             if edge.proven and edge.statement and (found := _match(rule, [table, *tables[1:]], edge, trace)):
                 # Any plan may have tolerances, but the parameters of an operation promise exact values.
-                own_unit = None if rule.kind == "plan" else edge.statement.rounding
+                own_unit = None if rule.kind in ("plan", "query", "predicted") else edge.statement.rounding
                 unit = max(copy_unit, own_unit or copy_unit)
                 if unit <= (rule.rounding or 0):
                     fitting.append(found)
@@ -98,7 +99,7 @@ def check_claim(
         wanted = _wanted(rule, missing, tables, trace)
         return [Finding("claim", False, f"{title}No receipt proves {wanted}.{hint}")], []
     if not rule.results:
-        return [Finding("claim", True, title + _shortened(matches[0].edge.sentence))], [
+        return [Finding("claim", True, title + shortened(matches[0].edge.sentence))], [
             it.edge for it in matches
         ]
     findings = []
@@ -110,7 +111,7 @@ def check_claim(
     ]
 
 
-def _copies(table: str, trace: Trace) -> Iterator[tuple[str, Decimal]]:
+def rounded_copies(table: str, trace: Trace) -> Iterator[tuple[str, Decimal]]:
     """The proven copies of a table that have its floats as decimals, each with the unit that they are rounded to."""
     for edge in trace.order.changes:
         if edge.kind == "plan" and edge.proven and edge.statement and edge.inputs == (table,):
@@ -125,12 +126,12 @@ def _match(rule: ClaimRule, tables: Sequence[str], edge: ProvenanceEdge, trace: 
     statement = edge.statement
     if statement is None or not _is_about(statement, tables):
         return None
-    if rule.kind not in (None, edge.kind) and not (rule.kind == "plan" and statement.is_plan):
+    if rule.kind and not is_stated_by(rule.kind, statement, trace.records):
         return None
     wanted = dict(rule.parameters)
     parameters = statement.parameters()
-    if edge.kind in _KEYS:
-        own, other = _KEYS[edge.kind]
+    if edge.kind in KEY_PARAMETERS:
+        own, other = KEY_PARAMETERS[edge.kind]
         wanted.setdefault(other, parameters[own])
     if not all(name in parameters and _same(value, parameters[name]) for name, value in wanted.items()):
         return None
@@ -139,7 +140,11 @@ def _match(rule: ClaimRule, tables: Sequence[str], edge: ProvenanceEdge, trace: 
         for each in results_of(statement, trace.records, trace.names)
         if (each.dataset == tables[0] or (edge.kind in _SYMMETRIC and not rule.results))
         and rule.condition in (None, each.condition)
-        and (not rule.columns or _columns(each) == rule.columns or _one_of(_columns(each), rule.columns))
+        and (
+            not rule.columns
+            or columns_about(each) == rule.columns
+            or _one_of(columns_about(each), rule.columns)
+        )
     )
     narrowed = rule.columns or rule.condition
     return _Match(edge, results) if len(results) or not narrowed else None
@@ -154,7 +159,7 @@ def _is_about(statement: Statement, tables: Sequence[str]) -> bool:
     return tables[0] in subjects and all(tables.count(each) <= named.count(each) for each in tables)
 
 
-def _columns(result: Result) -> tuple[str, ...]:
+def columns_about(result: Result) -> tuple[str, ...]:
     """The columns that a result is about; for the size of a group, those that form the groups."""
     return result.columns or tuple(dimension for dimension, _ in result.group)
 
@@ -185,7 +190,7 @@ def _same(wanted: Any, found: Any) -> bool:
 
 def _covers(rule: ClaimRule, results: Sequence[Result]) -> bool:
     """Whether results are about the rule's columns: all together, or each by itself."""
-    about = {_columns(each) for each in results}
+    about = {columns_about(each) for each in results}
     return not rule.columns or rule.columns in about or all((each,) in about for each in rule.columns)
 
 
@@ -204,7 +209,7 @@ def _selected(rule: ClaimRule, metric: str, matches: Sequence[_Match]) -> list[R
 
 def _fixes_groups(rule: ClaimRule, result: Result) -> bool:
     """Whether the rule says how the groups of a result are formed."""
-    is_size = not result.columns and _columns(result) == rule.columns
+    is_size = not result.columns and columns_about(result) == rule.columns
     return is_size or not rule.parameters.keys().isdisjoint({"by", "edges"})
 
 
@@ -319,5 +324,6 @@ def _demanded(threshold: Threshold) -> str:
     return " and ".join(f"{words} {value_text(limit)}" for words, limit in limits if limit is not None)
 
 
-def _shortened(sentence: str) -> str:
+def shortened(sentence: str) -> str:
+    """A sentence, without its end if it is long."""
     return sentence if len(sentence) <= _LONGEST_SENTENCE else f"{sentence[:_LONGEST_SENTENCE]}…"

@@ -34,6 +34,7 @@ from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.formats.endorsements import WitnessKey
 from zkp_nb.formats.note import VerifierKey
 from zkp_nb.util.encoding import decode_text
+from zkp_nb.verification.auditing.claim_names import STATED_AS
 
 PUBLIC: Final = "public"
 """In `trust.setups`: every setup that builds on the Perpetual Powers of Tau."""
@@ -95,10 +96,12 @@ def _vkey(whose: str) -> AfterValidator:
 
 
 def _kind(text: str) -> str:
-    kind = text.replace("_", "-")
+    claim, kind = text.replace("-", "_"), text.replace("_", "-")
+    if claim in STATED_AS:
+        return claim
     if kind not in MODULE_OF or kind == "all":
-        hint = " Accuracy is a result of the kind confusion." if kind == "accuracy" else ""
-        raise ValueError(f"is not a kind of statement.{hint or _suggestion(kind, MODULE_OF) or _KINDS}")
+        hint = _suggestion(claim, [*STATED_AS, *(name.replace("-", "_") for name in MODULE_OF)])
+        raise ValueError(f"is not a kind of statement or the name of a claim.{hint or _KINDS}")
     return kind
 
 
@@ -367,6 +370,18 @@ class AuditPolicy(_Section):
     def named(self) -> dict[str, TableRule | ModelRule]:
         """The rules of its tables and of its models."""
         return {**self.tables, **self.models}
+
+    @property
+    def table_names(self) -> list[str]:
+        """Every name of a table or a model that it uses."""
+        lists = (
+            self.named,
+            *(rule.sources for rule in self.tables.values()),
+            *(rule.trained_on for rule in self.models.values()),
+            *((rule.source, rule.test, *rule.train) for rule in self.splits),
+            *(rule.tables for rule in self.claims),
+        )
+        return [*dict.fromkeys(name for names in lists for name in names)]
 
     @property
     def quorum(self) -> int:

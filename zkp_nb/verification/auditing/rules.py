@@ -37,6 +37,7 @@ from zkp_nb.verification.auditing.policy import (
 )
 from zkp_nb.verification.auditing.precision import check_precision, columns_named, worst_bounds
 from zkp_nb.verification.auditing.tables import check_query, check_unchanged, steps_of
+from zkp_nb.verification.auditing.versions import version_meant, version_notes
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.entries import legacy_needs
 from zkp_nb.verification.provenance import Table, Trace, trace
@@ -115,6 +116,8 @@ class _Auditor:
                 self._sources,
             ):
                 findings += rule()
+        with_id = [name for name, rule in self._policy.named.items() if rule.id]
+        findings += version_notes(self._policy.table_names, with_id, self._trace)
         for name, table in self._policy.tables.items():
             findings += self._table(name, table)
         findings += self._splits()
@@ -360,13 +363,15 @@ class _Auditor:
             yield Finding("source", True, "Every table goes back to sources that the policy trusts.")
 
     def _called(self, name: str) -> Table:
-        """The table of a name in the policy: the one with the id that the policy gives, else the only one so named."""
+        """The table of a name in the policy: the one with the id that the policy gives, else a version so named."""
         rule = self._policy.named.get(name)
         if rule is None or rule.id is None:
-            return self._trace.table(name)
+            return self._trace.table(version_meant(name, self._trace, self._policy.table_names))
         found = next((each for each in self._trace.tables if each.id == rule.id), None)
         if found is None:
-            others = [each.id for each in self._trace.tables if each.record.name == name]
+            others = [
+                each.id for each in self._trace.tables if each.record.name == version_meant(name, self._trace)
+            ]
             raise ZkpError(
                 f"No valid receipt mentions the table with the id that the policy gives for {fenced(name)}.",
                 why=f"A table of that name has the id {others[0]}." if others else "",

@@ -65,13 +65,16 @@ def _confirm(query: str, edge: ProvenanceEdge, sources: Mapping[str, str], trace
     file = next((it for it in files if edge.outputs[0] in it.entry.named()["outputs"]), None)
     if not (edge.statement and edge.statement.is_plan and edge.proven) or file is None:
         raise ZkpError("No receipt proves it by a query.", todo="Ask for the receipt of a `zkp.query` claim.")
-    inputs = [trace.records[table] for table in edge.inputs]
+    inputs, called = (
+        [trace.records[table] for table in edge.inputs],
+        {table: name for name, table in sources.items()},
+    )
     for record in inputs:
-        if sources.get(record.name) != record.id:
+        if record.id not in called:
             raise ZkpError(f"Its step reads {name_of(trace.names, record.id)}, but `from` has no such table.")
-    notes = confirm_query(query, file, trace.records, edge.outputs[0])
+    notes = confirm_query(query, file, trace.records, edge.outputs[0], called)
     # `confirm_query` compares columns by position, but claims refer to them by name.
-    kinds = {record.name: {it.name: str(it.type["kind"]) for it in record.columns} for record in inputs}
+    kinds = {called[record.id]: {it.name: str(it.type["kind"]) for it in record.columns} for record in inputs}
     schemas = {name: [*columns] for name, columns in kinds.items()}
     names = names_of(plan_of(query, schemas, kinds), schemas)
     if names != tuple(column.name for column in trace.records[edge.outputs[0]].columns):

@@ -1,0 +1,96 @@
+"""The names that claims have in Python, and the statements that each stands for in a policy.
+
+A claim that is not listed here has the name of its kind, with underscores for hyphens.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from decimal import Decimal
+from typing import Any, Final, TypeAlias
+
+from zkp_nb.circuits.statement import Records, Statement
+
+_Test: TypeAlias = Callable[[Mapping[str, Any]], bool]
+"""Whether the parameters and results of a statement are those of a claim. Opposite claims can share a kind."""
+
+
+def _having(**wanted: object) -> _Test:
+    return lambda parameters: all(parameters[name] == value for name, value in wanted.items())
+
+
+def _has_median(parameters: Mapping[str, Any]) -> bool:
+    return any(Decimal(point["p"]) == Decimal("0.5") for point in parameters["points"])
+
+
+def _only_copies(parameters: Mapping[str, Any]) -> bool:
+    return all(column["formula"]["op"] == "column" for column in parameters["columns"])
+
+
+def _only_rounds(parameters: Mapping[str, Any]) -> bool:
+    return all(
+        [str(column[name]) for name in ("multiply", "add", "divide")] == ["1", "0", "1"]
+        and column["rule"] != "remainder"
+        for column in parameters["columns"]
+    )
+
+
+def _only_remainders(parameters: Mapping[str, Any]) -> bool:
+    return all(column["rule"] == "remainder" for column in parameters["columns"])
+
+
+_ANY: Final = _having()
+
+STATED_AS: Final[Mapping[str, Mapping[str, _Test]]] = {
+    "absolute": {"magnitude": _ANY},
+    "accuracy": {"confusion": _ANY},
+    "anti_join": {"semi-join": _having(anti=True)},
+    "bfill": {"fill-along": _having(forward=False), "in-groups": _having(function="fill-back")},
+    "choose": {"choice": _ANY},
+    "count": {"share": _ANY},
+    "determines": {"functional-dependency": _ANY},
+    "difference": {"shift": _having(difference=True), "in-groups": _having(function="difference")},
+    "disjoint": {"disjoint-keys": _ANY},
+    "ffill": {"fill-along": _having(forward=True), "in-groups": _having(function="fill")},
+    "flag": {"flagged": _ANY},
+    "flag_known": {"key-flagged": _ANY},
+    "grouped": {"group-table": _ANY},
+    "lag": {
+        "shift": _having(difference=False),
+        "in-groups": lambda parameters: parameters["function"] in ("lag", "lead"),
+    },
+    "max": {"maximum": _ANY},
+    "mean_between": {"total-between": _having(measure="mean")},
+    "median": {"quantile": _has_median},
+    "min": {"minimum": _ANY},
+    "nulls": {"null-count": _ANY},
+    "predicted": {"plan": _ANY},
+    "profile": dict.fromkeys(("null-count", "min-max", "variance", "mean", "unique"), _ANY),
+    "query": {"plan": _ANY},
+    "remainder": {"scaled": _only_remainders},
+    "rolling_sum": {"running-sum": lambda parameters: parameters["window"] is not None},
+    "rounded": {"scaled": _only_rounds},
+    "running_count": {"in-groups": _having(function="running-count")},
+    "running_max": dict.fromkeys(("running-extreme", "extreme-in-groups"), _having(greatest=True)),
+    "running_min": dict.fromkeys(("running-extreme", "extreme-in-groups"), _having(greatest=False)),
+    "select": {"derive": _only_copies},
+    "sorted_by": {"sorted": _ANY},
+    "std": {"variance": _ANY},
+    "sum_between": {"total-between": _having(measure="sum")},
+}
+
+
+def is_stated_by(name: str, statement: Statement, records: Records) -> bool:
+    """Whether a statement is of the kind, or states the claim, that a policy names."""
+    if name not in STATED_AS:
+        return name == statement.kind or (name == "plan" and statement.is_plan)
+    test, parameters = STATED_AS[name].get(statement.kind), statement.parameters()
+    if test is None or not test(statement.document().get("results", {}) | parameters):
+        return False
+    if name != "disjoint":
+        return True
+    # `disjoint-keys` skips rows with a null, and `disjoint` is about all rows.
+    keys = zip(statement.inputs, (parameters["on"], parameters["other_on"]), strict=True)
+    return not any(
+        column.nullable for table, key in keys for column in records[table].columns if column.name in key
+    )
