@@ -73,8 +73,9 @@ def test_every_kind_of_statement_imports():
         (("trace", STORED / "plans"), 0),
         # The audit fails, because the stored receipts use a development setup. It still writes its report.
         (("audit", STORED / "plans", STORED / "v2", STORED / "partitions", "--report", "report.html"), 1),
+        (("policy", "init", STORED / "plans", STORED / "v2", STORED / "partitions"), 0),
     ],
-    ids=["verify", "trace", "audit"],
+    ids=["verify", "trace", "audit", "policy"],
 )
 def test_commands_need_no_data_library(arguments, code, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

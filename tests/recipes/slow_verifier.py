@@ -73,6 +73,7 @@ def test_the_verifier_is_small_and_verifies(
     run(program, "trace", "receipts", "--to", "totals", "--from", "loans")
     assert "development" in run(program, "audit", "receipts", "--report", "report.html", code=1)
     run(program, "verify", "report.html")
+    run(program, "policy", "init", "receipts")
     # Receipts of every kind. None may need a missing library.
     stored = [ROOT / "tests" / "compatibility" / each for each in ("v1/receipts", "v2")]
     run(program, "verify", *stored, "--allow-asserted", "--json")

@@ -16,6 +16,7 @@ from zkp_nb.cli.common import open_project
 from zkp_nb.cli.endorse import key, sign, stamp
 from zkp_nb.cli.export import export
 from zkp_nb.cli.output import data_file, project_option, say
+from zkp_nb.cli.policy import policy
 from zkp_nb.cli.prove import prove
 from zkp_nb.cli.reveal import reveal
 from zkp_nb.cli.running import run
@@ -129,6 +130,7 @@ commands: Final[list[click.Command]] = [
     prove,
     reveal,
     audit,
+    policy,
     verify,
     trace,
     page,

@@ -1,0 +1,51 @@
+"""`zkp policy`. It needs no data libraries."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from zkp_nb.cli.output import data_file, say
+from zkp_nb.cli.verify import verifier_option
+from zkp_nb.errors import ZkpError
+
+if TYPE_CHECKING:
+    from zkp_nb.verification.verdict import Verifier
+
+
+@click.group()
+def policy() -> None:
+    """Draft a policy for `zkp audit`."""
+
+
+@policy.command()
+@click.argument("paths", nargs=-1, required=True, metavar="PATH...", type=data_file)
+@click.option(
+    "--out", type=data_file, default=Path("policy.toml"), show_default=True, help="The file to write."
+)
+@click.option("--force", is_flag=True, help="Replace the file if it exists.")
+@verifier_option
+def init(paths: Sequence[Path], out: Path, force: bool, verifier: Verifier) -> None:
+    """Draft a commented policy from receipts.
+
+    PATH is a receipt, a folder or a report. The draft demands what the receipts show. It trusts none of their setups,
+    keys and ids, and marks those that you must get by another channel.
+    """
+    from zkp_nb.verification.auditing.draft import draft_policy
+    from zkp_nb.verification.provenance import trace
+
+    draft = draft_policy(trace(paths, verifier=verifier)).encode()
+    try:
+        with out.open("wb" if force else "xb") as file:
+            file.write(draft)
+    except FileExistsError:
+        raise ZkpError(
+            f"{out} exists already.", todo="Name another file with --out, or replace it with --force."
+        ) from None
+    say(f"Wrote {out}. It trusts no id or key yet, and its thresholds are the sender's results.")
+    say("Edit the lines marked ASK and REVIEW, then run:")
+    say(f"  {shlex.join(['zkp', 'audit', *map(str, paths), '--policy', str(out)])}")
