@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Final
+from typing import Any, Final
 
 import numpy as np
 
@@ -18,6 +18,8 @@ from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.records import ColumnRecord, DatasetRecord, utc_now
 from zkp_nb.srs import table_depth
 from zkp_nb.table import Table
+from zkp_nb.table.categories import ordered_categories
+from zkp_nb.table.frames import as_frame
 
 _SAMPLED: Final = 2**16
 """Above this many rows, similarity is estimated from a sample."""
@@ -67,6 +69,23 @@ class BoundTable:
             f"`{self.name}` has no parent to compare it with.",
             todo="Name the frame that it came from: prove(..., parents=loans).",
         )
+
+    def check_order(self, names: Iterable[str]) -> None:
+        """Refuses a claim that orders these columns by value, if the frame orders one of them in another way.
+
+        Raises:
+            StatementError: it does.
+        """
+        categories = ordered_categories(as_frame(self.frame))
+        for name in names:
+            labels: list[Any] = categories.get(name, [])
+            if len({*map(type, labels)}) > 1 or labels != sorted(labels):
+                raise StatementError(
+                    f"Column {name!r} has ordered categories, whose order this claim cannot state.",
+                    why="A committed column has their labels, but not their order.",
+                    todo="Compute the result with zkp.sql or dataframe code, and prove that. "
+                    "Or claim it of the codes of the categories.",
+                )
 
     @cached_property
     def source(self) -> Source:

@@ -359,14 +359,16 @@ def references(formula: Formula) -> Iterator[str]:
         yield from references(formula.of)
 
 
-def columns_of(predicate: Predicate) -> Iterator[str]:
-    """Names of the columns of a predicate, repeated as they occur."""
+def columns_of(predicate: Predicate, *, only_ordered: bool = False) -> Iterator[str]:
+    """Names of the columns of a predicate, repeated as they occur; with `only_ordered`, those beside `<` or `>`."""
     match predicate:
         case And(terms=terms) | Or(terms=terms):
             for term in terms:
-                yield from columns_of(term)
+                yield from columns_of(term, only_ordered=only_ordered)
         case Not(term=term):
-            yield from columns_of(term)
+            yield from columns_of(term, only_ordered=only_ordered)
+        case _ if only_ordered and getattr(predicate, "sign", predicate.op)[0] not in "<>":
+            return
         case BinaryComparison(left=left, right=right):
             yield from references(left)
             yield from references(right)

@@ -130,6 +130,8 @@ def compare(function: str, a: Col, b: Col) -> Col:
             at = c.categories(a).index(c.value_of(b)) + (function in ("<=", ">"))
             return is_in(a, a.categories[:at] if "<" in function else a.categories[at:])
         b = c.key_for(a, c.value_of(b))
+    elif function not in ("=", "!=") and (order := a.categories or b.categories):
+        a, b = (c.codes(replace(side, categories=order)) for side in (a, b))
     if a.kind != b.kind and ({a.kind, b.kind} <= {*NUMERIC} or {a.kind, b.kind} <= {*_SPANS}):
         a, b = number(a), number(b)
     return c.definite(computed(function, "bool", a, b), function == "!=")
@@ -178,7 +180,11 @@ def rounded(col: Col, decimals: Any = 0) -> Col:
 def extreme(function: str, *cols: Col, skip: bool = False) -> Col:
     """`least` or `greatest`. Unless they are skipped, one null makes it null."""
     listed, found = c.harmonised([c.once(each) for each in cols])
-    found = replace(computed(function, found.kind, *listed), nullable=all(it.nullable for it in cols))
+    found = c.by_rank(
+        lambda *ranks: computed(function, ranks[0].kind, *ranks),
+        [replace(it, kind=found.kind, categories=found.categories) for it in listed],
+    )
+    found = replace(found, nullable=all(it.nullable for it in cols))
     return found if skip else c.case([(c.logic("or", map(c.is_null, listed)), constant(None))], found)
 
 

@@ -415,6 +415,15 @@ def codes(col: Col) -> Col:
     return col if ordered else mapped(col, {each: at for at, each in enumerate(categories(col))})
 
 
+def by_rank(extreme: Callable[..., Col], cols: Sequence[Col]) -> Col:
+    """The least or greatest value, as a function picks it from columns that have the same categories, or none."""
+    ranks = [*map(codes, cols)]
+    if ranks[0] is cols[0]:
+        return extreme(*cols)
+    labels = mapped(extreme(*ranks), dict(enumerate(categories(cols[0]))))
+    return replace(labels, categories=cols[0].categories)
+
+
 def present(col: Col) -> Col:
     """The column, in rows where it is known to have a value."""
     return replace(col, nullable=False)

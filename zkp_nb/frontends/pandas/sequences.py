@@ -27,7 +27,9 @@ def _framed(table: Table, frame: tuple[int | None, int | None]) -> Over:
 
 def _cumulative(function: str, table: Table, col: Col) -> Col:
     col = c.number(col) if function == "sum" else col
-    return c.where_present(col, _framed(table, (None, 0)).of(function, col, col.kind))
+    return c.where_present(
+        col, c.by_rank(lambda values: _framed(table, (None, 0)).of(function, values, values.kind), [col])
+    )
 
 
 def _shift(table: Table, col: Col, periods: int = 1, fill_value: Any = None) -> Col:

@@ -11,6 +11,7 @@ import pyarrow as pa
 
 from zkp_nb.errors import ColumnMissing, StatementError, reporting_memory
 from zkp_nb.notebook.shell import variables
+from zkp_nb.table.categories import has_intervals, ordered_categories
 from zkp_nb.table.frames import at_hand, is_frame, is_pandas
 from zkp_nb.util.suggestions import did_you_mean
 
@@ -37,7 +38,7 @@ class Queried:
         """The ordered categories of each table."""
         from zkp_nb.frontends.sql.running import orders_of
 
-        return {name: orders_of(_categories(frame)) for name, frame in self.tables.items()}
+        return {name: orders_of(ordered_categories(frame)) for name, frame in self.tables.items()}
 
 
 _results: Final[dict[int, tuple[Callable[[], object], str, Mapping[str, Callable[[], object]]]]] = {}
@@ -160,11 +161,11 @@ def _as_polars(name: str, frame: Any) -> pl.DataFrame:
     try:
         labels = {
             column: found
-            for column, found in _categories(frame).items()
+            for column, found in ordered_categories(frame).items()
             if all(isinstance(label, str) for label in found)
         }
         if is_pandas(frame):
-            intervals = [column for column in labels if _has_intervals(frame.dtypes.get(column))]
+            intervals = [column for column in labels if has_intervals(frame.dtypes.get(column))]
             read: pl.DataFrame = pl.from_pandas(
                 frame.assign(**{it: frame[it].cat.rename_categories(str) for it in intervals})
             )
@@ -185,32 +186,6 @@ def _as_polars(name: str, frame: Any) -> pl.DataFrame:
             why="A column has values of several types, or of one that SQL does not know.",
             todo="Give the column one type, or leave it out.",
         ) from None
-
-
-def _categories(frame: Any) -> dict[str, list[object]]:
-    """The labels of each column of ordered categories. Intervals and periods are committed as strings."""
-    import polars as pl
-
-    if is_pandas(frame):
-        return {
-            str(name): [*map(str, dtype.categories)] if _has_intervals(dtype) else dtype.categories.tolist()
-            for name, dtype in getattr(frame.dtypes, "items", tuple)()
-            if getattr(dtype, "ordered", False)
-        }
-    if isinstance(frame, (pl.DataFrame, pl.LazyFrame)):
-        schema = frame.collect_schema()
-        return {
-            name: dtype.categories.to_list() for name, dtype in schema.items() if isinstance(dtype, pl.Enum)
-        }
-    if isinstance(frame, (pa.Table, pa.RecordBatch)):
-        ordered = (field.name for field in frame.schema if getattr(field.type, "ordered", False))
-        columns: dict[str, Any] = {name: pa.table(frame)[name].combine_chunks() for name in ordered}
-        return {name: column.dictionary.to_pylist() for name, column in columns.items()}
-    return {}
-
-
-def _has_intervals(dtype: Any) -> bool:
-    return type(getattr(dtype, "categories", None)).__name__ in ("IntervalIndex", "PeriodIndex")
 
 
 def _like(frame: object, result: pl.DataFrame) -> Any:

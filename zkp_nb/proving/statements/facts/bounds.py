@@ -17,6 +17,7 @@ def state_between(subject: BoundTable, name: str, low: object, high: object) -> 
         StatementFalse: a value lies outside.
         StatementError: the column has no such bounds.
     """
+    subject.check_order([name])
     column = source_of(subject).column(name)
     interval(column)
     try:

@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from zkp_nb.circuits.expressions.formula import Predicate
+from zkp_nb.circuits.expressions.formula import Predicate, columns_of
 from zkp_nb.circuits.expressions.resolved import Member, holds, interval, literals, resolve
 from zkp_nb.circuits.expressions.values import cells_of, document_of, member_of, present_of, published
 from zkp_nb.circuits.facts.distribution import MAX_LISTED, Histogram, Share, ValueCount, ValueCounts, cuts_of
@@ -117,6 +117,7 @@ def state_histogram(subject: BoundTable, name: str, edges: Sequence[object]) -> 
     Raises:
         StatementError: the column has no order, or the edges do not ascend.
     """
+    subject.check_order([name])
     column = source_of(subject).column(name)
     interval(column)
     if not 2 <= len(edges) <= MAX_LISTED:
@@ -149,6 +150,7 @@ def state_share(subject: BoundTable, predicate: Predicate) -> Share:
     Raises:
         StatementError: the predicate does not fit this table's columns.
     """
+    subject.check_order(columns_of(predicate, only_ordered=True))
     source = source_of(subject)
     predicate = literals(predicate, source)
     statement = Share(

@@ -21,6 +21,7 @@ def state_extremes(
         StatementFalse: a column has no values.
         StatementError: a column has no order.
     """
+    subject.check_order(names)
     found = []
     for column in distinct(source_of(subject), names):
         interval(column)
@@ -32,6 +33,7 @@ def state_extremes(
 
 def state_min_max(subject: BoundTable, names: Sequence[str]) -> MinMax:
     """Computes and states least and greatest values; raises as `state_extremes`."""
+    subject.check_order(names)
     found = []
     for column in distinct(source_of(subject), names):
         interval(column)

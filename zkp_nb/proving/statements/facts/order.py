@@ -22,6 +22,7 @@ def state_sorted(subject: BoundTable, names: Sequence[str], descending: bool | S
         StatementFalse: they are not.
         StatementError: a column has no order.
     """
+    subject.check_order(names)
     columns = distinct(source_of(subject), names)
     ways = (descending,) * len(names) if isinstance(descending, bool) else tuple(descending)
     statement = Sorted(inputs=(subject.dataset_id,), columns=tuple(names), descending=ways)

@@ -30,6 +30,7 @@ def state_quantiles(subject: BoundTable, name: str, shares: Sequence[object], me
         StatementFalse: the column has no values.
         StatementError: it has no order, or a share is not between 0 and 1.
     """
+    subject.check_order([name])
     column = source_of(subject).column(name)
     interval(column)
     if not shares or method not in ("linear", "nearest-rank"):

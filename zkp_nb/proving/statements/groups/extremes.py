@@ -37,6 +37,7 @@ def state_group_extremes(
         StatementFalse: a text occurs that is not among those named, or no group has a value.
         StatementError: a column has no order, there are too many groups, or values must be named and are not.
     """
+    subject.check_order(values)
     source = source_of(subject)
     keys, columns = distinct(source, by), distinct(source, values)
     for column in columns:
