@@ -208,6 +208,19 @@ select (select count(*) from t), (select max(x) from u), 3
 select a from t union all select 9
 select a, n from t join (values (1, 'one'), (null, 'none'), (2, null), (1, 'one')) c(i, n) on a = i
 select a, col0 from t, (values (a + 1), (b)) where a in (from (values (1), (2)))
+select a, b, (a, b) in (select x, y from u where x + y > 0), (a, 1) not in (select x, y from u where y > k) from t
+select (select sum(a)), (select count(*) from u where x < max(b)) from t
+select t.k, (select max(x) + min(t.a + 1) from u) from t group by t.k having exists (from v where z < count(b))
+select a, x from t full join u on exists (from v where z = a and z < x)
+select a, x from t right join u on a in (select z from v where z <> y)
+select a, i, range from t, range(17) r(i), range(3, -4, -3) where a = 1
+select z, generate_series from v, generate_series(-1, 7, 2) union all select z, i from v, range(1) r(i) union all select z, i from v, range(0) r(i)
+select s.upper(), t.s.replace('p', 'q').length(), s similar to 'p.*', (a > 0)::varchar from t
+select try_cast(a * 64 as tinyint), try_cast(a as utinyint), try_cast(a * 5 as decimal(2, 1)), try_cast(a * 42.5 as tinyint) from t
+select strftime(d, '%Y-%m-%d')::date = d, (strftime(d, '%Y-%m-%d') || ' 10:20:30')::timestamp from t
+select arg_min_null(x, x * 9 + y), arg_max_null(nullif(x, (select max(x) from u where y is not null)), x * 9 + y) from u
+select k, regr_count(a, b), regr_avgx(a, b), regr_avgy(a, b), regr_sxx(a, b), regr_syy(a, b), regr_sxy(a, b) from t group by k
+select a, nth_value(a, 9) over (order by a), nth_value(a, 2) over (partition by k order by a rows between unbounded preceding and unbounded following) from t
 from t where (a, b) in (select x, y from u)
 from t where (a, b) not in (select x, y from u where x + y > 0)
 """.strip().splitlines()
@@ -239,7 +252,9 @@ REFUSALS = [
     ("select regexp_replace(s, 'secret', '') from t", "option 'g'"),
     ("select s ~ 'secret' from t", "REGEXP"),
     ("select max(a, 2) from t", "MAX with 2"),
-    ("select s::date from t", "CAST"),
+    ("select d::int from t", "CAST"),
+    ("from t, range(a)", "do not have"),
+    ("from t, range(100000)", "more than 65,536"),
     ("select s // 2 from t", "numbers"),
     ("select date '2020-02-30' from t", "ISO 8601"),
     ("select d + interval 1 century from t", "date part"),
@@ -247,7 +262,7 @@ REFUSALS = [
     ("select a from t asof join u on a = x", "ASOF"),
     ("with recursive c as (select a from t) from c", "RECURSIVE"),
     ("with c as (from u), u as (from t) from c", "before its definition"),
-    ("select (select sum(a) from u) from t", "only columns of the enclosing query"),
+    ("select (select sum(distinct a) from u) from t", "only columns of the enclosing query"),
     ("select (select sum((select a)) from u) from t", "only columns of the enclosing query"),
     ("select (select count(*) from u where x < b) from t group by a", "outside its group"),
     ("select grouping(a) from t group by rollup (k)", "no key of GROUP BY"),

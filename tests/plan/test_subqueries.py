@@ -28,6 +28,11 @@ select a, (select count(*) from (select x from u where y = a union select k)) fr
 select a, (select count(*) from u full join (select y z from u where y > a) on z = x) from t
 select a, n from t left join lateral (select count(*) n from u where y < a) on n > 1
 select a, word from t join (values (1, 'one'), (2, null), (1, 'one')) c(i, word) on a = i
+select a, (k, a) in (select x, y from u) from t
+select k, (select count(*) from u where x < max(a)) from t group by k
+select a, x from t full join u on exists (from u v where v.y = a and v.x = u.y)
+select a, i from t join range(6) r(i) on i = a + 3
+select count(*) from t where (case when a > 0 then '2024-02-29 10:00:00' when a = 0 then '2024-03-01' end)::date = '2024-02-29'
 select (select count(*) from t), (select max(x) from u), 3
 """.strip().splitlines()
 
@@ -42,6 +47,12 @@ def test_a_scalar_subquery_with_several_rows_has_no_result(value):
     plan = plan_of("select (select y from u where x = a) as y from t where s = 'p'", SCHEMAS, KINDS)
     with pytest.raises(StatementFalse):
         check(plan, FRAMES, pd.DataFrame({"y": [value] * 2}, dtype="Int64"))
+
+
+def test_a_string_in_another_format_does_not_pass_for_null():
+    plan = plan_of("select count(s::date) as n from t", SCHEMAS, KINDS)
+    with pytest.raises(StatementFalse):
+        check(plan, {"t": FRAMES["t"].assign(s="2024/01/02")}, pd.DataFrame({"n": [0]}))
 
 
 def test_only_the_rows_that_read_a_scalar_subquery_need_a_single_one():

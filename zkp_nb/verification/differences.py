@@ -16,6 +16,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, Unsupported, conjuncts, walk
 from zkp_nb.formats.plan.functions import FUNCTIONS
 from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.frontends.sql.casts import parsed_time
 from zkp_nb.frontends.sql.syntax import calls, has_double, has_inner_order
 
 Signs: TypeAlias = frozenset[int]
@@ -218,6 +219,12 @@ class _Analysis:
         """Why the expression may be null where it is not in DuckDB. Elsewhere the two agree."""
         if not isinstance(expr, Call):
             return known.causes.get(expr.name) if isinstance(expr, Column) else None
+        match expr:
+            case Call(function="checked", args=(Call(args=(Call(args=(text,)), _)), _)) if (
+                expr == parsed_time(text)
+            ):
+                self.require_same(known, text)
+                return None  # A string in another format has no proof.
         causes: list[_Cause | None] = []
         if expr.function == "case":
             for taken, condition, value in known.branches(expr):

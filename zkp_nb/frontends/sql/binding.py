@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from copy import copy
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
@@ -18,7 +19,16 @@ from zkp_nb.frontends.sql.functions import ONE, ZERO
 from zkp_nb.frontends.sql.measures import Over
 from zkp_nb.frontends.sql.scalars import operand, scalar
 from zkp_nb.frontends.sql.scopes import Context, Field, Relation, find
-from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, folded, identifier, only, unsupported
+from zkp_nb.frontends.sql.syntax import (
+    Syntax,
+    bare,
+    expect,
+    folded,
+    function_name,
+    identifier,
+    only,
+    unsupported,
+)
 from zkp_nb.frontends.sql.windows import is_measure, measured
 
 if TYPE_CHECKING:
@@ -58,6 +68,7 @@ class Binder:
         self.scalars: list[Subquery] = []
         self.groupings: dict[tuple[Expr, ...], str] = {}
         self.group_keys: Sequence[Expr] | None = None
+        translator.binders[id(context.scopes[0])] = self
 
     def bind(self, node: Syntax, alias: str | None = None) -> Expr:
         """The expression of a node. An aggregate is named after the alias."""
@@ -71,6 +82,8 @@ class Binder:
             self._translator.references.append(column := self._column(node))
             return column
         if is_measure(node):
+            if (owner := self._owner(node)) is not self:
+                return owner.bind(node)
             keys, self.group_keys = self.group_keys, None
             over = Over(partial(self.add, alias=alias), self._translator.names)
             argument = partial(self._argument, in_window=kind is exp.Window)
@@ -81,6 +94,9 @@ class Binder:
             return self._scalar(node)
         if kind is exp.Exists:
             return self._exists(node)
+        if kind is exp.In and node.args.get("query") and type(node.this) is exp.Tuple:
+            certain, possible = (self._has_row(node, or_null=or_null) for or_null in (False, True))
+            return call("case", certain, TRUE, possible, NULL, FALSE)
         if kind is exp.In and node.args.get("query"):
             return self._any("=", expect(node, exp.In, "this", "query").this, node.args["query"])
         if kind in _COMPARISONS and (quantifier := type(node.expression)) in (exp.Any, exp.All):
@@ -107,25 +123,35 @@ class Binder:
             relation = self._translator.query(expect(inner, exp.Exists, "this").this, self._context, "exists")
         elif type(inner) is exp.In and inner.args.get("query"):
             only(inner, "this", "query")
-            row = (
-                expect(inner.this, exp.Tuple, "expressions").expressions
-                if type(inner.this) is exp.Tuple
-                else [inner.this]
-            )
-            values = [operand(item, self.bind) for item in row]
-            relation = self._translator.query(inner.args["query"], self._context, "exists")
-            if len(values) != len(relation.fields):
-                raise unsupported("IN with a subquery that has another number of columns")
-            for value, field in zip(values, relation.fields, strict=True):
-                test, nulls = (
-                    call("=", value, field.expr),
-                    (call("is_null", value), call("is_null", field.expr)),
-                )
-                # NOT IN is true only if every comparison is false, and none is null.
-                tests.append(call("or", test, *nulls) if negated else test)
+            # NOT IN is true only if every comparison is false, and none is null.
+            relation, tests = self._row_tests(inner, or_null=negated)
         else:
             return self.bind(node)
         return Subquery("anti" if negated else "semi", relation.plan, all_of([*tests, *relation.correlation]))
+
+    def _row_tests(self, node: Syntax, *, or_null: bool) -> tuple[Relation, list[Expr]]:
+        """The subquery of IN, and the conditions that a row of it equals the value, or else might."""
+        row = (
+            expect(node.this, exp.Tuple, "expressions").expressions
+            if type(node.this) is exp.Tuple
+            else [node.this]
+        )
+        values = [operand(item, self.bind) for item in row]
+        relation = self._translator.query(node.args["query"], self._context, "exists")
+        if len(values) != len(relation.fields):
+            raise unsupported("IN with a subquery that has another number of columns")
+        pairs = zip(values, (field.expr for field in relation.fields), strict=True)
+        return relation, [
+            call("or", call("=", a, b), call("is_null", a), call("is_null", b))
+            if or_null
+            else call("=", a, b)
+            for a, b in pairs
+        ]
+
+    def _has_row(self, node: Syntax, *, or_null: bool) -> Expr:
+        relation, tests = self._row_tests(expect(node, exp.In, "this", "query"), or_null=or_null)
+        matches = replace(relation, correlation=[*relation.correlation, *tests])
+        return call(">", *self._summary(matches, ("count", None)), ZERO)
 
     def _column(self, node: Syntax) -> Expr:
         only(node, "this", "table")
@@ -143,6 +169,20 @@ class Binder:
         if in_key or any(find(scope.visible, name) for scope in outer):
             raise unsupported(f"the name {name!r} for both a column and an alias")
         return aliased
+
+    def _owner(self, node: Syntax) -> Binder:
+        """The query that an aggregate belongs to: the innermost one whose columns its only argument reads."""
+        scopes, references = self._context.scopes, self._translator.references
+        if len(scopes) == 1 or self.aliases or not function_name(node) or len(node.expressions) != 1:
+            return self
+        if node.expressions[0].find(exp.Star, exp.Order, exp.Distinct, exp.IgnoreNulls, exp.Query):
+            return self
+        start, trial = len(references), copy(self)
+        trial.measures, trial.windows, trial.groupings, trial.group_keys = [], [], {}, None
+        trial.bind(node.expressions[0])
+        read = columns_of(*references[start:])
+        owners = (scope for scope in scopes if read & columns_of(*(field.expr for field in scope.qualified)))
+        return self._translator.binders.get(id(next(owners, scopes[0])), self)
 
     def _argument(self, node: Syntax, *, in_window: bool) -> Expr:
         references = self._translator.references

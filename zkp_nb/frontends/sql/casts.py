@@ -17,12 +17,10 @@ from zkp_nb.frontends.sql.syntax import Syntax, expect, natural, only, unsupport
 _DATE: Final = "[0-9]{4}-[0-9]{2}-[0-9]{2}"
 _TIME: Final = r"([ T][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?)?"
 
+_FORMATS: Final = ("%Y-%m-%d", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S")
+_BITS: Final = {"TINYINT": 8, "SMALLINT": 16, "INT": 32, "BIGINT": 64, "INT128": 128}
 _TARGETS: Final = {
-    **{
-        sign + name: "int"
-        for sign in ("", "U")
-        for name in ("TINYINT", "SMALLINT", "INT", "BIGINT", "INT128")
-    },
+    **{sign + name: "int" for sign in ("", "U") for name in _BITS},
     **dict.fromkeys(("DATETIME", "TIMESTAMP", "TIMESTAMPNTZ"), "timestamp"),
     **dict.fromkeys(("TEXT", "VARCHAR"), "text"),
     "DATE": "date",
@@ -39,31 +37,54 @@ def cast(node: Syntax, value: Expr, kind: str, *, polars: bool) -> Expr:
     type_ = expect(node.args["to"], exp.DataType, "this", "expressions")
     target, sizes = _TARGETS.get(type_.this.name), [natural(each.this) for each in type_.expressions]
     lenient = type(node) is exp.TryCast
+    is_bounded = lenient and target in ("int", "decimal", "float32")
     if (
         target is None
         or (sizes and target != "decimal")
-        or (lenient and target in ("int", "decimal", "float32"))
+        or (is_bounded and (target == "float32" or kind not in ("int", "decimal")))
     ):
         raise unsupported(f"{'TRY_' * lenient}CAST to {type_.this.name}")
+    if is_bounded:
+        found = _number(value, kind, target, sizes, polars=polars)
+        low, high = _bounds(type_.this.name, sizes)
+        return call("case", call("and", of(">", found, low), of("<", found, high)), found, NULL)
     if value == NULL or (kind == target and target != "decimal"):
         return value
     if kind == "text" and target in ("date", "timestamp"):
         if isinstance(value, Literal):
             return _time_literal(value.value, target)
-        # DuckDB reads further formats, which must not pass for null.
-        raise unsupported("CAST of a string to a date in place of STRPTIME")
+        value, kind = parsed_time(value), "timestamp"
     if target in (*NUMBERS, "float32") and kind in (*NUMBERS, "bool", "text"):
         return _number(value, kind, target, sizes, polars=polars)
     match kind, target:
         case "timestamp", "date":
             return call("date_trunc", string("day"), value)
-        case "date", "timestamp":
+        case "date" | "timestamp", "timestamp":
             return value
         case "int", "text":
             return call("to_string", value)
+        case "bool", "text":
+            return call("case", value, string("true"), call("not", value), string("false"), NULL)
         case "int" | "decimal" | "float64", "bool":
             return of("!=", value, 0)
     raise unsupported(f"CAST to {type_.this.name} of {kind or 'such'} values")
+
+
+def parsed_time(text: Expr) -> Expr:
+    """The time that a string names. The further formats of DuckDB must not pass for null, so they have no proof."""
+    time = call("coalesce", *(call("strptime", text, string(format_)) for format_ in _FORMATS))
+    return call("checked", call("or", call("is_null", text), call("not", call("is_null", time))), time)
+
+
+def _bounds(name: str, sizes: list[int | None]) -> tuple[int, int]:
+    """The nearest integers below and above the values of a type."""
+    if name != "DECIMAL":
+        count = 2 ** _BITS[name.removeprefix("U")]
+        return (-1, count) if name.startswith("U") else (-count // 2 - 1, count // 2)
+    digits, scale = [*sizes, 0][:2] if sizes else (18, 3)
+    if digits is None or scale is None or not scale <= digits <= 38:
+        raise unsupported("this DECIMAL type")
+    return -(10 ** (digits - scale)), 10 ** (digits - scale)
 
 
 def _number(value: Expr, kind: str, target: str, sizes: list[int | None], *, polars: bool) -> Expr:

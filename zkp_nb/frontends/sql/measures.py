@@ -112,6 +112,31 @@ def _extreme_by(descending: bool, over: Over, value: Expr, key: Expr) -> Expr:
     return by_key.aggregate("first", unless_null(key, value))
 
 
+def _extreme_or_null(descending: bool, over: Over, value: Expr, key: Expr) -> Expr:
+    """As `_extreme_by`, but the value in the row of the extreme may be null."""
+    is_null = _extreme_by(descending, over, call("is_null", value), key)
+    return call("case", is_null, NULL, _extreme_by(descending, over, value, key))
+
+
+def _nth(over: Over, value: Expr, place: Expr) -> Expr:
+    if over.frame[0] is not None or integer_of(place, "a position") < 1:
+        raise unsupported(
+            "NTH_VALUE before the first row, or in a frame that does not start with its partition"
+        )
+    return over.aggregate("max", call("case", call("=", over.ordered("row_number"), place), value, NULL))
+
+
+def _of_pairs(function: str, at: int, over: Over, y: Expr, x: Expr) -> Expr:
+    """An aggregate of the first or second value, in the rows that have both."""
+    if over.distinct:
+        raise unsupported("an aggregate of several DISTINCT expressions")
+    return over.aggregate(function, unless_null((x, y)[at], (y, x)[at]))
+
+
+def _squares(at: int, over: Over, y: Expr, x: Expr) -> Expr:
+    return call("*", *(_of_pairs(function, at, over, y, x) for function in ("count", "var_pop")))
+
+
 def _covariance(over: Over, a: Expr, b: Expr) -> Expr:
     if over.distinct:
         raise unsupported("an aggregate of several DISTINCT expressions")
@@ -206,6 +231,14 @@ _AGGREGATES: Final[dict[str, Callable[..., Expr]]] = {
     "any_value": partial(_plain, "first"),
     **_each("arg_min argmin min_by", partial(_extreme_by, False)),
     **_each("arg_max argmax max_by", partial(_extreme_by, True)),
+    "arg_min_null": partial(_extreme_or_null, False),
+    "arg_max_null": partial(_extreme_or_null, True),
+    "regr_count": partial(_of_pairs, "count", 0),
+    "regr_avgy": partial(_of_pairs, "avg", 0),
+    "regr_avgx": partial(_of_pairs, "avg", 1),
+    "regr_syy": partial(_squares, 0),
+    "regr_sxx": partial(_squares, 1),
+    "regr_sxy": lambda over, y, x: call("*", _of_pairs("count", 0, over, y, x), _covariance(over, y, x)),
     "covar_pop": _covariance,
     "covar_samp": _sample_covariance,
     "corr": _correlation,
@@ -219,6 +252,7 @@ _WINDOWS: Final[dict[str, Callable[..., Expr]]] = {
     "percent_rank": _percent_rank,
     "cume_dist": _cume_dist,
     "ntile": _ntile,
+    "nth_value": _nth,
     "lag": partial(_shifted, 1),
     "lead": partial(_shifted, -1),
 }

@@ -9,6 +9,7 @@ from sqlglot import exp
 from zkp_nb.formats.plan.expressions import NULL, Column, Expr, all_of, call
 from zkp_nb.formats.plan.operators import Join, Measure, Plan, Project, Schemas, Union, Window
 from zkp_nb.frontends.building import ANY_ORDER
+from zkp_nb.frontends.sql.binding import Binder
 from zkp_nb.frontends.sql.ordering import finished, slice_of, sort_keys
 from zkp_nb.frontends.sql.scopes import Context, Field, Names, Relation, Use, find
 from zkp_nb.frontends.sql.selects import Select
@@ -25,6 +26,7 @@ class Translator:
         durations: the difference of dates is a duration.
         renamings: the projections that only keep a table's column names from clashing with others.
         references: the columns that names have been resolved to so far.
+        binders: by the id of their innermost scope.
     """
 
     def __init__(
@@ -33,6 +35,7 @@ class Translator:
         self.schemas, self.kinds, self.polars = schemas, kinds, polars
         self.names = Names(schemas)
         self.references: list[Expr] = []
+        self.binders: dict[int, Binder] = {}
         self.durations = durations
         self.renamings: list[Project] = []
 

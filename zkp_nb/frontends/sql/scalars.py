@@ -19,6 +19,7 @@ from zkp_nb.frontends.sql.syntax import (
     Syntax,
     bare,
     expect,
+    folded,
     function_name,
     only,
     terms,
@@ -43,6 +44,7 @@ _BINARY: Final[dict[type, str]] = {
     exp.Mod: "%",
     exp.Pow: "pow",
     exp.NullSafeEQ: "not_distinct",
+    exp.RegexpFullMatch: "regexp_full_match",
     exp.StartsWith: "starts_with",
 }
 _TRIMS: Final = {"": "trim", "BOTH": "trim", "LEADING": "ltrim", "TRAILING": "rtrim"}
@@ -179,6 +181,8 @@ def _function(node: Syntax, bind: Bind, translator: Translator) -> Expr:
     if kind is exp.Date:
         only(node, "this")
         return bind(exp.Cast(this=node.this.copy(), to=exp.DataType.build("DATE")))
+    if kind is exp.Dot and function_name(node.expression) in functions.NAMES:
+        return bind(_chained(expect(node, kind, "this", "expression")))
     if (name := function_name(node)) not in functions.NAMES:
         raise unsupported_node(node)
     args = [*map(bind, expect(node, exp.Anonymous, "this", "expressions").expressions)]
@@ -187,6 +191,22 @@ def _function(node: Syntax, bind: Bind, translator: Translator) -> Expr:
     found = functions.apply("round_even" if name == "round" and translator.polars else name, args)
     result = translator.names.kind(args[0]) if name == "trunc" else _RESULTS.get(name)
     return translator.names.typed(found, result) if result else found
+
+
+def _chained(node: Syntax) -> Syntax:
+    """`x.f(y)` as `f(x, y)`. The parser leaves the column before the dot as plain names."""
+    first, called = (
+        bare(node.this).copy(),
+        expect(node.expression, exp.Anonymous, "this", "expressions").copy(),
+    )
+    if type(first) is exp.Identifier:
+        if folded(first.name) in ("main", "system", "temp", "memory", "pg_catalog"):
+            raise unsupported("a function of a schema")
+        first = exp.Column(this=first)
+    elif type(first) is exp.Dot and type(first.this) is type(first.expression) is exp.Identifier:
+        first = exp.Column(this=first.expression, table=first.this)
+    called.set("expressions", [first, *called.expressions])
+    return called
 
 
 def _arguments(node: Syntax, bind: Bind, *names: str) -> list[Expr]:

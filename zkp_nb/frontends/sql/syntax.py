@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import string
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from itertools import pairwise
 from typing import Any, Final, TypeAlias
 
@@ -73,10 +73,16 @@ def parse(query: str, functions: Collection[str], *, nulls_largest: bool = False
 
 def table_names(query: str) -> list[str]:
     """The tables that a query reads, in the order of the text."""
-    tables = (each for each in parse(query, ()).find_all(exp.Table, bfs=False) if cte_of(each) is None)
+    tables = stored_tables(parse(query, ()))
     if not (found := {folded(name): name for name in reversed([identifier(each.this) for each in tables])}):
         raise unsupported("SELECT without FROM")
     return [*reversed(found.values())]
+
+
+def stored_tables(query: Syntax) -> Iterator[exp.Table]:
+    """The tables of a query that are neither common table expressions nor series."""
+    tables = query.find_all(exp.Table, bfs=False)
+    return (table for table in tables if cte_of(table) is None and type(table.this) is not exp.GenerateSeries)
 
 
 def cte_names(query: str) -> list[str]:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
 from sqlglot import exp
 
 from zkp_nb.formats.plan.expressions import (
+    NULL,
     TRUE,
     Call,
     Column,
@@ -19,12 +20,13 @@ from zkp_nb.formats.plan.expressions import (
     columns_of,
     conjuncts,
 )
-from zkp_nb.formats.plan.operators import Aggregate, Filter, Measure, Named, Plan, Project, Scan, Union
-from zkp_nb.frontends.building import asof_join
+from zkp_nb.formats.plan.operators import Aggregate, Filter, Join, Measure, Named, Plan, Project, Scan, Union
+from zkp_nb.frontends.building import asof_join, copies, number, of
 from zkp_nb.frontends.sql.binding import Binder
 from zkp_nb.frontends.sql.correlation import How, Subquery
+from zkp_nb.frontends.sql.functions import integer_of
 from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Scope, find
-from zkp_nb.frontends.sql.syntax import Syntax, cte_of, expect, folded, identifier, only, unsupported
+from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, stored_tables, unsupported
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator
@@ -42,6 +44,8 @@ _JOINS: Final[dict[str, How]] = {
     "SEMI": "semi",
     "ANTI": "anti",
 }
+_BASE: Final = 4
+_MAX_SERIES: Final = _BASE**8
 
 
 def joined(
@@ -60,8 +64,7 @@ def joined(
 
 def one_row(translator: Translator, node: Syntax) -> Plan:
     """A single row for a part of a query that has no table. A plan has none without a table, so it counts one."""
-    tables = (table for table in node.root().find_all(exp.Table, bfs=False) if cte_of(table) is None)
-    if (table := next(tables, None)) is None:
+    if (table := next(stored_tables(node.root()), None)) is None:
         raise Unsupported("The query reads no table, so there is nothing to prove.")
     count = Measure(name=translator.names.fresh("rows", "int"), function="count")
     return Aggregate(input=Scan(table=_table_name(translator, identifier(table.this))), measures=(count,))
@@ -81,6 +84,35 @@ def values(translator: Translator, node: Syntax, context: Context) -> Relation:
             names.merge(first.expr, field.expr)
     plan = Union(inputs=tuple(row.plan for row in rows)) if len(rows) > 1 else rows[0].plan
     return Relation(plan, [Field(field.name, field.expr) for field in rows[0].fields])
+
+
+def _series(translator: Translator, node: Syntax, name: str) -> Relation:
+    """The integers of `range` or `generate_series`. Their positions are a product of digits, to keep the plan short."""
+    only(node, "start", "end", "step", "is_end_exclusive")
+    names, source, bind = (
+        translator.names,
+        one_row(translator, node),
+        Binder(translator, Context([Scope()])).bind,
+    )
+    start, end, step = (
+        integer_of(bind(node.args[part]), "a bound of a series") if node.args.get(part) else default
+        for part, default in (("start", 0), ("end", 0), ("step", 1))
+    )
+    if not node.args.get("end") or not step:
+        raise unsupported("a series without an end or a step")
+    series = range(start, end if name == "range" else end + step // abs(step), step)
+    if series[_MAX_SERIES:]:
+        raise unsupported(f"a series of more than {_MAX_SERIES:,} numbers")
+    plan, position, unit = source, cast(Expr, number(0)), 1
+    while unit < len(series):
+        digit = names.fresh("digit", "int")
+        cells = (Named(name=digit, expr=number(value)) for value in range(0, len(series), unit)[:_BASE])
+        digits = Union(inputs=tuple(Project(input=source, columns=(cell,)) for cell in cells))
+        plan = Join(how="inner", left=plan, right=digits) if unit > 1 else digits
+        position = call("+", position, Column(name=digit)) if unit > 1 else Column(name=digit)
+        unit *= _BASE
+    rows = Filter(input=plan, predicate=of("<", position, len(series)))
+    return Relation(rows, [Field(name, of("+", start, of("*", position, step)))]).projected(names)
 
 
 def _with_scalars(binder: Binder, plan: Plan, exprs: Sequence[Expr]) -> Plan:
@@ -115,6 +147,8 @@ def _join(
         binder = Binder(translator, context.inside(scope))
         condition = binder.bind(on)
         if (extended := _with_scalars(binder, other, [condition])) is not other:
+            if how in ("right", "full") and not join.method:
+                return _outer_join(translator, plan, other, how, context.inside(scope), on), scope
             other, condition = Filter(input=extended, predicate=condition), TRUE
     elif shared:
         tests, visible = [], scope.visible
@@ -132,6 +166,31 @@ def _join(
         return _asof(translator, plan, other, how, condition), scope
     plan = Subquery(how, other, condition).joined(plan, translator.names)
     return plan, left if how in ("semi", "anti") else scope
+
+
+def _outer_join(
+    translator: Translator, left: Plan, right: Plan, how: How, context: Context, on: Syntax
+) -> Plan:
+    """A right or full join with a subquery in ON: each left row with its partners, then the right rows without one."""
+    names = translator.names
+
+    def partners(side: Plan) -> Plan:
+        binder = Binder(translator, context)
+        condition = binder.bind(on)
+        return Filter(input=_with_scalars(binder, side, [condition]), predicate=condition)
+
+    ours, theirs = (copies(names.columns(side)) for side in (left, right))
+    if names.free_columns(right) & names.columns(left).keys():
+        raise unsupported("a right or full join whose right side reads its left side")
+    matched = Subquery("left" if how == "full" else "inner", partners(right)).joined(left, names)
+    unmatched = Subquery("anti", partners(left)).joined(right, names)
+    nulls = (Named(name=column.name, expr=NULL) for column in ours)
+    return Union(
+        inputs=(
+            Project(input=matched, columns=(*ours, *theirs)),
+            Project(input=unmatched, columns=(*nulls, *theirs)),
+        )
+    )
 
 
 def _asof(translator: Translator, left: Plan, right: Plan, how: str, condition: Expr) -> Plan:
@@ -173,6 +232,9 @@ def _table(translator: Translator, node: Syntax, context: Context) -> tuple[Plan
         if not node.args.get("alias") and (type(node.this) is exp.Table or node.this.args.get("alias")):
             return _table(translator, node.this, context)
         relation = translator.query(node.this, context, "table").projected(translator.names)
+    elif type(node.this) is exp.GenerateSeries:
+        name = "range" if node.this.args.get("is_end_exclusive") else "generate_series"
+        relation = _series(translator, expect(node, exp.Table, "this", "alias").this, name)
     else:
         name = identifier(expect(node, exp.Table, "this", "alias").this)
         relation = (
