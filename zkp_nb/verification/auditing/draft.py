@@ -165,7 +165,7 @@ class _Draft:
             yield "all_rows = true"
         if kept[first] and all(kept[first]) and graph.carries(table.id, first, kept[first], all_rows=False):
             yield f"unchanged_columns = {_strings(kept[first])}"
-        yield "# REVIEW: `from` allows any filter and any formula. A query over those tables fixes them."
+        yield "# REVIEW: `from` allows any filter and any formula. To fix a step, give its inputs and its query."
         yield '# query = "<SQL>"'
 
     def _model(self, model: Table) -> Iterator[str]:
