@@ -209,6 +209,37 @@ def report(title: str, outcomes: Sequence[tuple[Case, str]], *, listed: bool) ->
                 print(f"          {case.place}: {' '.join(case.query.split())[:300]}")
 
 
+def cause_of(case: Case, outcome: str) -> str:
+    """The kind of an outcome. The first that applies counts, so a query with lists may also lack a function."""
+    if outcome in ("the plan fits", "exact and confirmed", "weak and confirmed"):
+        return outcome
+    if outcome.startswith(("not confirmed", "CRASHED")):
+        return outcome.partition(":")[0]
+    if re.search("cannot be (committed|read by a query)", outcome):
+        return "a type that no table holds, such as a map, a union or an interval"
+    if any(
+        pa.types.is_nested(field.type)
+        for table in (*case.tables.values(), case.expected)
+        for field in table.schema
+    ):
+        return "lists or structs in a table or the result; a table holds only their hashes"
+    if re.search("The query cannot be (read|run)", outcome):
+        return "zkp.sql cannot run the query"
+    if "The query uses the function" in outcome:
+        return "a function without a plan"
+    if "The query " in outcome:
+        return "other syntax, casts or functions without a plan"
+    return "the plan cannot be proven for these types or values, or does not give the result"
+
+
+def report_causes(title: str, outcomes: Sequence[tuple[Case, str]], *, listed: bool) -> None:
+    """Prints the outcomes, and then their kinds."""
+    report(title, outcomes, listed=listed)
+    report(
+        f"{title}, by cause", [(case, cause_of(case, outcome)) for case, outcome in outcomes], listed=False
+    )
+
+
 def attempt(function: Any, *args: object) -> Any:
     """What a function returns, or the error of zkp_nb that it raises, as text."""
     try:
@@ -251,10 +282,10 @@ def main() -> int:
             fits = [
                 (case, it if isinstance(it, str) else attempt(fitted, case, it, like)) for case, it in results
             ]
-            report("Checked against the plan", fits, listed=args.list)
+            report_causes("Checked against the plan", fits, listed=args.list)
         if args.prove:
             proofs = [(case, attempt(proven, case)) for case in rng.sample(sample, args.prove)]
-            report("Proven", proofs, listed=args.list)
+            report_causes("Proven", proofs, listed=args.list)
     return int(any(outcome.startswith(("DIFFERENT", "CRASHED")) for _, outcome in outcomes))
 
 

@@ -221,6 +221,12 @@ select strftime(d, '%Y-%m-%d')::date = d, (strftime(d, '%Y-%m-%d') || ' 10:20:30
 select arg_min_null(x, x * 9 + y), arg_max_null(nullif(x, (select max(x) from u where y is not null)), x * 9 + y) from u
 select k, regr_count(a, b), regr_avgx(a, b), regr_avgy(a, b), regr_sxx(a, b), regr_syy(a, b), regr_sxy(a, b) from t group by k
 select a, nth_value(a, 9) over (order by a), nth_value(a, 2) over (partition by k order by a rows between unbounded preceding and unbounded following) from t
+select columns(*) from u
+select -columns('^[ab]$|k.*') from t order by a, b, k
+select a + b from (select min(columns(* exclude (s, d))) + max(columns(* exclude (s, d))) from t)
+select d::varchar, add(d, a) = d, subtract(a, b + 1), multiply(a + 1, b), divide(a, 2) from t
+select k, mode(a order by a), mode(b order by b desc) filter (a > 0), mode(null::int) from t group by k
+select a, (select mode(y order by y) from u where x = a), mode(a * a > 0) over () from t
 from t where (a, b) in (select x, y from u)
 from t where (a, b) not in (select x, y from u where x + y > 0)
 """.strip().splitlines()
@@ -252,6 +258,8 @@ REFUSALS = [
     ("select regexp_replace(s, 'secret', '') from t", "option 'g'"),
     ("select s ~ 'secret' from t", "REGEXP"),
     ("select max(a, 2) from t", "MAX with 2"),
+    ("select columns('(secret)') from t", "plain regular expression"),
+    ("select mode(a) from t group by rollup (k)", "MODE"),
     ("select d::int from t", "CAST"),
     ("from t, range(a)", "do not have"),
     ("from t, range(100000)", "more than 65,536"),

@@ -53,6 +53,8 @@ class Binder:
         aliases: the items of the SELECT list so far that have an alias.
         scalars: subqueries that add columns to each row, and neither drop nor repeat one.
         groupings: the column for each call of GROUPING, by its arguments.
+        frequencies: for each value, the column that counts the rows of a group that have it.
+        expanded: the column that COLUMNS stands for at present.
         group_keys: set while HAVING is translated, where an alias hides a column that is not grouped.
     """
 
@@ -68,6 +70,8 @@ class Binder:
         self.scalars: list[Subquery] = []
         self.groupings: dict[tuple[Expr, ...], str] = {}
         self.group_keys: Sequence[Expr] | None = None
+        self.frequencies: dict[Expr, str] = {}
+        self.expanded: Expr | None = None
         translator.binders[id(context.scopes[0])] = self
 
     def bind(self, node: Syntax, alias: str | None = None) -> Expr:
@@ -81,11 +85,14 @@ class Binder:
         if kind is exp.Column:
             self._translator.references.append(column := self._column(node))
             return column
+        if kind is exp.Columns and self.expanded:
+            self._translator.references.append(self.expanded)
+            return self.expanded
         if is_measure(node):
             if (owner := self._owner(node)) is not self:
                 return owner.bind(node)
             keys, self.group_keys = self.group_keys, None
-            over = Over(partial(self.add, alias=alias), self._translator.names)
+            over = Over(partial(self.add, alias=alias), self._frequency, self._translator.names)
             argument = partial(self._argument, in_window=kind is exp.Window)
             found = measured(node, over, argument, self._named_windows)
             self.group_keys = keys
@@ -175,10 +182,13 @@ class Binder:
         scopes, references = self._context.scopes, self._translator.references
         if len(scopes) == 1 or self.aliases or not function_name(node) or len(node.expressions) != 1:
             return self
-        if node.expressions[0].find(exp.Star, exp.Order, exp.Distinct, exp.IgnoreNulls, exp.Query):
+        if node.expressions[0].find(
+            exp.Star, exp.Columns, exp.Order, exp.Distinct, exp.IgnoreNulls, exp.Query
+        ):
             return self
         start, trial = len(references), copy(self)
-        trial.measures, trial.windows, trial.groupings, trial.group_keys = [], [], {}, None
+        trial.measures, trial.windows, trial.groupings, trial.frequencies = [], [], {}, {}
+        trial.group_keys = None
         trial.bind(node.expressions[0])
         read = columns_of(*references[start:])
         owners = (scope for scope in scopes if read & columns_of(*(field.expr for field in scope.qualified)))
@@ -212,6 +222,11 @@ class Binder:
         else:
             self.windows.append((partition, named))
         return Column(name=named.name)
+
+    def _frequency(self, value: Expr) -> Expr:
+        if value not in self.frequencies:
+            self.frequencies[value] = self._translator.names.fresh("frequency", "int")
+        return Column(name=self.frequencies[value])
 
     def with_scalars(self, plan: Plan, exprs: Iterable[Expr | None], change: Callable[[Expr], Expr]) -> Plan:
         """The rows, joined with the scalar subqueries that the expressions read. `change` adapts their conditions."""

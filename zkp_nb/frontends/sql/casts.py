@@ -11,6 +11,7 @@ from sqlglot import exp
 
 from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Literal, call, walk
 from zkp_nb.frontends.building import as_integer, of, string
+from zkp_nb.frontends.sql import functions
 from zkp_nb.frontends.sql.kinds import NUMBERS
 from zkp_nb.frontends.sql.syntax import Syntax, expect, natural, only, unsupported
 
@@ -63,6 +64,10 @@ def cast(node: Syntax, value: Expr, kind: str, *, polars: bool) -> Expr:
             return value
         case "int", "text":
             return call("to_string", value)
+        case "date", "text":
+            year = of("coalesce", call("year", value), 1)
+            has_four_digits = call("and", of(">", year, 0), of("<", year, 10_000))
+            return call("checked", has_four_digits, functions.apply("strftime", [value, string(_FORMATS[0])]))
         case "bool", "text":
             return call("case", value, string("true"), call("not", value), string("false"), NULL)
         case "int" | "decimal" | "float64", "bool":

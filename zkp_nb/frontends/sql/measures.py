@@ -27,6 +27,7 @@ class Over:
 
     Attributes:
         add: registers a measure of a group (None) or of a partition, and returns its column.
+        frequency: the column that counts, before grouping, the rows of a group with the same value.
         names: knows the kinds of expressions.
         partition: None for an aggregate of a group.
         order: of the window, or of the aggregate's own ORDER BY.
@@ -35,6 +36,7 @@ class Over:
     """
 
     add: Callable[[tuple[Expr, ...] | None, Measure], Expr]
+    frequency: Callable[[Expr], Expr]
     names: Names
     partition: tuple[Expr, ...] | None = None
     order: tuple[SortKey, ...] = ()
@@ -116,6 +118,18 @@ def _extreme_or_null(descending: bool, over: Over, value: Expr, key: Expr) -> Ex
     """As `_extreme_by`, but the value in the row of the extreme may be null."""
     is_null = _extreme_by(descending, over, call("is_null", value), key)
     return call("case", is_null, NULL, _extreme_by(descending, over, value, key))
+
+
+def _mode(over: Over, value: Expr) -> Expr:
+    """The most frequent value. Which of several is open, unless the call orders them."""
+    if over.frame != WHOLE or over.distinct:
+        raise unsupported("MODE over a frame, or with DISTINCT")
+    value = call("case", over.condition, value, NULL) if over.condition else value
+    if over.partition is None:
+        count, ties = over.frequency(value), over.order
+    else:
+        count, ties = replace(over, partition=(*over.partition, value)).measure("count", value), ()
+    return over.measure("first", value, order=(SortKey(expr=count, descending=True), *ties))
 
 
 def _nth(over: Over, value: Expr, place: Expr) -> Expr:
@@ -228,6 +242,7 @@ _AGGREGATES: Final[dict[str, Callable[..., Expr]]] = {
     **_each("quantile_cont percentile_cont", lambda over, value, fraction: _quantile(over, value, fraction)),
     **_each("first first_value arbitrary", partial(_edge, "first")),
     **_each("last last_value", partial(_edge, "last")),
+    "mode": _mode,
     "any_value": partial(_plain, "first"),
     **_each("arg_min argmin min_by", partial(_extreme_by, False)),
     **_each("arg_max argmax max_by", partial(_extreme_by, True)),

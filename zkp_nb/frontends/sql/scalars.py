@@ -47,6 +47,12 @@ _BINARY: Final[dict[type, str]] = {
     exp.RegexpFullMatch: "regexp_full_match",
     exp.StartsWith: "starts_with",
 }
+_OPERATORS: Final[dict[str, Callable[..., Syntax]]] = {
+    "add": exp.Add,
+    "subtract": exp.Sub,
+    "multiply": exp.Mul,
+    "divide": exp.IntDiv,
+}
 _TRIMS: Final = {"": "trim", "BOTH": "trim", "LEADING": "ltrim", "TRAILING": "rtrim"}
 _RESULTS: Final = {"pi": "float64", "last_day": "date", "date_diff": "int", "datediff": "int"}
 """The kinds of functions whose expansions have another."""
@@ -181,9 +187,12 @@ def _function(node: Syntax, bind: Bind, translator: Translator) -> Expr:
     if kind is exp.Date:
         only(node, "this")
         return bind(exp.Cast(this=node.this.copy(), to=exp.DataType.build("DATE")))
+    if (name := function_name(node)) in _OPERATORS and len(node.expressions) == 2:
+        a, b = (exp.Paren(this=arg.copy()) for arg in expect(node, kind, "this", "expressions").expressions)
+        return bind(_OPERATORS[name](this=a, expression=b))
     if kind is exp.Dot and function_name(node.expression) in functions.NAMES:
         return bind(_chained(expect(node, kind, "this", "expression")))
-    if (name := function_name(node)) not in functions.NAMES:
+    if name not in functions.NAMES:
         raise unsupported_node(node)
     args = [*map(bind, expect(node, exp.Anonymous, "this", "expressions").expressions)]
     if name in ("concat", "concat_ws"):

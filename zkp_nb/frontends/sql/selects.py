@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import chain
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from sqlglot import exp
 
@@ -32,6 +33,9 @@ from zkp_nb.frontends.sql.tables import joined, one_row
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator
+
+_PLAIN_PATTERN: Final = re.compile(r"(?!(?:.*[*+]){4})(?:[\w^$| ]|\.[*+]?|\[\w+\])+")
+"""Regular expressions that Python and DuckDB read alike, with too few repetitions to be slow."""
 
 
 class Select:
@@ -131,6 +135,8 @@ class Select:
         return keys, Measure(name=name, function="row_number", order=tuple(order) or ANY_ORDER)
 
     def _fields(self, item: Syntax) -> Sequence[Field]:
+        if patterns := [node for node in item.find_all(exp.Columns) if node.parent_select is self._node]:
+            return self._expanded(item, patterns)
         if type(item) is exp.Star:
             return self._star(item, self._scope.visible)
         if type(item) is exp.Column and type(item.this) is exp.Star:
@@ -151,6 +157,26 @@ class Select:
                 next((each for each in spellings if folded(each) == folded(column.name)), column.name), expr
             )
         ]
+
+    def _expanded(self, item: Syntax, patterns: Sequence[Syntax]) -> Sequence[Field]:
+        """An item with COLUMNS, once for each column that it matches."""
+        pattern, binder = expect(patterns[0], exp.Columns, "this").this, self._binder
+        if type(item) is exp.Alias or any(other != patterns[0] for other in patterns):
+            raise unsupported("COLUMNS with an alias, or with different arguments in one expression")
+        if type(pattern) is exp.Star:
+            columns = self._star(pattern, self._scope.visible)
+        elif pattern.is_string and _PLAIN_PATTERN.fullmatch(pattern.this):
+            columns = [field for field in self._scope.visible if re.search(pattern.this, field.name or "")]
+        else:
+            raise unsupported("COLUMNS of anything but * or a plain regular expression")
+        if not columns or not all(field.name for field in self._scope.visible):
+            raise unsupported("COLUMNS that matches no column, or beside a column without a name")
+        fields = []
+        for column in columns:
+            binder.expanded = column.expr
+            fields.append(Field(column.name, binder.bind(item)))
+        binder.expanded = None
+        return fields
 
     def _star(self, star: Syntax, fields: Sequence[Field]) -> Sequence[Field]:
         only(star, "except_", "replace", "rename")
@@ -244,6 +270,13 @@ class Select:
 
         named = [Named(name=name_of(key), expr=key) for key in keys]
         rows, further, on = grouped_by_correlation(self._plan, correlation, names)
+        if self._binder.frequencies and len(sets) > 1:
+            raise unsupported("MODE with ROLLUP, CUBE or GROUPING SETS")
+        for value, name in self._binder.frequencies.items():
+            partition = (*keys, *(key.expr for key in further), value)
+            rows = Window(
+                input=rows, partition=partition, measures=(Measure(name=name, function="count", arg=value),)
+            )
         self._keys = {each.expr: Column(name=each.name) for each in named if columns_of(each.expr)}
         if not measures and (not keys or () in sets):
             measures = (Measure(name=names.fresh("count", "int"), function="count"),)

@@ -23,7 +23,7 @@ _SANDBOX: Final[dict[str, str | bool | int | float | list[str]]] = {
 _MACROS: Final = ";".join(
     f'CREATE TEMP MACRO "{name}"({parameters}) AS ' + body.format(f'system.main."{name}"')
     for names, parameters, body in (
-        ("/ // % mod", "a, b", "{}(a, nullif(b, 0))"),
+        ("/ // % mod divide", "a, b", "{}(a, nullif(b, 0))"),
         ("sqrt ln log2 log10", "a", "{}(CASE WHEN a::DOUBLE >= 0 THEN a END)"),
         ("pow power ** ^", "a, b", "nullif({}(a, b), 'NaN')"),
     )
