@@ -15,7 +15,7 @@ from zkp_nb.circuits.operations.building import selected
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.plan.expressions import Literal
+from zkp_nb.formats.plan.expressions import Literal, Opaque
 from zkp_nb.formats.plan.operators import Scan
 from zkp_nb.proving.statements.models.training import state_training
 from zkp_nb.proving.statements.plans.statement import evaluated
@@ -45,6 +45,22 @@ def test_the_least_tolerance_is_stated_and_none_above_the_cap_is_read():
     for change in ({"tolerance": "1"}, {"plan": {"op": "scan", "table": "model"}}):
         with pytest.raises(StatementError):
             parse(document | {"parameters": document["parameters"] | change})
+
+
+def test_the_plan_grows_linearly_with_the_classes():
+    def size(classes):
+        rows = selected(Scan(table="train"), map(str, range(classes + 1)))
+        softmax = Objective(**dict(OBJECTIVE) | {"rows": rows, "targets": classes, "loss": "logistic"})
+        return len(softmax.plan("0.1").model_dump_json())
+
+    assert size(128) < 2.2 * size(64)
+
+
+def test_no_feature_can_be_left_unproven():
+    model, free = fitted(ROWS.head(12)), {"x": Opaque()}
+    objective = Objective(**dict(OBJECTIVE) | {"rows": selected(Scan(table="train"), "xy", free)})
+    with pytest.raises(StatementError, match="unproven"):
+        state_training(objective, {"train": TRAIN}, model)
 
 
 def test_a_fit_to_further_rows_is_refused():

@@ -10,6 +10,7 @@ from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import proven
 from zkp_nb.circuits.plans import output
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
+from zkp_nb.circuits.programs import families
 from zkp_nb.errors import StatementFalse, ZkpError
 from zkp_nb.formats.plan.expressions import Unsupported, call
 from zkp_nb.formats.plan.shuffles import MAX_DRAWN, MAX_ROWS, Shuffle, check_limits
@@ -109,3 +110,20 @@ def test_both_verifiers_accept_a_proof_and_only_for_its_seed(verifier, monkeypat
     forged = Forger(FIRST_TWO, ROWS, table(x=[13, 14]), {"_listed 0": [2, 3, 4, 0, 1]}, version=2)
     with pytest.raises(ZkpError):
         verify_all(*proven(FIRST_TWO, forged, monkeypatch), verifier=verifier)
+
+
+@pytest.mark.parametrize("verifier", ["native", "reference"])
+def test_every_piece_of_a_long_list_binds(verifier, monkeypatch):
+    monkeypatch.setattr(families, "_MAX_LIST", 2)
+    rows = {"t": table(x=[20, 21, 22, 23, 24])}
+    honest = proven(FIRST_TWO, Forger(FIRST_TWO, rows, table(x=[22, 20]), version=2), monkeypatch)
+    verify_all(*honest, verifier=verifier)
+    last_swapped = Forger(FIRST_TWO, rows, table(x=[22, 20]), {"_listed 0": [1, 2, 0, 4, 3]}, version=2)
+    with pytest.raises(ZkpError):
+        verify_all(*proven(FIRST_TWO, last_swapped, monkeypatch), verifier=verifier)
+
+
+def test_a_malformed_call_that_nothing_reads_is_refused():
+    plan = select(select(T, X, unread=call("shuffled", P, X, X)), X)
+    with pytest.raises(Unsupported):
+        Forger(plan, ROWS, ROWS["t"], version=2)

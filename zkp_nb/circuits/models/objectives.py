@@ -164,7 +164,8 @@ class Objective(DocumentModel):
             weights = extend(
                 {f"e {at}": call("exp", call("-", it, largest)) for at, it in enumerate(outputs)}
             )
-            outputs = [call("/", weight, sum_of(weights)) for weight in weights]
+            (total,) = extend({"total": sum_of(weights)})
+            outputs = [call("/", weight, total) for weight in weights]
         extend({f"r {at}": call("-", output, Column(name=f"y {at}")) for at, output in enumerate(outputs)})
         return found
 

@@ -40,6 +40,7 @@ from zkp_nb.formats.plan.expressions import (
 )
 from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of, names_of
 from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.formats.plan.ties import numbered
 from zkp_nb.util.arrays import np
 
@@ -61,6 +62,7 @@ class Lowering:
         circuit.string_literals += [
             it.value for it in parts if isinstance(it, Literal) and it.type == "string"
         ]
+        shuffles_of(plan)  # Sentences and audits read every shuffle, even one that is not lowered.
         self._needed: dict[Plan, set[str]] = {}
         self._shown: dict[Plan, dict[str, SourceColumn]] = {}
         self._readers: Counter[Plan] = Counter()
