@@ -59,6 +59,9 @@ def test_policies_tell_the_pinned_model_from_others_and_from_data(notebook):
 
     rule = {"id": pinned.id, "trained_on": "train"}
     assert failed(honest, models={"release": rule}, tables={"scored": {"from": "test"}}) == []
+    from_test, ids = {"scored": {"from": "test"}}, {it.name: {"id": it.id} for it in trace.sources}
+    assert "name it under [models]" in failed(honest, tables=from_test)[0]
+    assert failed(honest, tables=from_test | ids) == []
     assert "policy demands" in failed(honest, models={"release": rule | {"max_gradient": 1e-9}})[0]
     assert "does not name" in failed(without("cheat"), models={"release": rule})[0]
     (leak,) = failed(without("release", "scored", "cheat"), models={"leaky": {"trained_on": "train"}})

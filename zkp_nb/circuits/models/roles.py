@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.formats.records import DatasetRecord
 
 NOUNS: Final = {"linear": "linear model", "trees": "tree model"}
 
@@ -24,7 +25,7 @@ class Model(NamedTuple):
 
 def models_in(step: Statement, records: Records) -> dict[str, Model]:
     """The models among the inputs of a step, by id."""
-    if not step.is_plan:
+    if not step.is_plan or step.is_legacy:
         return {}
     # Imported on first use: building the classes of plans takes time.
     from zkp_nb.circuits.plans.statement import PlanStatement
@@ -38,7 +39,7 @@ def models_in(step: Statement, records: Records) -> dict[str, Model]:
     found = {}
     for name, table in ids.items():
         # Under a second name, the same table could be read as data.
-        if (name in forests or records[table].n_rows == 1) and step.inputs.count(table) == 1:
+        if (name in forests or _has_coefficients(records[table])) and step.inputs.count(table) == 1:
             usage = Usage(plan, name)
             if usage.kind:
                 schemas = {it: [column.name for column in records[ids[it]].columns] for it in ids}
@@ -46,6 +47,11 @@ def models_in(step: Statement, records: Records) -> dict[str, Model]:
                 outputs = frozenset(column.name for own, column in columns if own in usage.outputs)
                 found[table] = Model(usage.kind, outputs)
     return found
+
+
+def _has_coefficients(record: DatasetRecord) -> bool:
+    """Whether it is laid out as a linear model. A row of data, such as a rate and a fee, can be used alike."""
+    return record.n_rows == 1 and {"coef_0", "intercept_0"} <= {column.name for column in record.columns}
 
 
 def only_models(steps: Iterable[tuple[Sequence[str], Mapping[str, Model]]]) -> dict[str, str]:

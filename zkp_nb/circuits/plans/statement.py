@@ -197,7 +197,7 @@ class PlanStatement(Lowered):
 
     @property
     def draws_rows(self) -> bool:
-        return only_draws(self.plan)
+        return self.version > 1 and only_draws(self.plan)
 
     def order_read(self, records: Records) -> Collection[str]:
         return self.positions(records)[0]

@@ -1,6 +1,6 @@
 """Which tables of a plan are models, as opposed to data, and which of its columns are their outputs.
 
-The owner of a table chooses its name and labels, so only the way in which a plan uses it counts.
+A model can encode any data, so the role alone must never make a check pass.
 """
 
 from __future__ import annotations

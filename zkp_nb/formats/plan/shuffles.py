@@ -85,12 +85,25 @@ def shuffles_of(plan: Plan) -> list[Shuffle]:
 
 
 def only_draws(plan: Plan) -> bool:
-    """Whether the row order of its one table decides no more than which rows a shuffle draws, and their order."""
+    """Whether the row order of its one table decides no more than which rows a split draws, and their order."""
     shown = columns_of(*expressions_of(plan)) if isinstance(plan, op.Project) else None
     rows = plan.input if isinstance(plan, op.Project) else plan
     match rows.input if isinstance(rows, op.Sort) else rows:
-        case op.Filter(input=op.Scan(position=position)):
-            return shown is not None and position not in shown and bool(shuffles_of(plan))
+        case op.Filter(input=op.Scan(position=position), predicate=predicate):
+            is_drawn = _is_range(predicate) or bool(shuffles_of(plan))
+            return shown is not None and position not in shown and is_drawn
+    return False
+
+
+def _is_range(predicate: Expr) -> bool:
+    """Whether it selects the rows inside or outside two bounds. The first or last rows of a table have only one."""
+    match predicate:
+        case Call(function="not", args=(term,)):
+            return _is_range(term)
+        case Call(
+            function="and", args=(Call(function=">=", args=(low, _)), Call(function="<", args=(high, _)))
+        ):
+            return low == high
     return False
 
 

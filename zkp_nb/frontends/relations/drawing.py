@@ -41,8 +41,10 @@ class Draw(Symbolic):
         """Whether a row is drawn."""
         CONTEXT.get().places.update(map(literal, (self.total, self.start, self.stop)))
         place = self._place(rows)
-        lower = [call(">=", place, literal(self.start))] if self.start else []
-        upper = [call("<", place, literal(self.stop))] if self.stop < self.total else []
+        # Without a shuffle, the verifier tells a split from `head` and `tail` by its two bounds.
+        has_both = self.shuffle is None
+        lower = [call(">=", place, literal(self.start))] if self.start or has_both else []
+        upper = [call("<", place, literal(self.stop))] if self.stop < self.total or has_both else []
         within = all_of([*lower, *upper])
         return call("not", within) if self.is_rest else within
 

@@ -88,9 +88,11 @@ class Independence:
         follow = graph.apart_from(label, operands, graph.dependencies, row_wise=True)
         if graph.has_plans:
             # Imported on first use: building the classes of plans takes time.
-            from zkp_nb.verification.auditing.splits import apart_from_label
+            from zkp_nb.verification.auditing.splits import apart_from_label, as_chosen
 
             follow = apart_from_label(graph, label, follow)
+            if self._allow.chosen_splits or self._allow.weak:
+                follow = as_chosen(follow)
         rows = Node(label.table, aspect=Aspect.ROWS)
         for node in (*predictions, rows):
             reached = graph.reach([node], follow)

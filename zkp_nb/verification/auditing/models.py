@@ -47,6 +47,7 @@ def check_training(
 ) -> Finding:
     """Whether a model is proven to be trained on some tables alone. Tables are given by id."""
     called, origin = name_of(trace.names, model), listed(name_of(trace.names, table) for table in sources)
+    # No other model is accepted: the targets could be the predictions of one that saw the test rows.
     answer = trace.came_from(model, *sources)
     steps = steps_of(answer)
     training = next((step for step in steps if step.kind == "trained" and model in step.outputs), None)
@@ -55,8 +56,6 @@ def check_training(
         reason = "The training of trees cannot be proven." if is_trees else "No receipt proves its training."
     elif not answer.ok or not all(allow.accepts(step.freedoms) for step in steps):
         reason = answer.sentence
-    elif answer.models:  # Its targets could be the predictions of a model that saw the test rows.
-        reason = f"Its training reads {listed(name_of(trace.names, table) for table in answer.models)}."
     else:
         tolerance = Decimal(dict(training.statement)["tolerance"])
         bound = f"within {tolerance:f} standard errors of zero"
@@ -87,9 +86,12 @@ def check_predictions(
         )
         if found := next(own, None):
             detail = (
-                f"{quoted(found[0])} of {name_of(names, table)} is the output of {name_of(names, found[1])}."
+                f"{quoted(found[0])} of {name_of(names, table)} is the output of {name_of(names, found[1])}. "
+                "Only a query in the policy fixes its features, and the formula that is applied to its scores."
             )
-            yield Finding("model", True, detail)
+            edges = (step.edge for name in graph.ancestors(table) for step in graph.derivations(name))
+            steps = tuple(edge.sentence for edge in edges if found[1] in edge.models)
+            yield Finding("model", True, detail, steps=steps)
         else:
             subject = f"{listed(map(quoted, columns), 'or')} of {name_of(names, table)}"
             steps = tuple(step.edge.sentence for step in graph.derivations(table))

@@ -12,6 +12,7 @@ from zkp_nb.circuits.freedom import Bound, Cause
 from zkp_nb.circuits.lineage import strings_in
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.verification.auditing.findings import Finding
+from zkp_nb.verification.auditing.models import used_models
 from zkp_nb.verification.auditing.policy import ErrorLimits
 from zkp_nb.verification.auditing.tables import steps_of
 from zkp_nb.verification.edges import ProvenanceEdge
@@ -35,7 +36,7 @@ def worst_bounds(table: str, starts: Iterable[Sequence[str]], trace: Trace) -> M
     """
     bounds: dict[str, Bound] = {}
     for sources in ((), *starts):
-        answer = trace.came_from(table, *sources, allow_asserted=True)
+        answer = trace.came_from(table, *sources, allow_asserted=True, models=used_models(trace))
         if answer or not sources:
             steps = map(_given_its_split, steps_of(answer))
             for name, bound in Accumulation(steps, trace.order.facts, trace.records).of(table).items():

@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
+from functools import cached_property, partial
 from typing import Final
 
 from zkp_nb.circuits.freedom import Bound, Cause
@@ -268,18 +269,18 @@ class _Auditor:
             allowed = self._policy.allow.asserted and not each.doubt
             yield _waivable("lineage", False, f"{each.sentence} {each.doubt}".strip(), allowed)
         # Also where the column is dropped later: a claim may be about the table that has it.
-        partial = [each for each in edges if each.proven and each.unproven]
+        incomplete = [each for each in edges if each.proven and each.unproven]
         reported = {
             each.id
             for each, finding in zip(results, findings, strict=True)
             if not finding.ok or finding.waived
         }
-        for each in partial:
+        for each in incomplete:
             if reported.isdisjoint(each.outputs):
                 yield _waivable("lineage", False, each.weakness, self._policy.allow.asserted)
         if (
             others
-            or partial
+            or incomplete
             or not all(each.ok for each in findings)
             or len(self._files) < len(self._trace.receipts)
         ):
@@ -290,18 +291,32 @@ class _Auditor:
             yield Finding("lineage", True, "No step is asserted. No receipt says where a table came from.")
 
     def _derivation(self, rule: Rule, table: str, *sources: str) -> Finding:
-        strict, allow = self._trace.came_from(table, *sources), self._policy.allow
+        came_from = partial(self._trace.came_from, table, *sources, models=self._accepted_models)
+        strict, allow = came_from(), self._policy.allow
         steps = tuple(dict.fromkeys(step.sentence for step in steps_of(strict)))
         if strict.ok and strict.exact:
             return Finding(rule, True, strict.sentence, steps=steps)
-        lenient = self._trace.came_from(table, *sources, allow_asserted=allow.asserted)
+        lenient = came_from(allow_asserted=allow.asserted)
         # Appended rows and unproven columns count as asserted, which `lenient` has judged.
         proven = (step for step in steps_of(lenient) if step.proven and not step.grows)
         freedoms = [it for step in proven for it in step.freedoms if it.cause is not Cause.ASSERTED]
         allowed = lenient.ok and allow.accepts(freedoms)
         only_splits = lenient.ok and not allowed and all(it.cause is Cause.SPLIT for it in freedoms)
         hint = " To accept that, set allow.chosen_splits." if only_splits else ""
+        if sources and not self._accepted_models.issuperset(lenient.models):
+            hint = " To accept a model, name it under [models]."
         return Finding(rule, allowed, strict.sentence + hint, waived=allowed, steps=steps)
+
+    @cached_property
+    def _accepted_models(self) -> set[str]:
+        """The models that `from` need not list: those of the policy, and those trained on tables that it pins."""
+        trace, accepted = self._trace, set[str]()
+        for name in self._policy.models:
+            with suppress(ZkpError):  # reported as a finding on the model
+                accepted.add(self._called(name).id)
+        pinned = [table.id for table in trace.tables if table.id in self._pinned]
+        trained = (model.id for model in trace.models if model.steps and pinned)
+        return accepted | {model for model in trained if trace.came_from(model, *pinned).exact}
 
     def _who_and_when(self) -> Iterator[Finding]:
         trust, require, quorum = self._policy.trust, self._policy.require, self._policy.quorum

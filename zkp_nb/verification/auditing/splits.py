@@ -12,7 +12,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph, Follow
-from zkp_nb.verification.auditing.flow.model import Node
+from zkp_nb.verification.auditing.flow.model import Aspect, Node
 from zkp_nb.verification.auditing.flow.parts import Numbering, Part, Parts, View
 from zkp_nb.verification.auditing.policy import AuditPolicy, SplitRule
 from zkp_nb.verification.provenance import Table
@@ -69,8 +69,11 @@ def check_split(
         note = f" The policy does not give the id of {origin}, so the sender may have chosen the order of its rows."
         yield Finding("split", ok, detail + ("" if source in pinned else note))
     for table in training:
-        ok = _is_apart(parts, table, view.part, ())
+        others = _other_sources(graph, table, source, pinned)
+        ok = not others and _is_apart(parts, table, view.part, {})
         detail = f"{name_of(names, table)} and {tested} have no row of {origin} in common."
+        if others:
+            detail += f" It also depends on {listed(name_of(names, other) for other in others)}, which may have them."
         yield Finding("split", ok, detail if ok else f"The steps do not show that {detail}")
     if columns := rule.unchanged_columns:
         changed = [name for name, original in columns.items() if view.copies.get(name) != original]
@@ -113,7 +116,14 @@ def _how_drawn(rule: SplitRule, part: Part, numbering: Numbering) -> tuple[bool,
     return not faults, how + (f" The policy demands {listed(faults)}." if faults else "")
 
 
-def _is_apart(parts: Parts, table: str, test: Part, seen: Sequence[str]) -> bool:
+def _other_sources(graph: FlowGraph, table: str, root: str, pinned: Collection[str]) -> list[str]:
+    """The other ways for rows of the root to reach a table: the ancestors of the root, and unpinned sources."""
+    above, ends = graph.ancestors(root), {root, *pinned}
+    reached = (name for name in graph.ancestors(table, {*ends, *above}) if name != root)
+    return [name for name in reached if name in above or (name not in ends and graph.is_source(name))]
+
+
+def _is_apart(parts: Parts, table: str, test: Part, known: dict[str, bool]) -> bool:
     """Whether a table has only other rows of the root; or, like a model, is made from such rows alone."""
     if view := parts.view(table):
         return view.part.is_apart_from(test)
@@ -122,12 +132,15 @@ def _is_apart(parts: Parts, table: str, test: Part, seen: Sequence[str]) -> bool
     def reads_others(step: Derivation) -> bool:
         read = [(name, part) for name, part in parts.read_by(step) if parts.root in graph.ancestors(name)]
         return bool(read) and all(
-            _is_apart(parts, name, test, (*seen, table)) if part is None else part.is_apart_from(test)
+            _is_apart(parts, name, test, known) if part is None else part.is_apart_from(test)
             for name, part in read
         )
 
-    steps = (step for step in graph.derivations(table) if step.edge.proven and not step.edge.grows)
-    return table not in seen and any(reads_others(step) for step in steps if not step.edge.unproven)
+    if table not in known:
+        known[table] = False  # Derivations can form cycles.
+        steps = (step for step in graph.derivations(table) if step.edge.proven and not step.edge.grows)
+        known[table] = any(reads_others(step) for step in steps if not step.edge.unproven)
+    return known[table]
 
 
 def as_split(
@@ -152,6 +165,20 @@ def as_split(
 
 def _is_plain(graph: FlowGraph, table: str, view: View) -> bool:
     return view.copies == {name: name for name in graph.columns(table)}
+
+
+def as_chosen(follow: Follow) -> Follow:
+    """`follow`, but a seeded split does not depend on the order of its source, as a chosen one does not."""
+
+    def followed(node: Node, step: Derivation) -> Iterator[Node]:
+        statement = step.edge.statement
+        is_seeded = (
+            isinstance(statement, PlanStatement) and statement.draws_rows and shuffles_of(statement.plan)
+        )
+        order = Node(step.edge.inputs[0], aspect=Aspect.ORDER) if is_seeded else None
+        return (found for found in follow(node, step) if found != order)
+
+    return followed
 
 
 def apart_from_label(graph: FlowGraph, label: Node, follow: Follow) -> Follow:

@@ -93,7 +93,8 @@ class Answer:
         assumptions: column types that these steps rely on without proving them; see `Verdict`.
         unbroken: the table's columns whose own chain from the sources is proven and exact.
         bounds: for each column that the sources do not determine exactly, how far off it can be; see `Trace.bounds`.
-        models: ids of the models that the steps use, and whose own origin is not part of the answer.
+        models: ids of the models that the steps use, and whose own origin is not part of the answer. If some of
+            them were not accepted, only those.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -218,13 +219,16 @@ class Trace:
             todo="Add the receipt that does, or name a table by its id.",
         )
 
-    def came_from(self, table: str, *sources: str, allow_asserted: bool = False) -> Answer:
-        """Returns whether a table was derived from the given sources and nothing else but models.
+    def came_from(
+        self, table: str, *sources: str, allow_asserted: bool = False, models: Iterable[str] = ()
+    ) -> Answer:
+        """Returns whether a table was derived from the given sources and nothing else.
 
         Args:
             table: its name or id.
             sources: names or ids; by default the sources that the receipts lead back to.
             allow_asserted: accept asserted steps and appended rows.
+            models: names or ids of further tables that the steps may use, but only as models.
 
         Raises:
             ZkpError: a name is unknown or matches several tables.
@@ -261,9 +265,15 @@ class Trace:
         asserted = self._broken(wanted, (Step(each.statement, each.outputs) for each in steps)) if ok else ()
         ok = ok and bool(steps) and not doubts and (allow_asserted or not asserted)
         kinds = only_models((step.inputs, step.models) for step in steps)
-        models = {table: kinds[table] for table in began if table in kinds and table not in named}
-        sentence = words.answer(self, wanted, [table for table in began if table not in models], steps)
-        sentence += words.models(self, models) + words.weak(steps)
+        used = {table: kinds[table] for table in began if table in kinds and table not in named}
+        # A model can hold any values, so only the reader can accept one.
+        accepted = {self.table(model).id for model in models}
+        if named and (others := {table: kind for table, kind in used.items() if table not in accepted}):
+            sentence = words.other_models(self, wanted, named, others)
+            return Answer(False, sentence, tables, named, bounds=bounds, models=tuple(others))
+        data = [table for table in began if table not in used]
+        sentence = words.answer(self, wanted, data or began, steps)
+        sentence += words.models(self, used if data else {}) + words.weak(steps)
         sentence += words.asserted_columns(
             self, wanted, asserted if any(each.unproven for each in steps) else ()
         )
@@ -274,7 +284,7 @@ class Trace:
             free = Accumulation(steps, order.facts, self.records, tolerances=False).of(wanted)
             sentence += words.accumulated({name: bound for name, bound in bounds.items() if name not in free})
         intact = self._intact(wanted, steps)
-        return Answer(ok, sentence, tables, named, exact, self._assumed(steps), intact, bounds, tuple(models))
+        return Answer(ok, sentence, tables, named, exact, self._assumed(steps), intact, bounds, tuple(used))
 
     def bounds(self, table: str, *sources: str) -> Mapping[str, Bound]:
         """Returns how far each column of a table can be from the result of running all its steps exactly.

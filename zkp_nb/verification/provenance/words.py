@@ -109,6 +109,12 @@ def models(trace: Trace, kinds: Mapping[str, str]) -> str:
     return f" It also depends on {_few(used)}." if used else ""
 
 
+def other_models(trace: Trace, table: str, sources: Sequence[str], kinds: Mapping[str, str]) -> str:
+    """Explains that a derivation uses models that the reader has not accepted, given their kinds by id."""
+    who, whence = _called(trace, [table]), _called(trace, sources)
+    return f"{who} did not come from {whence} alone.{models(trace, kinds)}"
+
+
 def model_caveat(trace: Trace, table: str, kind: str, *, is_fixed: bool = False) -> str:
     """What the receipts do not show of a model.
 
@@ -117,11 +123,11 @@ def model_caveat(trace: Trace, table: str, kind: str, *, is_fixed: bool = False)
     """
     steps = (step for step in trace.order.changes if step.kind == "trained" and step.proven)
     if training := next((step.statement for step in steps if table in step.outputs), None):
-        if dict(training)["objective"].is_penalized:
-            return "Its training is proven to within a bound on the gradient."
+        is_penalized = dict(training)["objective"].is_penalized
+        penalty = "If its penalty is small," if is_penalized else "It has no penalty, so"
         return (
             "Its training is proven to within a bound on the gradient. "
-            "It has no penalty, so collinear features leave its coefficients to the sender."
+            f"{penalty} collinear or rare features leave its coefficients to the sender."
         )
     unproven = f"{'The training of trees' if kind == 'trees' else 'Its training'} is not proven."
     if is_fixed:
