@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from zkp_nb.errors import ZkpError
     from zkp_nb.notebook import load_ipython_extension
     from zkp_nb.notebook.accessors import of
+    from zkp_nb.notebook.evaluating import Evaluation, evaluate
     from zkp_nb.notebook.reporting import report
     from zkp_nb.notebook.session import commit_model, connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
@@ -47,6 +48,7 @@ _HOMES = {
     "Dataset": "zkp_nb.receipt",
     "Disclosure": "zkp_nb.verification.disclosure.report",
     "Distributed": "zkp_nb.proving.optional",
+    "Evaluation": "zkp_nb.notebook.evaluating",
     "Project": "zkp_nb.proving.project",
     "Receipt": "zkp_nb.receipt",
     "Results": "zkp_nb.verification.results",
@@ -58,6 +60,7 @@ _HOMES = {
     "col": "zkp_nb.circuits.arguments",
     "commit_model": "zkp_nb.notebook.session",
     "connect": "zkp_nb.notebook.session",
+    "evaluate": "zkp_nb.notebook.evaluating",
     "load_ipython_extension": "zkp_nb.notebook",
     "of": "zkp_nb.notebook.accessors",
     "report": "zkp_nb.notebook.reporting",
@@ -75,6 +78,7 @@ __all__ = [
     "Dataset",
     "Disclosure",
     "Distributed",
+    "Evaluation",
     "Project",
     "Receipt",
     "Results",
@@ -86,6 +90,7 @@ __all__ = [
     "col",
     "commit_model",
     "connect",
+    "evaluate",
     "load_ipython_extension",
     "of",
     "report",

@@ -227,7 +227,7 @@ def commit(
     quiet: bool = False,
 ) -> Dataset:
     """Commits a frame to this session's project."""
-    with _watched(quiet) as progress:
+    with watched(quiet) as progress:
         return project().commit(frame, name, scales=scales, widths=widths, progress=progress)
 
 
@@ -252,15 +252,22 @@ def commit_model(model: object, name: str | None = None, *, quiet: bool = False)
     """
     if tracking is not None:
         tracking.wait()  # for the training tables
-    with _watched(quiet) as progress:
-        variable, derivation, written = variable_of(model), None, None
-        if variable is not None:
-            made_from = project().parentage.nearest(at_this_moment(variable))
-            derivation = from_code(variable, at_this_moment(variable), made_from, None)
-            written = written_for(variable, made_from)
-        return project().commit_model(
-            model, name or variable, written=written, derivation=derivation, progress=progress
-        )
+    with watched(quiet) as progress:
+        return committed_model(model, name, progress)
+
+
+def committed_model(model: object, name: str | None, progress: Progress | None) -> Dataset:
+    """As `commit_model`, for a caller that holds the lock. Without a name, an earlier commitment is reused."""
+    from zkp_nb.frontends.sklearn.tables import table_of  # It needs pandas.
+
+    variable, derivation, written = variable_of(model), None, None
+    if variable is not None:
+        made_from = project().parentage.nearest(at_this_moment(variable))
+        derivation = from_code(variable, at_this_moment(variable), made_from, None)
+        written = written_for(variable, made_from)
+    if name is None and project().dataset(table_of(model)) is None:
+        name = variable
+    return project().commit_model(model, name, written=written, derivation=derivation, progress=progress)
 
 
 def prove(
@@ -280,7 +287,7 @@ def prove(
     if isinstance(frame, Mapping) and frame and not wanted:
         parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}
         return prove_split(parts, parents=parents, quiet=quiet)
-    with _watched(quiet) as progress:
+    with watched(quiet) as progress:
         written = None
         asked: Derivation | None = None
         named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
@@ -298,7 +305,7 @@ def prove(
                 query.query, {each: dataset.id for each, dataset in datasets.items()}, query.orders()
             )
         if not wanted and not named and query is None and variable is not None:
-            _commit_beginnings(at_this_moment(variable), frame, progress)
+            commit_beginnings(at_this_moment(variable), frame, progress)
         if not wanted and variable is not None:
             made_from = {} if named else project().parentage.nearest(at_this_moment(variable))
             if asked is None:
@@ -331,7 +338,7 @@ def prove(
         except ParentMissing:
             if named or variable is None:
                 raise
-            _commit_beginnings(at_this_moment(variable), frame, progress)
+            commit_beginnings(at_this_moment(variable), frame, progress)
             return proven()
 
 
@@ -365,7 +372,12 @@ def _proven_by_tracking(frame: object) -> Receipt | None:
     return None if isinstance(version, str) or version.state != "proven" else version.receipt
 
 
-def _commit_beginnings(variable: VariableAt, frame: object, progress: Progress | None) -> None:
+def commit_beginnings(
+    variable: VariableAt,
+    frame: object,
+    progress: Progress | None,
+    is_table: Callable[[object], bool] = is_followed,
+) -> None:
     """Commits the source frames of a variable that this session has not committed, as after a kernel restart.
 
     An intermediate frame counts as a source if it was committed before.
@@ -374,7 +386,7 @@ def _commit_beginnings(variable: VariableAt, frame: object, progress: Progress |
     held = {
         at_this_moment(name): each
         for name, each in variables().items()
-        if not name.startswith("_") and each is not frame and is_followed(each)
+        if not name.startswith("_") and each is not frame and is_table(each)
     }
 
     def sources(of: VariableAt, among: Collection[VariableAt]) -> list[VariableAt]:
@@ -403,7 +415,7 @@ def prove_split(
     (variable, first), *others = parts.items()
     workspace = project().workspace
     with lock, workspace.tables.step():
-        with _watched(quiet) as progress:
+        with watched(quiet) as progress:
             committed = [
                 project().commit(part, called, progress=progress)
                 if workspace.streams.is_large(part)
@@ -551,7 +563,8 @@ def _places(frame: object, value: object) -> list[object]:
 
 
 @contextmanager
-def _watched(quiet: bool) -> Iterator[Progress | None]:
+def watched(quiet: bool) -> Iterator[Progress | None]:
+    """Holds the project's lock, and yields a progress bar unless `quiet`."""
     try:
         with lock, progress_bar(quiet) as progress:
             yield progress

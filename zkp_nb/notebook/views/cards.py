@@ -84,6 +84,7 @@ def receipt_bundle(receipt: Receipt) -> Bundle:
     summary = summary_of(receipt.results, receipt.sentence)
     html = card(
         head(grade_of(receipt), receipt.origin, summary.headline),
+        warnings(receipt.notes.unproven),
         summary.body,
         _notes(receipt),
         _disclosed(receipt),
@@ -94,7 +95,7 @@ def receipt_bundle(receipt: Receipt) -> Bundle:
 
 def _documents(receipt: Receipt) -> Bundle:
     """What the JupyterLab extension draws its card from."""
-    notes = [*map(printable, receipt.notes.withheld)]
+    notes = [*map(printable, (*receipt.notes.unproven, *receipt.notes.withheld))]
     return {RECEIPT_TYPE: json.loads(receipt.to_bytes())} | ({NOTES_TYPE: {"notes": notes}} if notes else {})
 
 

@@ -25,6 +25,7 @@ MAX_FOLDED: Final = 200
 
 _PERCENT: Final = frozenset(
     {"accuracy", "precision", "recall", "f1", "share", "rate", "rate_ratio", "rate_difference"}
+    | {"selection_rate", "true_positive_rate", "false_positive_rate"}
 )
 _BARS: Final = ("rate", "share", "rows")
 """The first of these metrics that a grouped table has is drawn as bars."""

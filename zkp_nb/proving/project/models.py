@@ -81,6 +81,8 @@ def prove_training(
             why = why or " ".join(filter(None, (error.what, error.why, error.todo)))
         else:
             return ""
+    if why and _is_logged(workspace, record):
+        return ""
     return why and f"The training of {quoted(record.name)} is not proven. {why}"
 
 
@@ -124,12 +126,15 @@ def _check_penalty(planned: _PlannedTraining, gate: Gate, written: Written) -> N
         )
 
 
-def _is_logged(workspace: Workspace, model: DatasetRecord, tables: Mapping[str, BoundTable]) -> bool:
+def _is_logged(
+    workspace: Workspace, model: DatasetRecord, tables: Mapping[str, BoundTable] | None = None
+) -> bool:
+    """Whether its training is proven, on these tables if any are given."""
     entries = (logged.entry for logged in workspace.ledger.find(model.id, ("outputs",)))
-    inputs = {bound.dataset_id for bound in tables.values()}
+    inputs = {bound.dataset_id for bound in (tables or {}).values()}
     return any(
         isinstance(entry, ProofEntry)
         and entry.statement["kind"] == Trained.kind
-        and {*entry.named()["inputs"]} == inputs
+        and (not inputs or {*entry.named()["inputs"]} == inputs)
         for entry in entries
     )

@@ -22,6 +22,7 @@ from zkp_nb.proving.disclosure.search import Found
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.inference.chance import NO_STATEMENT
 from zkp_nb.proving.inference.empty import check_provable
+from zkp_nb.proving.project.chains import unproven_origin
 from zkp_nb.proving.project.partitions.routing import file_name
 from zkp_nb.proving.project.row_order import open_orders, orders_read
 from zkp_nb.proving.statements.columns.flags import one_hot_claims
@@ -81,7 +82,7 @@ class Step:
     def claimed(self) -> Receipt:
         """Proves the claims in one receipt. What made an intermediate table has an entry of its own."""
         workspace = self._workspace
-        subject, _ = self._committed()
+        subject, sources = self._committed()
         try:
             statements = [statement for claim in self._claims for statement in _stated(claim, subject)]
         except StatementError:
@@ -97,7 +98,10 @@ class Step:
         )
         workspace.published |= {claim.publishes for claim in self._claims if claim.publishes}
         workspace.models = [*workspace.models, *(claim for claim in self._claims if claim.model)]
-        return receipt
+        facts = [part for part in parts if not part.outputs]
+        is_derived = any(source != subject.dataset_id for source in sources)
+        unproven = unproven_origin(workspace.ledger, subject.record, facts, is_derived=is_derived)
+        return replace(receipt, notes=replace(receipt.notes, unproven=unproven))
 
     def derived(self, derivation: Derivation | None, chosen: Chosen, code: str) -> Receipt:
         """Proves as much as can be of how the frame was derived, or else asserts it."""

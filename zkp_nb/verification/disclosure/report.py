@@ -37,10 +37,12 @@ class Notes:
     Attributes:
         bases: why each constant may be public, by `constant_key`.
         withheld: what was kept out of the log and what was logged instead, one sentence each.
+        unproven: which columns of a new claim have no proven origin. It is not stored.
     """
 
     bases: Mapping[str, Basis] = field(default_factory=dict)
     withheld: tuple[str, ...] = ()
+    unproven: tuple[str, ...] = ()
 
 
 def constant_key(kind: str, columns: Iterable[str], value: object) -> str:

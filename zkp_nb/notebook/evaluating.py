@@ -1,0 +1,291 @@
+"""`zkp.evaluate`: the predictions of a model and their metrics, from existing plans and statements."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from os import PathLike
+from pathlib import Path
+from typing import Any, Final
+
+import numpy as np
+import pandas as pd
+
+from zkp_nb.circuits.arguments import col
+from zkp_nb.circuits.wording import count_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.frontends.sklearn.fitted import ModelUnclear
+from zkp_nb.notebook import session
+from zkp_nb.notebook.arguments import Arguments
+from zkp_nb.notebook.reporting import lineage_receipts
+from zkp_nb.notebook.views.model_card import ModelCard
+from zkp_nb.progress import Progress
+from zkp_nb.proving import claims
+from zkp_nb.proving.claim import Claim, column_names
+from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.table.exports import is_of
+from zkp_nb.verification.results import Results
+
+_PREDICTION: Final = "prediction"
+
+
+@dataclass(frozen=True, repr=False)
+class Evaluation(ModelCard):
+    """What `zkp.evaluate` proved. A notebook shows it as a model card, and `zkp.audit` takes it as its receipts.
+
+    Attributes:
+        model: the committed model, whose `id` a policy can pin; None if its kind is not supported.
+        dataset: the committed table of labels, predictions and groups.
+        metrics: the receipt of the metrics.
+        overlap: the receipt that no test row is a training row; None without `train`.
+        receipts: all that an auditor needs, back to the sources.
+        predictions: the rows of `dataset`, for further claims.
+
+    Examples:
+        >>> from sklearn.tree import DecisionTreeClassifier
+        >>> test = pd.DataFrame({"age": [20, 35, 70, 80], "ill": [0, 1, 1, 1]})
+        >>> model = DecisionTreeClassifier().fit(pd.DataFrame({"age": [30, 60]}), [0, 1])
+        >>> zkp.evaluate(model, test, "ill").results["accuracy"]
+        0.75
+    """
+
+    predictions: pd.DataFrame
+
+    def __iter__(self) -> Iterator[Receipt]:
+        return iter(self.receipts)
+
+    @property
+    def results(self) -> Results:
+        """The metrics, typed."""
+        return self.metrics.results
+
+    def save(self, folder: str | PathLike[str]) -> list[Path]:
+        """Verifies the receipts, writes them into a folder and returns their paths.
+
+        Raises:
+            ReceiptError: a file cannot be written.
+
+        Examples:
+            >>> from sklearn.linear_model import Ridge
+            >>> test = pd.DataFrame({"age": [20, 35, 70], "days": [2, 3, 7]})
+            >>> paths = zkp.evaluate(Ridge().fit(test[["age"]], test.days), test, "days").save("receipts")
+            >>> zkp.trace("receipts").ok
+            True
+        """
+        from zkp_nb.integrations.evidence import save_receipts
+
+        return save_receipts(self.receipts, folder=folder)
+
+
+def evaluate(
+    model: Any,
+    test: Any,
+    label: Any,
+    *,
+    train: Any = None,
+    by: Any = None,
+    key: str | Sequence[str] | None = None,
+    features: Sequence[str] | None = None,
+    positive: object = None,
+    name: str | None = None,
+    quiet: bool = False,
+) -> Evaluation:
+    """Proves a model's predictions on a test set and their metrics, and returns them as a model card.
+
+    The model stays hidden. Where the session's code shows it, the origin of the tables and the training of a linear
+    model are proven too. See docs/models.md.
+
+    Args:
+        model: a fitted classifier or regressor. Its predictions are proven if `zkp.commit_model` supports it.
+        test: a pandas or polars frame, or a matrix.
+        label: a column of `test`, or one value for each of its rows, such as `y_test`.
+        train: the training table, to prove that it shares no row with `test`.
+        by: columns of `test`, or one value for each of its rows, for metrics by group. The groups are disclosed.
+        key: the columns by which `train` and `test` are compared, such as an id; by default all that both have.
+        features: the model's input columns; by default those that it was fitted on, or else all but the label.
+        positive: the class of the rates by group; by default the second of two, or else each class.
+        name: the public name of the table of predictions; by default the model's, as in "forest predictions".
+        quiet: hide the progress bar.
+
+    Raises:
+        StatementFalse: `train` and `test` overlap.
+        StatementError: the model cannot predict these rows, or an argument does not fit `test`.
+
+    Examples:
+        >>> from sklearn.tree import DecisionTreeClassifier
+        >>> train = pd.DataFrame({"age": [30, 60], "ill": [0, 1]})
+        >>> test = pd.DataFrame({"age": [20, 35, 70, 80], "ill": [0, 1, 1, 1]})
+        >>> model = DecisionTreeClassifier().fit(train[["age"]], train.ill)
+        >>> zkp.evaluate(model, test, "ill", train=train).results["accuracy"]
+        0.75
+    """
+    table, training = _as_table(test, "test"), None if train is None else _as_table(train, "train")
+    wanted = {"label": [label]} | ({} if by is None else {"by": column_names(by) if _are_names(by) else [by]})
+    for parameter, given in wanted.items():
+        for column in given:
+            _check_column(column, parameter, table)
+    if key is not None and train is None:
+        raise StatementError("`key` compares `test` with `train`, which is not given.", todo="Pass train=.")
+    inputs = _features(model, table, label, features)
+    predicted = _predicted(model, test if test is not table and features is None else table[inputs])
+    classes = _classes(model, positive)
+
+    if session.tracking is not None:
+        session.tracking.wait()
+    with session.watched(quiet) as progress:
+        project = session.project()
+        values = {"model": model, "test": test, "label": label, "train": train, "by": by}
+        arguments = Arguments("evaluate", ("model", "test", "label"), values, progress)
+        tested, overlap = _commit_table(arguments, "test", test, table), None
+        if training is not None:
+            _commit_table(arguments, "train", train, training)
+            overlap = _prove_disjoint(table, training, key, progress)
+
+        columns: dict[str, Any] = {}
+        codes: dict[str, str] = {}
+        for parameter, given in wanted.items():
+            for column in given:
+                called, code = _column_code(arguments, parameter, column, tested)
+                if called in (*columns, _PREDICTION):
+                    raise StatementError(f"Two columns would be called {quoted(called)}.", todo="Rename one.")
+                columns[called] = np.asarray(table[column] if isinstance(column, str) else column).ravel()
+                codes[called] = code
+        scored = pd.DataFrame(columns | {_PREDICTION: predicted})
+
+        try:
+            committed = session.committed_model(model, None, progress)
+        except ModelUnclear:
+            committed = None  # The card says that its predictions are not proven.
+        variable = session.variable_of(model)
+        name = name or f"{committed.name if committed else variable or 'model'} predictions"
+        # The code that built the model is needed only for steps of the user's own, and is wrong in some loops.
+        models = ["_model", *filter(None, [arguments.code_of("model") if hasattr(model, "steps") else None])]
+        fields = "".join(f"{called!r}: {code}, " for called, code in codes.items())
+        frames = [
+            f"_pd.DataFrame({{{fields}{_PREDICTION!r}: {it}.predict(_test[{inputs!r}])}})" for it in models
+        ]
+        arguments.prove(scored, frames, name)
+
+        actual, *groups = columns
+        metrics = project.prove(scored, _metrics(actual, groups, classes), name=name, progress=progress)
+        dataset = project.commit(scored, name)
+    receipts = tuple(lineage_receipts(dataset))
+    return Evaluation(committed, dataset, metrics, overlap, receipts, scored)
+
+
+def _are_names(by: object) -> bool:
+    return isinstance(by, str) or (isinstance(by, list | tuple) and all(isinstance(it, str) for it in by))
+
+
+def _as_table(value: Any, parameter: str) -> Any:
+    """A frame as it is, and a matrix as a frame of the columns `x0`, `x1`, ..."""
+    if isinstance(value, np.ndarray) and value.ndim == 2:
+        return pd.DataFrame(value, columns=[f"x{at}" for at in range(value.shape[1])])
+    if not isinstance(value, pd.DataFrame) and not is_of(value, "polars", "DataFrame"):
+        raise StatementError(
+            f"`{parameter}` is a {type(value).__name__}.",
+            todo="Pass a pandas or polars frame, or a dense matrix.",
+        )
+    return value
+
+
+def _check_column(column: Any, parameter: str, table: Any) -> None:
+    if isinstance(column, str):
+        if column not in table.columns:
+            raise StatementError(
+                f"`test` has no column {quoted(column)}.",
+                todo=f"Name one as `{parameter}`, or pass its values.",
+            )
+    elif np.shape(column) not in ((len(table),), (len(table), 1)):
+        raise StatementError(
+            f"`{parameter}` has the shape {np.shape(column)}, and `test` has {count_of(len(table), 'row')}.",
+            todo="Pass the name of a column, or one value for each row.",
+        )
+
+
+def _features(model: Any, table: Any, label: Any, features: Sequence[str] | None) -> list[Any]:
+    learned = np.asarray(getattr(model, "feature_names_in_", ())).tolist()
+    if features is None and not (learned and {*learned} <= {*table.columns}):
+        return [name for name in table.columns if not (isinstance(label, str) and name == label)]
+    names = learned if features is None else [*column_names(features)]
+    for name in names:
+        _check_column(name, "features", table)
+    return names
+
+
+def _predicted(model: Any, inputs: Any) -> Any:
+    try:
+        predicted = np.asarray(model.predict(inputs))
+    except (AttributeError, TypeError, ValueError) as error:
+        # The library's message can quote a cell, so it stays in the cause.
+        raise StatementError(
+            f"This `{type(model).__name__}` cannot predict the rows of `test` ({type(error).__name__}).",
+            todo="Pass a fitted estimator, and name its input columns with features=.",
+        ) from error
+    if predicted.ndim != 1:
+        raise StatementError("The model predicts a matrix.", todo="Fit it to one target, given as a vector.")
+    return predicted
+
+
+def _classes(model: Any, positive: object) -> list[Any] | None:
+    """The classes whose rates are proven by group; None for a regression."""
+    classes = np.asarray(getattr(model, "classes_", ())).tolist()
+    if positive is not None and positive not in classes:
+        raise StatementError("`positive` is not a class of the model.", todo="Name one of `model.classes_`.")
+    if positive is not None:
+        return [classes[classes.index(positive)]]
+    return classes[1:] if len(classes) == 2 else classes or None
+
+
+def _commit_table(arguments: Arguments, parameter: str, value: Any, table: Any) -> Dataset:
+    code = arguments.code_of(parameter)
+    if code and value is not table:
+        code = f"_pd.DataFrame({code}, columns={[*table.columns]!r})"
+    return arguments.table(parameter, table, code, session.variable_of(value) or parameter)
+
+
+def _column_code(arguments: Arguments, parameter: str, column: Any, test: Dataset) -> tuple[str, str]:
+    """The name of a column of the predictions' table, and the expression of its values."""
+    if isinstance(column, str):
+        return column, f"_test[{column!r}].to_numpy()"
+    name, code = "group" if parameter == "by" else parameter, arguments.code_of(parameter)
+    parents = arguments.parents(code).values() if code else ()
+    if not parents:
+        frame = pd.DataFrame({name: np.asarray(column).ravel()})
+        arguments.table(parameter, frame, None, session.variable_of(column) or f"{test.name} {name}s")
+        return name, f"_{parameter}[{name!r}].to_numpy()"
+    # Its own name is kept only if that is public already.
+    own, tables = getattr(column, "name", None), session.project().workspace.tables
+    if any(own == it.name for table in parents for it in tables[table].record.columns):
+        name = str(own)
+    vector = f"{code}.to_numpy()" if hasattr(column, "to_numpy") else f"_np.asarray({code})"
+    return name, vector if np.ndim(column) == 1 else f"{vector}.ravel()"
+
+
+def _prove_disjoint(
+    test: Any, train: Any, key: str | Sequence[str] | None, progress: Progress | None
+) -> Receipt:
+    claim = claims.disjoint(train) if key is None else claims.disjoint_keys(train, key)
+    try:
+        return session.project().prove(test, [claim], progress=progress)
+    except StatementFalse as error:
+        if key is not None:
+            raise
+        raise StatementFalse(
+            error.what,
+            todo="Drop duplicates before the split, name an id column with key=, or leave out train=.",
+        ) from None
+
+
+def _metrics(label: str, groups: Sequence[str], classes: Sequence[Any] | None) -> list[Claim]:
+    if classes is None:
+        means = [claims.group_by(group, [label, _PREDICTION]) for group in groups]
+        return [claims.prediction_errors(label, _PREDICTION, absolute=True), *means]
+    # Among the rows of one label, the rate is that of the true or of the false positives.
+    rates = [
+        claims.group_rates(keys, col(_PREDICTION) == positive)
+        for group in groups
+        for positive in classes
+        for keys in ([group], [group, label])
+    ]
+    return [claims.confusion(label, _PREDICTION), *rates]
