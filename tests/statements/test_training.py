@@ -11,6 +11,7 @@ import pytest
 from tests.statements.frames import committed
 from tests.statements.plans.test_float_forgeries import Liar
 from zkp_nb.circuits.models.objectives import Objective
+from zkp_nb.circuits.models.training import TOLERANCES
 from zkp_nb.circuits.operations.building import selected
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.statement import parse
@@ -69,7 +70,7 @@ def test_a_fit_to_further_rows_is_refused():
 
 
 def test_no_forged_witness_passes_a_fit_to_further_rows():
-    plan, model = OBJECTIVE.plan("0.1"), fitted(ROWS.head(12))
+    plan, model = OBJECTIVE.plan(TOLERANCES[-1]), fitted(ROWS.head(12))
     honest, _ = evaluated(plan, {"train": TRAIN, "model": model}, model)
 
     def forged(model, lie=None):

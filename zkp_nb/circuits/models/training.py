@@ -19,9 +19,11 @@ from zkp_nb.formats.plan.expressions import Call
 from zkp_nb.formats.plan.operators import Plan, Scan, tables_of
 from zkp_nb.formats.plan.text import describe
 
-Tolerance: TypeAlias = Literal["0.000001", "0.00001", "0.0001", "0.001", "0.01", "0.1"]
+Tolerance: TypeAlias = Literal["0.000001", "0.00001", "0.0001", "0.001", "0.01", "0.1", "0.2"]
 TOLERANCES: Final[tuple[Tolerance, ...]] = get_args(Tolerance)
-"""In standard errors. A fit that includes a quarter of test rows is typically off by 0.6 in each component."""
+"""In standard errors. A fit that includes a quarter of test rows is typically off by 0.6 in each component, and
+scikit-learn's default solver by up to 0.12 on 20,000 standardized rows with a rare class.
+"""
 
 
 @register

@@ -36,7 +36,7 @@ def state_training(objective: Objective, tables: Mapping[str, BoundTable], model
             f"The gradient at the coefficients is {distance:.2g} standard errors from zero, "
             f"and at most {TOLERANCES[-1]} can be proven.",
             why="The model was fitted to other rows or with weights, or its solver stopped early.",
-            todo="Scale the features, or lower `tol` and raise `max_iter`.",
+            todo='For a logistic regression, pass solver="newton-cholesky" and tol=1e-8.',
         )
     plan, witnesses = objective.plan(tolerance), WitnessTables(model)
     found = evaluation_of(plan, scanned, model)
