@@ -88,11 +88,11 @@ class ModelCard:
             if self.dataset.id in step.outputs
             for table, model in models_in(step, receipt.results.records).items()
         }
-        named = [receipt.file.entry.named() for receipt in self.receipts]
+        named = [entry.named() for receipt in self.receipts for entry in receipt.file.entries]
         made = {table for roles in named for table in roles.get("outputs", ())}
         read = dict.fromkeys(table for roles in named for table in roles.get("inputs", ()))
         sources = [self._name(table) for table in read if table not in made and table not in models]
-        used = listed(f"{self._name(table)}, a hidden {NOUNS[kind]}" for table, kind in models.items())
+        used = " and ".join(f"{self._name(table)}, a hidden {NOUNS[kind]}" for table, kind in models.items())
         return [
             ("Predictions", f"Those of {used}." if models else "Not shown to be those of a hidden model."),
             ("Training", self._training(steps, "trees" in models.values())),
@@ -100,7 +100,7 @@ class ModelCard:
                 "Overlap",
                 self.overlap.sentence if self.overlap else "Not checked: no training table is given.",
             ),
-            ("Sources", f"{listed(sources)}, as committed."),
+            ("Sources", f"{listed(sources or [self._name(self.dataset.id)])}, as committed."),
         ]
 
     def _training(self, steps: list[tuple[Statement, Receipt]], is_trees: bool) -> str:

@@ -38,10 +38,11 @@ def unproven_origin(
         lost = broken(steps, {table: ledger.dataset(table) for table in tables})
         columns = [name for name in columns if (record.id, name) in lost]
     else:
+        columns = []
+    if not columns:
         return ()
     subject = f"{listed(map(quoted, columns))} of {name_of(names_of({record.id: record}), record.id)}"
-    sentence = f"No proof shows where {subject} came from. The numbers hold for the values as committed."
-    return (sentence,) if columns else ()
+    return (f"No proof shows where {subject} came from. The claim holds for the values as committed.",)
 
 
 def _steps(ledger: Ledger | RemoteLedger, table: str) -> list[Step]:
