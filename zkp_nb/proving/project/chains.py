@@ -33,8 +33,9 @@ def unproven_origin(
     if not steps:
         columns = columns if is_derived or any(fact.kind in _METRICS for fact in facts) else []
     elif any(step.statement is None or step.statement.unproven for step in steps):
-        inputs = (table for step in steps if step.statement for table in step.statement.inputs)
-        tables = {*inputs, *(table for step in steps for table in step.outputs)}
+        statements = (step.statement for step in steps if step.statement)
+        tables = {table for statement in statements for table in (*statement.inputs, *statement.outputs)}
+        tables.update(table for step in steps for table in step.outputs)
         lost = broken(steps, {table: ledger.dataset(table) for table in tables})
         columns = [name for name in columns if (record.id, name) in lost]
     else:
