@@ -5,6 +5,8 @@ import pytest
 
 import zkp_nb as zkp
 from tests.auditing.test_splits import PATIENTS, notebook, sender  # noqa: F401
+from zkp_nb.formats.plan.shuffles import Shuffle
+from zkp_nb.verification.auditing.flow.parts import Numbering, Part
 
 pytestmark = pytest.mark.usefixtures("notebook")  # for a new project, in which the names are free
 
@@ -75,3 +77,12 @@ def test_chosen_splits_accepts_a_split_of_rows_in_any_order(sender, key, options
     assert not sender.audit(metric).ok
     audit = sender.audit(metric, allow=["chosen_splits"])
     assert audit.ok, audit
+
+
+def test_deeply_nested_splits_are_not_followed():
+    part = Part((1 << 64) - 1)
+    order, depth = Numbering(part), 0
+    while part is not None and depth < 40:
+        order = Numbering(part, part.numbered(order), Shuffle(len(part), 0))
+        part, depth = part.selected(order, ~1), depth + 1
+    assert 5 < depth < 40

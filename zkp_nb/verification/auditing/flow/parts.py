@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.plans.statement import PlanStatement
@@ -18,6 +19,9 @@ from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph
 
 _CHOSEN_SPLITS: Final = ("split", "stratified-split")
+
+_MAX_SIZE: Final = 10_000
+"""Of a numbering. Each split of a part multiplies it, so a few dozen steps could stall an audit."""
 
 
 @dataclass(frozen=True)
@@ -33,6 +37,11 @@ class Numbering:
     order: Numbering | None = None
     shuffle: Shuffle | None = None
     choice: Hashable = None
+
+    @cached_property
+    def size(self) -> int:
+        """How many numberings a comparison or a hash of it visits."""
+        return 1 + sum(inner.size for inner in (self.domain.numbering, self.order) if inner)
 
 
 @dataclass(frozen=True)
@@ -60,6 +69,8 @@ class Part:
 
     def selected(self, numbering: Numbering, mask: int) -> Part | None:
         """Those of its rows that have these numbers."""
+        if numbering.size > _MAX_SIZE:
+            return None
         if self == numbering.domain:
             mask &= (1 << len(self)) - 1
             return self if mask.bit_count() == len(self) else Part(mask, numbering)
