@@ -29,6 +29,22 @@ CELLS = (
     "%zkp_track wait",
 )
 
+MODEL_CELLS = (
+    "from sklearn.datasets import load_breast_cancer\n"
+    "from sklearn.ensemble import RandomForestClassifier\n"
+    "from sklearn.model_selection import train_test_split",
+    "raw = load_breast_cancer(as_frame=True).frame\n"
+    "features = ['radius', 'texture', 'smoothness', 'concavity']\n"
+    "patients = raw[[f'worst {name}' for name in features]].set_axis(features, axis=1).assign(benign=raw.target)\n"
+    "patients.zkp.commit()",
+    "train, test = train_test_split(patients, test_size=0.25, random_state=0)",
+    "train.zkp.prove(); test.zkp.prove()",
+    "forest = RandomForestClassifier(20, max_depth=4, random_state=0).fit(train[features], train.benign)",
+    "scored = test.assign(guess=forest.predict(test[features]))",
+    "scored.zkp.prove()",
+    "%zkp_prove test disjoint_keys(train, ['radius', 'texture'])",
+)
+
 
 def session(folder: Path) -> tuple[dict[str, Any], str, Path]:
     """What the graph draws, the card of a receipt, and the path of a report."""
@@ -44,11 +60,17 @@ def session(folder: Path) -> tuple[dict[str, Any], str, Path]:
     shell.run_line_magic("load_ext", "zkp_nb")
     for cell in CELLS:
         shell.run_cell(cell, store_history=True).raise_error()
-    receipt = shell.run_cell("%zkp_prove flights group_rates('origin', 'dep_delay > 60')").result
-    shown = shell.display_formatter.format(receipt)[0]["text/html"]
     made = graph().to_json()
     shell.run_line_magic("zkp_track", "off")
-    return made, shown, report(None, folder / "report.html", title="Late flights").path
+    for cell in MODEL_CELLS:
+        shell.run_cell(cell, store_history=True).raise_error()
+    receipt = shell.run_cell("%zkp_prove scored accuracy('benign', 'guess')").result
+    shown = shell.display_formatter.format(receipt)[0]["text/html"]
+    return (
+        made,
+        shown,
+        report(shell.user_ns["scored"], folder / "report.html", title="Tumour classifier").path,
+    )
 
 
 def page(theme: str, body: str) -> str:
@@ -81,7 +103,10 @@ def main(folder: Path) -> None:
             view.locator(".zkp-card").screenshot(path=IMAGES / f"card-{theme}.png")
             view.set_viewport_size({"width": 1000, "height": 1000})
             view.goto(report.as_uri())
-            view.screenshot(path=IMAGES / f"report-{theme}.png")
+            first_page = view.locator(".zkp-front").bounding_box()
+            assert first_page is not None
+            clip = {"x": 0, "y": 0, "width": 1000, "height": first_page["y"] + first_page["height"] + 16}
+            view.screenshot(path=IMAGES / f"report-{theme}.png", clip=clip, full_page=True)
         browser.close()
 
 

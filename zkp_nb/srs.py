@@ -27,6 +27,9 @@ LANES: Final = 16_384
 MIN_LANES: Final = 4
 """Fewest lanes that a program can have, `B'`."""
 
+_FEWEST_LANES: Final = 1024
+"""The minimum number of lanes, since even a small table may use this many."""
+
 BLINDING: Final = 3
 """Blinding positions of a lane."""
 
@@ -66,6 +69,18 @@ def most_rows(lanes: int, depths: Sequence[int]) -> int:
     """The maximum row count of a table on the grids of such a setup."""
     rows = (max(depths) - BLINDING) * lanes - 1
     return rows if max(depths) > MIN_DEPTH else min(rows, MAX_SMALL_ROWS)
+
+
+def grids_for(rows: int) -> tuple[int, list[int]]:
+    """The lanes and depths of the smallest setup for tables of that many rows."""
+    if not 0 < rows <= MAX_ROWS:
+        raise SetupError(f"No setup holds tables of {rows:,} rows.", why=f"The largest have {MAX_ROWS:,}.")
+    if rows <= MAX_SMALL_ROWS:
+        return _FEWEST_LANES, [MIN_DEPTH]
+    lanes = _FEWEST_LANES
+    while lanes < LANES and rows > most_rows(lanes, [MAX_DEPTH]):
+        lanes *= 2
+    return lanes, [MIN_DEPTH, MAX_DEPTH]
 
 
 def srs_id_of(verification_key: bytes) -> str:

@@ -84,6 +84,8 @@ def test_a_development_setup_fails(release, capsys):
     assert run(["audit", str(release.receipts / "model.zkp")]) == 1
     said = capsys.readouterr()
     assert "✗ setup      This is a development setup" in said.out
+    assert said.out.startswith("• result ")
+    assert "accuracy 90 %" in said.out
     assert said.err.startswith("Error: The audit FAILED: 1 of ")
 
 

@@ -15,6 +15,7 @@ from markdown_it import MarkdownIt
 
 import zkp_nb as zkp
 from zkp_nb.cli.audit import audit
+from zkp_nb.integrations.cards import escaped
 from zkp_nb.integrations.ci import junit_xml, markdown
 from zkp_nb.verification.auditing import Finding
 
@@ -38,6 +39,11 @@ def test_junit_and_markdown_give_the_verdict(policy, code, outcome, title):
     assert (suite.get("tests"), suite.get("failures")) == (str(len(suite)), str(code))
     assert [case.get("name") for case in suite if case.find(outcome) is not None] == ["setup 1"]
     assert f"### {title}\n\n- **setup:** " in Path("audit.md").read_text("utf-8")
+    heading = "### Results, not to be relied on" if code else "### Proven results"
+    results = Path("audit.md").read_text("utf-8").partition(heading)[2].partition("###")[0]
+    facts = zkp.trace("receipts").order.facts
+    assert facts
+    assert all(f"  - {escaped(fact.sentence)}" in results for fact in facts)
 
 
 def test_names_stay_text():

@@ -3,6 +3,7 @@ from __future__ import annotations
 import base64
 import json
 import re
+from dataclasses import replace
 from html import unescape
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -13,6 +14,7 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.cli import run
 from zkp_nb.formats.embedded import embedded_receipts
+from zkp_nb.verification.auditing.conclusions import risks, setup_advice
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
@@ -49,10 +51,14 @@ def test_a_notebook_becomes_a_report(notebook: Notebook, loans: pd.DataFrame) ->
     assert "unrelated" in _section(whole.path, "lineage")
     assert "Rate of rows with age >= 40 by grade in adults" in _section(whole.path, "claims-and-results")
     gaps = _section(whole.path, "what-is-not-proven")
-    for words in ("its maker could forge", "odd is said to come from adults", "loans"):
-        assert words in gaps
+    assert "odd is said to come from adults" in gaps
+    assert "Where loans and unrelated came from" in gaps.replace("unrelated and loans", "loans and unrelated")
+    cheats = _section(whole.path, "who-could-have-cheated")
+    for words in ("its maker could forge", "could have made up or edited", "none is signed"):
+        assert words in cheats
+    assert "Rate of rows with age >= 40 by grade" in _section(whole.path, "results")
     assert "No signature and no timestamp" in _section(whole.path, "who-and-when")
-    assert "filter on age: 18" in _section(whole.path, "what-is-disclosed")
+    assert re.search("Constants[^A-Z]*18", _section(whole.path, "what-is-disclosed"))
 
     part = notebook.run("zkp.report(adults, 'adults', notes={'2b': 'From the <i>archive.'})")
     assert [each.name for each in part.audit.trace.tables] == ["loans", "adults"]
@@ -106,9 +112,109 @@ def test_the_checks_quote_their_steps_as_text(project, tmp_path: Path) -> None:
     receipts = [project.prove(scored, [it], name="scored") for it in (claim, zkp.confusion("ill", "guess"))]
     html = zkp.report(receipts, tmp_path / "r.html").path.read_text("utf-8")
     rows = html.partition('<section id="checks">')[2].partition("</section>")[0].split("<tr")
-    for rule, is_folded in (("leakage", False), ("lineage", True)):
+    for rule, is_printed in (("leakage", True), ("lineage", False)):
         (row,) = (row for row in rows if f">{rule}<" in row)
-        assert "ill AS guess" in row
-        assert "&lt;b&gt;age" in row
-        assert ("<details" in row) == is_folded
+        printed, _, details = row.partition("<details")
+        assert "ill AS guess" in details
+        assert "&lt;b&gt;age" in details
+        assert ("<li>" in printed) == is_printed
     assert "<b>age" not in html
+
+
+def test_the_author_gets_a_command_and_an_auditor_a_failure(project, tmp_path, monkeypatch) -> None:
+    receipt = project.prove(pd.DataFrame({"age": range(20)}), [zkp.mean("age")], name="people")
+    own = zkp.report(receipt, tmp_path / "own.html")
+    assert not own.audit.ok
+    for text in (repr(own), own._repr_html_(), own.path.read_text("utf-8")):
+        assert "Not evidence yet" in text
+        assert "zkp setup public --rows 31231" in text
+        assert "13 MB" in text
+    assert 'class="zkp-banner zkp-banner-draft"' in own.path.read_text("utf-8")
+    assert "Mean of age: mean 9.5" in _section(own.path, "results")
+    demanding = zkp.report(receipt, tmp_path / "r.html", policy={"tables": {"people": {"id": "0" * 64}}})
+    assert 'class="zkp-banner zkp-banner-failed"' in demanding.path.read_text("utf-8")
+
+    monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "another machine"))
+    html = zkp.report(own, tmp_path / "mine.html").path.read_text("utf-8")
+    assert 'class="zkp-banner zkp-banner-failed"' in html
+    assert "Ask for receipts" in html
+    assert "--rows" not in html
+
+
+@pytest.mark.parametrize(
+    ("rows", "download"), [(31_231, "13 MB"), (31_232, "201 MB"), (16_000_000, "3,221 MB")]
+)
+def test_the_download_fits_the_largest_table(rows, download) -> None:
+    trace = zkp.trace(RELEASED / "mean.zkp")
+    records = {table: record.model_copy(update={"n_rows": rows}) for table, record in trace.records.items()}
+    advice = setup_advice(replace(trace, records=records))
+    assert download in advice
+    assert int(re.search(r"--rows (\d+)", advice)[1]) >= rows
+
+
+def test_the_first_page_says_who_could_have_cheated(notebook: Notebook) -> None:
+    notebook.set(people=pd.DataFrame({"age": range(40), "ill": [0] * 20 + [1] * 20}), zkp=zkp)
+    notebook.run("""
+from sklearn.linear_model import LogisticRegression
+source = people.zkp.commit()
+model = LogisticRegression().fit([[3], [30]], [0, 1])
+committed = zkp.commit_model(model, "model")
+test = people.sample(20, random_state=7)
+test.zkp.prove()
+scored = test.assign(guess=model.predict(test[["age"]].to_numpy()))
+scored.zkp.prove()
+scored.zkp.prove(zkp.accuracy("ill", "guess"))
+""")
+    written = notebook.run("zkp.report(scored)")
+    assert "from people (40 rows), with the linear model model" in _section(written.path, "results")
+    assert "How model was trained" in _section(written.path, "what-is-not-proven")
+    assert [risk.topic for risk in risks(written.audit) if risk.is_open] == [
+        "Setup",
+        "Data",
+        "Model",
+        "Seed",
+        "Sender",
+    ]
+    disclosed = _section(written.path, "what-is-disclosed").partition("Properties of the data")[0]
+    assert "model (linear model)" in disclosed
+    assert not re.search("coef_0|individuals", disclosed)
+    assert not notebook.run("committed.receipt.disclosed.warnings")
+
+    source, model, setup = notebook.run("source.id, committed.id, source.record.srs_id")
+    policy = {
+        "trust": {"setups": [setup]},
+        "tables": {"people": {"id": source}},
+        "models": {"model": {"id": model}},
+        "splits": [{"source": "people", "test": "scored", "seed": 7}],
+    }
+    assert [risk.topic for risk in risks(zkp.audit(written, policy)) if risk.is_open] == ["Sender"]
+
+
+def test_a_report_is_about_the_final_state(notebook: Notebook, loans: pd.DataFrame) -> None:
+    def reported(line: str) -> list[str]:
+        return sorted(table.name for table in notebook.run(line).audit.trace.tables)
+
+    notebook.set(loans=loans, zkp=zkp)
+    for age in (18, 21):
+        notebook.run(f"adults = loans[loans.age >= {age}]\nadults.zkp.prove()")
+    assert reported("%zkp_report") == ["adults, version 2", "loans"]
+    assert reported("%zkp_report --history") == ["adults", "adults, version 2", "loans"]
+    notebook.run("adults = loans[loans.age >= 18]")
+    assert reported("%zkp_report") == ["adults", "loans"]
+
+
+def test_unproven_columns_are_counted_and_shown_beside_the_results(notebook: Notebook) -> None:
+    notebook.set(people=pd.DataFrame({"age": range(20)}), zkp=zkp)
+    notebook.run("""
+people.zkp.commit()
+marked = people.drop_duplicates().assign(mark=lambda rows: rows.age.map(lambda age: hash(str(age)) % 7))
+marked.zkp.prove()
+marked.zkp.prove(zkp.mean("mark"))
+""")
+    written = notebook.run("zkp.report(marked)")
+    assert "1 step (1 with unproven columns)" in written.path.read_text("utf-8")
+    assert "The origin of mark is not proven" in _section(written.path, "results")
+    assert "The origin of mark is not proven.\n             - The mean of mark in `marked`" in str(
+        written.audit
+    )
+    assert not re.search(r"\bw\d+\b", _section(written.path, "what-is-disclosed"))

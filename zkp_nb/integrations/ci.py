@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
+from zkp_nb.circuits.naming import fenced
 from zkp_nb.integrations.cards import escaped
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing import Audit, Finding
+from zkp_nb.verification.auditing.conclusions import outcomes
 
 
 def junit_xml(audit: Audit) -> bytes:
@@ -39,13 +41,18 @@ def junit_xml(audit: Audit) -> bytes:
 
 
 def markdown(audit: Audit) -> str:
-    """The verdict, then the checks that failed, those that the policy excepts, and those that passed."""
+    """The verdict and the results, then the checks that failed, that the policy excepts, and that passed."""
     groups: dict[str, list[Finding]] = {"Failed": [], "Allowed by the policy": [], "Passed": []}
     for finding in audit.findings:
         groups["Allowed by the policy" if finding.waived else "Passed" if finding.ok else "Failed"].append(
             finding
         )
     lines = [f"## {'✓' if audit.ok else '✗'} {escaped(audit.summary)}"]
+    if results := outcomes(audit.trace):
+        lines += ["", "### Proven results" if audit.ok else "### Results, not to be relied on", ""]
+    for result in results:
+        lines.append("- " + escaped(f"{fenced(result.table.name)}: {result.origin} {result.caveat}".rstrip()))
+        lines += (f"  - {escaped(fact.sentence)}" for fact in result.facts)
     for title, findings in groups.items():
         if findings:
             lines += ["", f"### {title}", ""]

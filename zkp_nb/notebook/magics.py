@@ -324,6 +324,7 @@ class ZkpMagics(Magics):
     @argument("--out", metavar="FILE", help="by default report.html")
     @argument("--policy", metavar="FILE", help="a TOML file, as for zkp audit")
     @argument("--title", help="the heading of the report")
+    @argument("--history", action="store_true", help="also report the earlier versions of tables")
     @line_magic
     def zkp_report(self, line: str) -> Report:
         """Writes an audit report, as one HTML file that holds the receipts.
@@ -343,7 +344,9 @@ class ZkpMagics(Magics):
         if out is None and names and unquoted(names[-1]).lower().endswith(".html"):
             out = unquoted(names.pop())
         about = [self._variable(each) for each in read_frames(names)] if names else None
-        return self._shown(report(about, out or "report.html", policy=policy, title=title))
+        return self._shown(
+            report(about, out or "report.html", policy=policy, title=title, history=given.history)
+        )
 
     @property
     def _shell(self) -> Any:

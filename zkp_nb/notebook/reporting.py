@@ -2,24 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import sys
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from os import PathLike
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from zkp_nb.errors import ReceiptError
+from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.embedded import is_html
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.notebook.views.cards import card, quiet
+from zkp_nb.notebook.views.frontpage import headline, overview, proven_results, verdict_banner
 from zkp_nb.notebook.views.governance import check_notes
-from zkp_nb.notebook.views.report import overview, verdict_banner, write_report
+from zkp_nb.notebook.views.report import write_report
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.auditing import Audit, audit
+from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.provenance.reading import receipts_at
 from zkp_nb.verification.verdict import made_by
 
 if TYPE_CHECKING:
+    from zkp_nb.proving.project import Project
     from zkp_nb.verification.auditing.policy import AnyPolicy
 
 
@@ -34,10 +39,12 @@ class Report:
         return str(self.path)
 
     def __repr__(self) -> str:
-        return f"Wrote {self.path}. {self.audit.summary}"
+        return f"Wrote {self.path}. {headline(self.audit)} {self.audit.advice}".rstrip()
 
     def _repr_html_(self) -> str:
-        return card(verdict_banner(self.audit, 3), overview(self.audit.trace), quiet([f"Wrote {self.path}."]))
+        trace = self.audit.trace
+        written = quiet([f"Wrote {self.path}: {overview(trace)}."])
+        return card(verdict_banner(self.audit), proven_results(trace), written)
 
 
 def report(
@@ -47,16 +54,18 @@ def report(
     policy: AnyPolicy | None = None,
     title: str | None = None,
     notes: Mapping[str, str] | None = None,
+    history: bool = False,
 ) -> Report:
     """Audits receipts, and writes the result as one HTML file that holds them. A failed audit is written too.
 
     Args:
         about: a frame, a receipt, the path of a receipt, a folder or a report, or a list of these. A frame stands for
-            the receipts about it and its ancestors. By default, every table that this project has committed.
+            the receipts about it and its ancestors. By default, the last version of each of the project's tables.
         path: by default "report.html". It may also be the only argument.
         policy: as in `zkp_nb.audit`.
         title: the heading of the report.
         notes: your own statements for the data-governance section, by point of Article 10: {"2b": "Collected by ..."}.
+        history: without `about`, also report the earlier versions of tables, such as those of a cell that was edited.
 
     Raises:
         ReceiptError: there are no receipts, a frame was never committed, or the file cannot be written.
@@ -79,16 +88,19 @@ def report(
         elif isinstance(each, bytes | ReceiptFile):
             receipts[f"receipt-{len(receipts) + 1}{SUFFIX}"] = each
         else:
-            found = [each] if isinstance(each, Receipt) else lineage_receipts(each)
+            found = [each] if isinstance(each, Receipt) else lineage_receipts(each, history=history)
             receipts |= {f"{it.ledger_id}/entry-{it.index}{SUFFIX}": it for it in found}
     done = audit(receipts, policy)
     return Report(write_report(done, path or "report.html", title=title, notes=notes), done)
 
 
-def lineage_receipts(frame: object | None) -> list[Receipt]:
+def lineage_receipts(frame: object | None, *, history: bool = False) -> list[Receipt]:
     """Returns the session's receipts about a frame and its ancestors, oldest first; for None, about all its tables.
 
     It waits for tracking to finish.
+
+    Args:
+        history: for None, include the earlier versions that no last version came from.
 
     Raises:
         ReceiptError: the frame, or every frame, was never committed.
@@ -106,6 +118,7 @@ def lineage_receipts(frame: object | None) -> list[Receipt]:
         if frame is None:
             # The vault's tables, because a shared log also has those of colleagues.
             waiting = project.newest_ids(project.ledger.size)
+            waiting = waiting if history else _last_versions(project, waiting)
         elif dataset := frame if isinstance(frame, Dataset) else project.dataset(frame):
             waiting = [dataset.id]
         else:
@@ -124,6 +137,23 @@ def lineage_receipts(frame: object | None) -> list[Receipt]:
             waiting += inputs - seen
             seen |= inputs
         return _without_steps([project.receipt(index) for index in sorted(found)])
+
+
+def _last_versions(project: Project, newest_first: Sequence[str]) -> list[str]:
+    """Of the tables that share a name, the one that the variable of that name holds, or else the newest."""
+    versions: dict[str, list[str]] = {}
+    for table in newest_first:
+        record = project.ledger.dataset(table)
+        if not record.made_for_a_proof:
+            versions.setdefault(split_version(record.name)[0], []).append(table)
+    shell = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
+    for name, tables in versions.items():
+        # Undoing an edit brings back an earlier version, which is not committed again.
+        if shell and len(tables) > 1 and name in shell.user_ns:
+            with suppress(ZkpError):  # the variable holds no table
+                if (current := project.dataset(shell.user_ns[name])) and current.id in tables:
+                    tables.insert(0, current.id)
+    return [tables[0] for tables in versions.values()]
 
 
 def _without_steps(receipts: list[Receipt]) -> list[Receipt]:

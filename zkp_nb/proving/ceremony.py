@@ -17,12 +17,8 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 
 from zkp_nb.errors import ProvingInterrupted, SetupError
 from zkp_nb.srs import (
-    LANES,
-    MAX_DEPTH,
-    MAX_ROWS,
-    MAX_SMALL_ROWS,
-    MIN_DEPTH,
     choose,
+    grids_for,
     most_rows,
     setups_folder,
 )
@@ -36,9 +32,6 @@ if TYPE_CHECKING:
 
 ROWS: Final = 1_000_000
 """The default maximum row count of a trusted setup."""
-
-_FEWEST_LANES: Final = 1024
-"""The minimum number of lanes, since even a small table may use this many."""
 
 _State: TypeAlias = tuple[int, int, int] | None
 """A fingerprint that detects changes to a file; None if the file does not exist."""
@@ -127,18 +120,6 @@ def use(path: str | PathLike[str], progress: Progress | None = None) -> str:
         srs_id = powers.install(setups_folder(), progress).srs_id.hex()
     choose(srs_id)
     return srs_id
-
-
-def grids_for(rows: int) -> tuple[int, list[int]]:
-    """The lanes and depths of the smallest setup for tables of that many rows."""
-    if not 0 < rows <= MAX_ROWS:
-        raise SetupError(f"No setup holds tables of {rows:,} rows.", why=f"The largest have {MAX_ROWS:,}.")
-    if rows <= MAX_SMALL_ROWS:
-        return _FEWEST_LANES, [MIN_DEPTH]
-    lanes = _FEWEST_LANES
-    while lanes < LANES and rows > most_rows(lanes, [MAX_DEPTH]):
-        lanes *= 2
-    return lanes, [MIN_DEPTH, MAX_DEPTH]
 
 
 def _read(path: str | PathLike[str]) -> Ceremony:

@@ -14,9 +14,9 @@ from urllib.parse import urlsplit, urlunsplit
 
 from zkp_nb.errors import ProvingInterrupted, SetupError
 from zkp_nb.progress import Progress, stage
-from zkp_nb.proving.ceremony import ROWS, grids_for
+from zkp_nb.proving.ceremony import ROWS
 from zkp_nb.proving.ptau import Ptau, is_url, open_source
-from zkp_nb.srs import cache_folder, choose, most_rows, setups_folder
+from zkp_nb.srs import cache_folder, choose, grids_for, most_rows, setups_folder
 from zkp_nb.verification.public_ceremonies import PSE, start_of_key
 
 if TYPE_CHECKING:

@@ -52,6 +52,36 @@ def figure(results: ResultTable) -> Content:
     return _rows(results)
 
 
+def inline_figures(results: ResultTable, limit: int) -> list[Content]:
+    """Returns the first few values as words: those of a whole table, or one for each group."""
+    if results.results[0].group:
+        metrics = [*map(str, results.columns)]
+        at = next((metrics.index(metric) for metric in ("rate", "mean", "share") if metric in metrics), 0)
+        pairs = [
+            (
+                f"{_label(metrics[at])} for ({_row_name(results.index, key)})",
+                number_text(row[at], metrics[at]),
+            )
+            for key, row in zip(results.keys, results.cells, strict=True)
+        ]
+    else:
+        pairs = [
+            (
+                (f"{_row_name(results.index, key)}: " if len(results.keys) > 1 else "") + _label(metric),
+                number_text(row[at], metric),
+            )
+            for key, row in zip(results.keys, results.cells, strict=True)
+            for at in _shown(results)
+            for metric in [str(results.columns[at])]
+            if row[at] or metric not in _SKIPPED_ROWS
+        ]
+    words: list[Content] = [
+        [", " * bool(position), f"{label} ", element("b", value)]
+        for position, (label, value) in enumerate(pairs[:limit])
+    ]
+    return [*words, f" and {len(pairs) - limit:,} more"] if len(pairs) > limit else words
+
+
 def number_text(value: Value, metric: str = "") -> str:
     """Returns a value for display. Floats are rounded; the sentence and `results` have all digits."""
     if value is None:
@@ -132,7 +162,7 @@ def _rows(results: ResultTable) -> Content:
     return _limited(_caption(results), heads, rows)
 
 
-def _row_name(index: Sequence[str], key: Sequence[Value]) -> Content:
+def _row_name(index: Sequence[str], key: Sequence[Value]) -> str:
     # These keys are labels that we generate, not cell values, so they are not quoted.
     ours = ("column", "condition", "table", "term", "bin")
     words = (str(each) if name in ours else _key_text(each) for name, each in zip(index, key, strict=True))

@@ -8,14 +8,15 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from zkp_nb.circuits.wording import count_of, listed, name_of
+from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.views.markup import Content, Element, element, prose, table
 from zkp_nb.notebook.views.summary import summarize
+from zkp_nb.verification.auditing.conclusions import seeds
 from zkp_nb.verification.provenance import Trace
-from zkp_nb.verification.provenance.words import SHORT, answers
+from zkp_nb.verification.provenance.words import SHORT
 
-_SHOWN: Final = 12
+_SHOWN: Final = 4
 """Pieces of evidence that one point lists."""
 
 
@@ -107,7 +108,7 @@ def governance(trace: Trace, notes: Mapping[str, str]) -> Element:
             )
         )
     return table(
-        "Evidence by point",
+        "",
         ("Article", "In the receipts", "Receipts cannot show"),
         rows,
         "zkp-ruled zkp-article",
@@ -120,11 +121,20 @@ def _evidence(trace: Trace, key: str) -> list[Content]:
             prose(f"Source {name_of(trace.names, it.id)}, fixed as {it.id[:SHORT]}") for it in trace.sources
         ]
     if key == "2c":
-        return [prose(each.sentence) for each in answers(trace)]
+        steps = trace.order.changes
+        exact = f"{sum(step.exact for step in steps):,} of them proven exactly"
+        return [f"{count_of(len(steps), 'step')} under Claims and results, {exact}"] if steps else []
     if key == "2e":
-        return [prose(f"{name_of(trace.names, it.id)}: {count_of(it.rows, 'row')}") for it in trace.tables]
+        sizes = [
+            f"{name_of(trace.names, it.id)}: {count_of(it.rows, 'row')}"
+            for it in trace.tables
+            if not it.model
+        ]
+        return [prose("; ".join(first_few(sizes, 3 * _SHOWN)))] if sizes else []
     kinds = POINTS[key].kinds.split()
     edges = (
         each for each in (*trace.order.changes, *trace.order.facts) if each.proven and each.kind in kinds
     )
-    return [summarize([it.statement], trace.records, trace.names).headline for it in edges if it.statement]
+    drawn = [f"Rows are drawn with the seed {seed}" for seed in sorted(seeds(trace))] if key == "2a" else []
+    found = [summarize([it.statement], trace.records, trace.names).headline for it in edges if it.statement]
+    return [*drawn, *found]

@@ -125,11 +125,16 @@ def table(
     )
     return element(
         "table",
-        element("caption", caption),
+        element("caption", caption) if caption else None,
         element("thead", head) if heads else None,
         element("tbody", body),
         class_=class_,
     )
+
+
+def bullets(sentences: Iterable[str]) -> Element:
+    """Returns sentences as a list."""
+    return element("ul", (element("li", prose(sentence)) for sentence in sentences))
 
 
 def folded(summary: str, *content: Content) -> Element:

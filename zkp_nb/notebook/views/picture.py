@@ -46,7 +46,9 @@ _LEGEND: Final = {
     "broken": "after an asserted step (~ upstream)",
 }
 
-_PAGE_WIDTH: Final = 1300
+_STRIP_HEIGHT: Final = 520
+
+_PAGE_WIDTH: Final = 1700
 """The greatest width, in pixels, at which a picture stays readable when it is scaled to fit a report."""
 
 _LABEL_LENGTH: Final = 15
@@ -92,6 +94,14 @@ def page_svg(graph: Graph) -> str:
     if width <= _PAGE_WIDTH or width <= laid_out(len(graph.nodes), graph.edges, (HEIGHT, WIDTH)).height:
         return across
     return graph_svg(graph, down=True)
+
+
+def is_strip(graph: Graph) -> bool:
+    """Whether `page_svg` is low enough to stay readable in a quarter of a page."""
+    if len(graph.nodes) > MAX_NODES or len(graph.edges) > MAX_EDGES:
+        return True
+    layout = laid_out(len(graph.nodes), graph.edges, (WIDTH, HEIGHT))
+    return layout.width <= _PAGE_WIDTH and layout.height <= _STRIP_HEIGHT
 
 
 def chain_words(node: Node, chain: Lineage) -> str:

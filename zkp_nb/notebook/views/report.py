@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
 from importlib.resources import files
 from os import PathLike
@@ -12,18 +12,34 @@ from pathlib import Path, PurePath
 from typing import Final
 
 from zkp_nb.circuits.models.roles import NOUNS
-from zkp_nb.circuits.wording import count_of, listed, name_of
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.formats.receipt import SUFFIX
-from zkp_nb.formats.records import AssertedEntry
-from zkp_nb.notebook.views.cards import Bundle, card, disclosed_rows, head, quiet, style, warnings
+from zkp_nb.notebook.views.cards import Bundle, card, head, quiet, style, warnings
 from zkp_nb.notebook.views.folding import opening_graph
+from zkp_nb.notebook.views.frontpage import (
+    not_proven,
+    overview,
+    proven_results,
+    verdict_banner,
+    who_could_cheat,
+)
 from zkp_nb.notebook.views.governance import check_notes, governance
 from zkp_nb.notebook.views.graph import unlinked_words
-from zkp_nb.notebook.views.markup import Content, Element, element, folded, minified, prose, table, to_html
-from zkp_nb.notebook.views.picture import legend, page_svg
+from zkp_nb.notebook.views.markup import (
+    Content,
+    Element,
+    bullets,
+    element,
+    folded,
+    minified,
+    prose,
+    table,
+    to_html,
+)
+from zkp_nb.notebook.views.picture import is_strip, legend, page_svg
 from zkp_nb.notebook.views.summary import summarize
-from zkp_nb.notebook.views.traceview import trace_graph, weakest_origin
-from zkp_nb.notebook.views.words import limits, origin_words
+from zkp_nb.notebook.views.traceview import trace_graph
 from zkp_nb.util.files import save
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.auditing import Audit, Endorsement, Finding
@@ -31,8 +47,7 @@ from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.provenance import Table, Trace
-from zkp_nb.verification.provenance.words import answers, model_caveat, remarks
-from zkp_nb.verification.trust import FORGEABLE
+from zkp_nb.verification.provenance.words import model_caveat
 from zkp_nb.verification.verdict import shape_of
 
 _POLICY: Final = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
@@ -56,28 +71,28 @@ def write_report(
     """
     check_notes(notes := notes or {})
     trace, title = audit.trace, str(title or "Audit report")
+    picture, is_small = _picture(trace)
+    front = {
+        "Proven results" if audit.ok else "Results, not to be relied on": to_html(proven_results(trace)),
+        "What is not proven": to_html(not_proven(trace)),
+        "Who could have cheated": to_html(who_could_cheat(audit)),
+    }
+    # A picture that needs a page of its own would push the answers off the first one.
+    lineage = {"Lineage": picture} if picture else {}
     sections = {
         "Checks": to_html(_checks(audit)),
-        "Lineage": _lineage(trace),
-        "Claims and results": to_html(_claims(trace, each) for each in trace.tables),
-        "What is not proven": to_html(_not_proven(trace)),
+        "Claims and results": to_html(_claims(trace, about) for about in trace.tables),
         "Who and when": to_html(_who_and_when(audit)),
         "What is disclosed": to_html(_disclosed(trace)),
         "Data governance": to_html(quiet([_NO_ASSESSMENT]), governance(trace, notes)),
         "Receipts": to_html(_receipts(trace)),
     }
-    anchors = {name: name.lower().replace(" ", "-") for name in sections}
-    written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by zkp-nb {package_version()}."
-    header = to_html(
-        element("h1", title),
-        quiet([written]),
-        verdict_banner(audit),
-        overview(trace),
-        quiet([_CHECK_IT]),
-        element("nav", (element("a", name, href=f"#{anchor}") for name, anchor in anchors.items())),
-    )
-    body = "".join(
-        f'<section id="{anchors[name]}"><h2>{name}</h2>{html}</section>\n' for name, html in sections.items()
+    front, sections = (front | lineage, sections) if is_small else (front, lineage | sections)
+    written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by zkp-nb {package_version()}"
+    header = to_html(element("h1", title), quiet([f"{written} · {overview(trace)}"]), verdict_banner(audit))
+    links = element("nav", (element("a", name, href=f"#{_anchor(name)}") for name in sections))
+    first_page = (
+        f'<div class="zkp-front">{header}{_sections(front)}{to_html(quiet([_CHECK_IT]), links)}</div>'
     )
     css = style() + minified((files(__package__) / "report.css").read_text("utf-8"))
     html = (
@@ -85,14 +100,24 @@ def write_report(
         f'<meta http-equiv="Content-Security-Policy" content="{_POLICY}">'
         '<meta name="viewport" content="width=device-width, initial-scale=1">'
         f"{to_html(element('title', title))}<style>{css}</style></head>\n"
-        f'<body><div class="zkp-card zkp-report" role="main">{header}\n{body}</div></body></html>\n'
+        f'<body><div class="zkp-card zkp-report" role="main">{first_page}\n{_sections(sections)}</div></body></html>\n'
     )
     return save(path, ".html", html.encode(), "The report")
 
 
+def _sections(sections: Mapping[str, str]) -> str:
+    return "".join(
+        f'<section id="{_anchor(name)}"><h2>{name}</h2>{html}</section>\n' for name, html in sections.items()
+    )
+
+
+def _anchor(heading: str) -> str:
+    return "results" if heading.startswith(("Proven", "Results")) else heading.lower().replace(" ", "-")
+
+
 _CHECK_IT: Final = (
-    "This is the result on the author's machine, and anyone can edit a report's text. To check the receipts in it "
-    "yourself, and get a report of your own, run `zkp audit FILE --report mine.html` on the HTML file."
+    "Anyone can edit a report, and its verdict is that of the machine and the policy that wrote it. "
+    "To check its receipts yourself, run `zkp audit FILE --report mine.html` on the HTML file."
 )
 _NO_ASSESSMENT: Final = (
     "The points of Article 10 of the EU AI Act, Regulation (EU) 2024/1689, with the statements that bear on them. "
@@ -101,74 +126,50 @@ _NO_ASSESSMENT: Final = (
 
 
 def audit_bundle(audit: Audit) -> Bundle:
-    """An audit's card: the top of its report."""
-    return {"text/plain": str(audit), "text/html": card(verdict_banner(audit), _checks(audit))}
-
-
-def verdict_banner(audit: Audit, reasons: int = 0) -> Element:
-    """Returns the outcome of an audit, with its first `reasons`. Only a pass without exceptions is green."""
-    waived = any(each.waived for each in audit.findings)
-    tone, shape = ("failed", "✗") if not audit.ok else ("waived", "!") if waived else ("passed", "✓")
-    shown = [each.detail for each in audit.failures or audit.findings if each.waived or not each.ok][:reasons]
-    return element(
-        "div",
-        element("p", element("b", f"{shape} {audit.summary}")),
-        _list(shown) if shown else None,
-        class_=f"zkp-banner zkp-banner-{tone}",
-    )
-
-
-def overview(trace: Trace) -> Element:
-    """Returns the numbers of tables, steps and facts."""
-    steps = trace.order.changes
-    counts = {
-        "tables": len(trace.tables),
-        "exact steps": sum(each.exact for each in steps),
-        "weak steps": sum(each.proven and not each.exact for each in steps),
-        "unproven steps": sum(not each.proven for each in steps),
-        "proven facts": sum(each.proven for each in trace.order.facts),
-        "receipts": len(trace.receipts),
-    }
-    tiles = (
-        element("span", element("b", f"{number:,}"), " ", element("span", label), " ", class_="zkp-tile")
-        for label, number in counts.items()
-    )
-    return element("div", tiles, class_="zkp-tiles zkp-overview")
+    """An audit's card: the verdict, the results and the checks."""
+    html = card(verdict_banner(audit, has_reasons=False), proven_results(audit.trace), _checks(audit))
+    return {"text/plain": str(audit), "text/html": html}
 
 
 def _checks(audit: Audit) -> Element:
+    edges = {edge.sentence: edge for edge in (*audit.trace.order.changes, *audit.trace.order.facts)}
     rows = [
         (
             element("span", "! allowed", class_="zkp-mark-waived")
             if each.waived
             else element("span", "✓ passed" if each.ok else "✗ failed", class_=f"zkp-mark-{each.ok}".lower()),
             each.rule,
-            [prose(each.detail), _steps(each)],
+            [prose(each.detail), _steps(each, edges)],
         )
         for each in sorted(audit.findings, key=lambda each: (each.ok, not each.waived))
     ]
-    caption = f"Policy: {audit.policy_name}" if audit.policy_name else "All checks"
+    caption = f"Policy: {audit.policy_name}" if audit.policy_name else ""
     return table(caption, ("Result", "Rule", "Finding"), rows, "zkp-ruled zkp-findings")
 
 
-def _steps(finding: Finding) -> Element | None:
-    """The steps of a finding. Those of a failure are not folded, so that they are printed too."""
+def _steps(finding: Finding, edges: Mapping[str, ProvenanceEdge]) -> Content:
+    """The steps of a finding. Those of a failure are also given in words, which are printed."""
     if not finding.steps:
         return None
-    steps = _list(finding.steps)
-    return folded(count_of(len(finding.steps), "step"), steps) if finding.ok else steps
+    whole = folded(count_of(len(finding.steps), "step"), bullets(finding.steps))
+    if finding.ok or finding.rule == "lineage":  # its sentence names the steps that are at fault
+        return whole
+    actions = (" ".join(edges[step].actions) if step in edges else step for step in finding.steps)
+    return [bullets(actions), whole]
 
 
-def _lineage(trace: Trace) -> str:
+def _picture(trace: Trace) -> tuple[str, bool]:
+    """The lineage graph, and whether it is readable in a strip of the first page."""
     graph = opening_graph(trace_graph(trace))
+    if not graph.nodes:
+        return "", False
     try:
-        picture = f"<figure>{page_svg(graph)}{to_html(legend(graph))}</figure>" if graph.nodes else ""
+        svg = page_svg(graph)
     except ImportError:
-        picture = to_html(
+        return to_html(
             quiet(["The picture needs the package quickjs-ng: pip install 'zkp-nb[notebook]'."])
-        )
-    sentences = [each.sentence for each in answers(trace)] or ["No receipt says where a table came from."]
-    return picture + to_html(_list(sentences))
+        ), True
+    return f"<figure>{svg}{to_html(legend(graph))}</figure>", is_strip(graph)
 
 
 def _claims(trace: Trace, about: Table) -> Element:
@@ -179,11 +180,18 @@ def _claims(trace: Trace, about: Table) -> Element:
     groups = [*([step] for step in about.steps), *facts.values()]
     intact = trace.unbroken(about.id)
     unlinked = [each.name for each in about.record.columns if each.name not in intact]
-    role = f"A {NOUNS[about.model]}" if about.model else "Derived" if about.steps else "A source"
+    parents = listed([name_of(trace.names, parent) for parent in about.parents] or [""])
+    role = f"A {NOUNS[about.model]}" if about.model else shape_of(about.record)
+    role += f", from {parents}." if parents else "." if about.model else ", a source."
+    if about.model:
+        role += f" {model_caveat(trace, about.id, about.model, is_fixed=True)}"
     return element(
         "article",
-        element("h3", prose(name_of(trace.names, about.id))),
-        quiet([f"{role}: {shape_of(about.record)}. Id {about.id}"]),
+        element("h3", prose(name_of(trace.names, about.id)), " ", element("small", prose(role))),
+        # A policy pins sources and models by their whole ids.
+        element(
+            "p", f"Id {about.id}", class_="zkp-quiet" + " zkp-screen" * bool(about.steps and not about.model)
+        ),
         warnings([unlinked_words(unlinked, len(about.record.columns))] if unlinked else []),
         (_claim(trace, each) for each in groups),
     )
@@ -191,46 +199,18 @@ def _claims(trace: Trace, about: Table) -> Element:
 
 def _claim(trace: Trace, edges: Sequence[ProvenanceEdge]) -> Element:
     first, origins = edges[0], {each.name: each.verdict.origin for each in trace.receipts}
-    statements = [each.statement for each in edges if each.statement]
     caveats = warnings([text for each in edges for text in (each.doubt, each.weakness) if text])
     if not first.proven:
-        return element(
-            "div",
-            head("asserted", "", prose(first.sentence)),
-            caveats,
-            quiet(why_no_proof(first.reason)),
-            class_="zkp-claim",
-        )
-    summary = summarize(statements, trace.records, trace.names)
-    line = head("proven" if first.exact else "weak", origins[first.receipts[0]], summary.headline)
-    return element("div", line, summary.body, caveats, class_="zkp-claim")
-
-
-def _not_proven(trace: Trace) -> Content:
-    return [
-        _list([*dict.fromkeys(_gaps(trace))]),
-        quiet(
-            [
-                "Proofs say nothing about data or steps that have no receipt, and the author chose which to include."
-            ]
-        ),
-    ]
-
-
-def _gaps(trace: Trace) -> Iterator[str]:
-    if (origin := weakest_origin(trace)) in FORGEABLE:
-        yield f"Every proof relies on a setup {origin_words(origin)}."
-    if trace.sources:
-        sources = listed(name_of(trace.names, each.id) for each in trace.sources)
-        yield f"Where {sources} came from, and whether the values are true. A commitment only fixes the content."
-    for model in trace.models:
-        caveat = model_caveat(trace, model.id, model.model)
-        yield f"{name_of(trace.names, model.id)} is a {NOUNS[model.model]}. {caveat}"
-    for each in (*trace.order.changes, *trace.order.facts):
-        if not each.exact:
-            yield each.weakness if each.proven else f"{each.sentence} {each.doubt}".strip()
-    yield from limits((), [*dict.fromkeys(text for it in trace.receipts for text in it.verdict.assumptions)])
-    yield from (each for each in remarks(trace) if not each.startswith("Proofs are of"))
+        line = head("asserted", "", prose(first.sentence))
+        return element("div", line, caveats, quiet(why_no_proof(first.reason)), class_="zkp-claim")
+    grade, origin = "proven" if first.exact else "weak", origins[first.receipts[0]]
+    if first.outputs:
+        is_whole = first.actions == (first.sentence,)
+        details = None if is_whole else folded("Details", element("p", prose(first.sentence)))
+        line = head(grade, origin, prose(" ".join(first.actions)))
+        return element("div", line, caveats, details, class_="zkp-claim")
+    summary = summarize([each.statement for each in edges if each.statement], trace.records, trace.names)
+    return element("div", head(grade, origin, summary.headline), summary.body, caveats, class_="zkp-claim")
 
 
 def _who_and_when(audit: Audit) -> Content:
@@ -245,20 +225,26 @@ def _who_and_when(audit: Audit) -> Content:
         for (name, key, known), found in entries.items()
     ]
     # Subjects with the same signatures and stamps share a row.
-    subjects: dict[tuple[Endorsement, ...], list[str]] = {}
+    tables: dict[tuple[Endorsement, ...], list[str]] = {}
     for each_table in trace.tables:
         found = audit.table_endorsements.get(each_table.id, ())
-        subjects.setdefault(found, []).append(name_of(trace.names, each_table.id))
+        tables.setdefault(found, []).append(name_of(trace.names, each_table.id))
+    receipts: dict[tuple[Endorsement, ...], list[str]] = {}
     for name, file_name in _file_names(trace).items():
-        subjects.setdefault(audit.endorsements.get(name, ()), []).append(file_name)
+        receipts.setdefault(audit.endorsements.get(name, ()), []).append(file_name)
+    if len(tables) == 1:
+        tables = {found: ["every table"] for found in tables}
+    if len(receipts) == 1:
+        receipts = {found: ["every receipt"] for found in receipts}
+    subjects = {found: [*tables.get(found, ()), *receipts.get(found, ())] for found in tables | receipts}
     none = "No signature and no timestamp: nothing shows who made these, or when."
     rows = [
-        (prose(listed(names)), _list([*map(str, found)]) if found else none)
+        (prose(listed(names)), bullets(map(str, found)) if found else none)
         for found, names in subjects.items()
     ]
     return [
-        table("Commitments and receipts", ("Of", "Signatures and timestamps"), rows, "zkp-ruled zkp-halves"),
-        table("Logs", ("Log", "Entries", "Key", "Verification key"), logs, "zkp-ruled"),
+        table("", ("Of", "Signatures and timestamps"), rows, "zkp-ruled zkp-halves"),
+        table("", ("Log", "Entries", "Key", "Verification key"), logs, "zkp-ruled"),
     ]
 
 
@@ -267,16 +253,54 @@ def _disclosed(trace: Trace) -> Content:
     entries = {(file.ledger_id, index): it for file in held for index, it in sorted(file.leaves().items())}
     records = {table: record for file in held for table, record in file.records().items()}
     disclosure = Disclosure.of(entries.values(), records)
-    rows = [row for row in disclosed_rows(disclosure) if row[0] != "result"]
-    if disclosure.results:
-        rows.append(
-            ("results", "Those under Claims and results, with the exact sums and counts behind them.")
+    data = [about for about in disclosure.tables if not about.intermediate]
+    columns = {column for about in data for column in about.columns}
+    # Tables that only serve a proof have generated names, but a step's own result may have further columns.
+    between = {table for step in trace.order.changes for table in step.outputs} - {
+        it.id for it in trace.tables
+    }
+    further = [column.name for table in sorted(between) for column in records[table].columns]
+    further = [name for name in dict.fromkeys(further) if name not in dict(columns)]
+    models = [f"{fenced(about.name)} ({NOUNS[about.model]})" for about in data if about.model]
+    sizes = [f"{about.rows:,}" for about in disclosure.tables if about.intermediate]
+    lines = {
+        "Row counts": [
+            f"{fenced(about.name)} {about.rows:,}"
+            + f" in {len(about.partitions):,} partitions" * bool(about.partitions)
+            for about in data
+            if not about.model
+        ]
+        + ([f"tables made for the proofs: {', '.join(dict.fromkeys(sizes))}"] if sizes else []),
+        "Columns, with their types": [
+            *dict.fromkeys(quoted(name) for about in data if not about.model for name, _ in about.columns),
+            *map(quoted, further),
+        ],
+        "Models, with their sizes but not their parameters": models,
+        "Constants in the steps and claims": [
+            *dict.fromkeys(value_text(it.value) for it in disclosure.constants)
+        ],
+    }
+    rows: list[Sequence[Content]] = [
+        (label, prose(", ".join(found))) for label, found in lines.items() if found
+    ]
+    if disclosure.steps:
+        figures = ", with the exact sums and counts behind each figure" * bool(disclosure.results)
+        rows.append(("Steps and results", f"Those under Claims and results{figures}."))
+    if disclosure.properties:
+        summary = (
+            "Rough magnitudes and signs of columns, and similar traits that the form of a proof reveals."
         )
-    has_code = any(isinstance(each, AssertedEntry) and each.code for each in entries.values())
+        rows.append(
+            ("Properties of the data", [summary, folded("All of them", bullets(disclosure.properties))])
+        )
+    rows += (
+        ("Code of an unproven step", element("span", code, class_="zkp-lines")) for code in disclosure.code
+    )
+    rows += (("Why a step is unproven", prose(reason)) for reason in dict.fromkeys(disclosure.reasons))
     return [
-        element("p", f"Whoever has this file learns the following{', code included' if has_code else ''}."),
+        element("p", "Whoever has this file learns the following."),
         warnings(disclosure.warnings),
-        table("Public", (), rows, "zkp-ruled"),
+        table("", (), rows, "zkp-ruled zkp-disclosed"),
     ]
 
 
@@ -306,14 +330,11 @@ def _receipts(trace: Trace) -> Content:
     left_out = len(trace.receipts) - len(rows)
     return [
         warnings([f"Not included: {count_of(left_out, 'receipt')} that did not verify."] if left_out else []),
+        element("p", f"The HTML file holds {count_of(len(rows), 'receipt')}. A printed copy has none."),
         table(
-            "In the HTML file; a printed copy has none",
+            "",
             ("File", "Status", "SHA-256", ""),
             rows,
             "zkp-ruled zkp-files",
         ),
     ]
-
-
-def _list(sentences: Sequence[str]) -> Element:
-    return element("ul", (element("li", prose(each)) for each in sentences))

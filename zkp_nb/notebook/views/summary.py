@@ -8,13 +8,15 @@ from typing import Final, NamedTuple
 from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.circuits.wording import count_of, listed, name_of, names_of, quoted
-from zkp_nb.notebook.views.figures import figure
+from zkp_nb.notebook.views.figures import figure, inline_figures
 from zkp_nb.notebook.views.markup import Content, Element, element, prose
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.results.readers import READERS, results_of
 
 _SHORT: Final = 200
 """Up to this length, a sentence about bounds or nulls is easier to read than a table."""
+
+_KEY_FIGURES: Final = 4
 
 _READ_AS_SENTENCES: Final = ("between", "total-between", "not-null", "conforms")
 
@@ -89,6 +91,22 @@ def summarize(statements: Sequence[Statement], records: Records, names: Mapping[
     ]
     headline = _figure_headline(drawn, results, profile)
     return Summary(element("span", prose(headline[0].upper() + headline[1:])), element("div", body), False)
+
+
+def key_figures(fact: Statement, records: Records, names: Mapping[str, str]) -> Content:
+    """Returns a fact as one line: its sentence, or what it measures in its table and the first figures."""
+    sentence = sentence_with_notes(fact, records, names)
+    if not _is_drawn(fact, names):
+        return prose(sentence)
+    results = Results(results_of(fact, records, names))
+    if not results.tables:
+        return prose(sentence)
+    subject = _figure_headline([fact], results, False).removesuffix(f" in {name_of(names, fact.inputs[0])}")
+    # A summary of groups, such as the ratio of their rates, says less than the groups do.
+    main = results.tables[-1 if fact.kind == "group-rates" else 0]
+    figures = [": ", inline_figures(main, _KEY_FIGURES)] if not main.across and main.index != ("bin",) else []
+    notes = sentence.removeprefix(fact.sentence(names))
+    return [prose(subject[0].upper() + subject[1:]), figures, ".", prose(notes)]
 
 
 def _proven_columns(part: Statement, records: Records) -> str:

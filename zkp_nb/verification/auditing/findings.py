@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final, Literal, TypeAlias
 
+from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.util.text import printable
+from zkp_nb.verification.auditing.conclusions import outcomes
 from zkp_nb.verification.auditing.endorsements import Endorsement
 from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.provenance import Trace
@@ -72,6 +74,8 @@ class Audit:
         policy: what was demanded.
         endorsements: of each valid receipt's entry, by the receipt's name.
         table_endorsements: of each table's commitment, by the table's id.
+        fixed: ids of the tables that the policy pins, and of the models that it dates.
+        advice: what the author should run, if the audit fails on this machine's own development setup; otherwise "".
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
@@ -84,6 +88,8 @@ class Audit:
     policy: AuditPolicy
     endorsements: Mapping[str, tuple[Endorsement, ...]] = field(default_factory=dict)
     table_endorsements: Mapping[str, tuple[Endorsement, ...]] = field(default_factory=dict)
+    fixed: frozenset[str] = frozenset()
+    advice: str = ""
 
     def __bool__(self) -> bool:
         return self.ok
@@ -97,6 +103,11 @@ class Audit:
     def failures(self) -> tuple[Finding, ...]:
         """The checks that failed."""
         return tuple(each for each in self.findings if not each.ok)
+
+    @property
+    def is_draft(self) -> bool:
+        """Whether this machine's own development setup is the only reason that it fails."""
+        return bool(self.advice) and len(self.failures) == 1
 
     @property
     def policy_name(self) -> str:
@@ -114,16 +125,22 @@ class Audit:
         exceptions = f", {count_of(waived, 'exception')}" if waived else ""
         return f"The audit passed{under}: {checks}{exceptions}."
 
+    def _result_lines(self) -> Iterator[str]:
+        """Yields each table with proven facts and each final result, with its origin, followed by its facts."""
+        for outcome in outcomes(self.trace):
+            about = f"{fenced(outcome.table.name)}: {outcome.origin} {outcome.caveat}".rstrip()
+            yield printable(f"• {'result':<9}  {about}")
+            yield from _items([fact.sentence for fact in outcome.facts], "fact")
+
     def lines(self) -> Iterator[str]:
-        """Yields each finding, followed by its steps. One that passed leaves out those that are quoted above it."""
+        """Yields the results, then each finding with its steps. One that passed leaves out steps quoted above it."""
+        yield from self._result_lines()
         shown = set[str]()
         for finding in self.findings:
             yield str(finding)
             steps = [step for step in finding.steps if not finding.ok or step not in shown]
             shown.update(steps[:_MOST_STEPS])
-            yield from (printable(f"{_INDENT}- {_shortened(step)}") for step in steps[:_MOST_STEPS])
-            if len(steps) > _MOST_STEPS:
-                yield f"{_INDENT}- … ({count_of(len(steps) - _MOST_STEPS, 'more step')} in the JSON output)"
+            yield from _items(steps, "step")
 
     def __str__(self) -> str:
         return "\n".join([*self.lines(), "", printable(self.summary)])
@@ -136,6 +153,15 @@ class Audit:
             "ok": self.ok,
             "policy": self.policy_name,
             "findings": [vars(each) | {"steps": [*each.steps]} for each in self.findings],
+            "results": [
+                {
+                    "table": outcome.table.id,
+                    "origin": outcome.origin,
+                    "caveat": outcome.caveat,
+                    "facts": [fact.sentence for fact in outcome.facts],
+                }
+                for outcome in outcomes(self.trace)
+            ],
             "receipts": [
                 {
                     "file": each.name,
@@ -149,6 +175,12 @@ class Audit:
                 for each in self.trace.tables
             ],
         }
+
+
+def _items(sentences: Sequence[str], noun: str) -> Iterator[str]:
+    yield from (printable(f"{_INDENT}- {_shortened(sentence)}") for sentence in sentences[:_MOST_STEPS])
+    if len(sentences) > _MOST_STEPS:
+        yield f"{_INDENT}- … ({count_of(len(sentences) - _MOST_STEPS, f'more {noun}')} in the JSON output)"
 
 
 def _shortened(step: str) -> str:

@@ -16,7 +16,9 @@ from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetEntry
+from zkp_nb.srs import known_key
 from zkp_nb.verification.auditing.claims import check_claim
+from zkp_nb.verification.auditing.conclusions import setup_advice
 from zkp_nb.verification.auditing.endorsements import Endorsement, Endorsements, time_text, witnessed
 from zkp_nb.verification.auditing.findings import Audit, Finding, Rule
 from zkp_nb.verification.auditing.flow.graph import FlowGraph
@@ -94,6 +96,9 @@ class _Auditor:
         self._pinned = {*policy.trust.sources, *(rule.id for rule in policy.named.values() if rule.id)}
         self._approved: set[str] = set()
         """The tables that are the result of a query in the policy."""
+        self._advice = ""
+        self._fixed: set[str] = set()
+        """The tables and models that the policy gives by id, or dates."""
         self._endorsements = Endorsements(policy)
         self._of_receipt = {
             name: self._endorsements.of(file, file.inclusion.index) for name, file in self._files.items()
@@ -130,7 +135,11 @@ class _Auditor:
             required += matched
         findings += self._models(required)
         findings += [*self._independence(required), *self._precision(required), *on_claims]
-        return Audit(tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table)
+        advice = "" if self._policy.allow.untrusted_setup else self._advice
+        endorsements = self._of_receipt, self._of_table
+        return Audit(
+            tuple(findings), self._trace, self._policy, *endorsements, frozenset(self._fixed), advice
+        )
 
     def _splits(self) -> Iterator[Finding]:
         if self._policy.splits or self._graph.has_plans:
@@ -223,10 +232,10 @@ class _Auditor:
         if any(each.id in named.contributions for each in trust.contributions):
             return True, "The setup includes a contribution that the policy trusts."
         if trust.origin == "dev":
-            return False, (
-                "This is a development setup: its maker could forge every proof. "
-                "Ask for receipts made after `zkp setup public`, or after a ceremony with you."
-            )
+            advice = "Ask for receipts made after `zkp setup public`, or after a ceremony with you."
+            if known_key(setup):  # It is this machine's, so the reader is the author.
+                advice = self._advice = setup_advice(self._trace)
+            return False, f"This is a development setup: its maker could forge every proof. {advice}"
         if (named.setups or named.contributions) and not (trust.origin == "ptau" and PUBLIC in named.setups):
             return False, "The policy trusts neither this setup nor any contribution to it."
         return trust.origin in TRUSTED, str(trust)
@@ -418,8 +427,8 @@ class _Auditor:
 
     def _models(self, required: Sequence[ProvenanceEdge]) -> Iterator[Finding]:
         policy, trace = self._policy, self._trace
-        used, named, fixed = used_models(trace), list[str](), {*policy.trust.sources}
-        fixed.update(rule.id for rule in policy.named.values() if rule.id)
+        used, named, fixed = used_models(trace), list[str](), self._fixed
+        fixed.update(self._pinned)
         for name, rule in policy.models.items():
             try:
                 model, sources = self._called(name), [self._called(table).id for table in rule.trained_on]

@@ -10,6 +10,7 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan.shuffles import shuffles_of
+from zkp_nb.verification.auditing.conclusions import seeds
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph, Follow
 from zkp_nb.verification.auditing.flow.model import Aspect, Node
@@ -20,10 +21,7 @@ from zkp_nb.verification.provenance import Table
 
 def seed_notes(graph: FlowGraph, policy: AuditPolicy) -> Iterator[Finding]:
     """A note on the seeds that the sender chose."""
-    statements = (edge.statement for edge in graph.trace.order.changes)
-    plans = (statement.plan for statement in statements if isinstance(statement, PlanStatement))
-    seeds = {shuffle.seed for plan in plans for shuffle in shuffles_of(plan)}
-    if chosen := sorted(seeds.difference(rule.seed for rule in policy.splits)):
+    if chosen := sorted(seeds(graph.trace).difference(rule.seed for rule in policy.splits)):
         yield Finding(
             "split",
             True,

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from itertools import groupby
 from typing import Any, Final, Literal
 
+from zkp_nb.circuits.models.roles import models_in, only_models
 from zkp_nb.circuits.naming import fenced, spelled
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.circuits.wording import count_of, listed, names_of, quoted
@@ -17,6 +19,11 @@ from zkp_nb.verification.disclosure.properties import Properties
 
 FEW_ROWS: Final = 10
 """Below this number of rows, a table gets a warning."""
+
+_PARAMETER: Final = re.compile(
+    r"(step\d+ )?(coef|intercept|mean|scale|center|data_min|data_range|components|categories|statistics)_\d+"
+)
+"""The columns of a fitted estimator, by which its commitment is recognized before any step uses it."""
 
 Basis = Literal["claim", "literal", "label", "aggregate", "setting", ""]
 """Why a constant may be public; empty where that is not known, as for the reader of a receipt."""
@@ -58,6 +65,7 @@ class DisclosedTable:
         columns: name and type of each.
         intermediate: it was made for the proof alone.
         partitions: the row count of each; empty if it is one table.
+        model: "linear" or "trees" if the steps use it only as such a model, or train it; otherwise "".
     """
 
     name: str
@@ -65,6 +73,13 @@ class DisclosedTable:
     columns: tuple[tuple[str, str], ...]
     intermediate: bool
     partitions: tuple[int, ...] = ()
+    model: str = ""
+
+    @property
+    def holds_parameters(self) -> bool:
+        """Whether it is a model, what a transformer learned, or the hidden constants of a step."""
+        is_learned = all(_PARAMETER.fullmatch(name) for name, _ in self.columns)
+        return bool(self.model) or (self.rows == 1 and (is_learned or ": constants" in self.name))
 
     def __str__(self) -> str:
         columns = ", ".join(f"{quoted(name)} ({type_})" for name, type_ in self.columns)
@@ -144,9 +159,11 @@ class Disclosure:
             for use in constants_of(part)
             for key in [constant_key(part.kind, use.columns, use.value)]
         }
+        models = only_models((part.inputs, models_in(part, records)) for part in parts if part.outputs)
+        models |= {part.outputs[0]: "linear" for part in parts if part.kind == "trained"}
         return cls(
             tables=tuple(
-                _table(names[each], record)
+                _table(names[each], record, models.get(each, ""))
                 for each, record in without_witness_tables(entries, records).items()
             ),
             steps=(*(part.kind for part in parts), *("asserted" for _ in asserted)),
@@ -163,12 +180,12 @@ class Disclosure:
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """One sentence for each table with very few rows."""
+        """One sentence for each table of data with very few rows."""
         return tuple(
             f"{fenced(each.name)} has only {count_of(each.rows, 'row')}: its row count, and any result about it, "
             "can identify individuals."
             for each in self.tables
-            if each.rows < FEW_ROWS and not each.intermediate
+            if each.rows < FEW_ROWS and not each.intermediate and not each.holds_parameters
         )
 
     def rows(self) -> list[tuple[str, str]]:
@@ -205,7 +222,7 @@ class Disclosure:
             yield f"{where}: {', '.join(values)}" + (f" ({_BASES[basis]})" if basis else "")
 
 
-def _table(name: str, record: DatasetRecord) -> DisclosedTable:
+def _table(name: str, record: DatasetRecord, model: str) -> DisclosedTable:
     columns = tuple(
         (each.name, ColumnType.from_json(each.type).describe() + (", nullable" if each.nullable else ""))
         for each in record.columns
@@ -216,6 +233,7 @@ def _table(name: str, record: DatasetRecord) -> DisclosedTable:
         columns,
         record.made_for_a_proof,
         tuple(each.n_rows for each in record.partitions),
+        model,
     )
 
 

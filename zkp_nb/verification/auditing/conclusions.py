@@ -1,0 +1,249 @@
+"""What a reader asks of an audit: what is proven, from which data, what is not, and who could have cheated.
+
+These are summaries of the trace and of the findings. No verdict depends on them.
+"""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from zkp_nb.circuits.freedom import Cause
+from zkp_nb.circuits.models.roles import NOUNS
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, quoted
+from zkp_nb.errors import ZkpError
+from zkp_nb.srs import MAX_ROWS, grids_for, most_rows
+from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.provenance import Table, Trace
+from zkp_nb.verification.trust import Trust, trust_in
+
+if TYPE_CHECKING:
+    from zkp_nb.verification.auditing.findings import Audit
+
+_NAMED: Final = 5
+"""The maximum number of names in one sentence."""
+
+_BYTES_PER_POWER: Final = 192
+"""A power of tau in both groups, as a `.ptau` file stores them."""
+
+
+class Outcome(NamedTuple):
+    """A table with proven facts, or a final result.
+
+    Attributes:
+        origin: a sentence on the data and the models that it came from.
+        caveat: a sentence on how its link to that data falls short of an exact proof; "" if it does not.
+    """
+
+    table: Table
+    facts: tuple[ProvenanceEdge, ...]
+    origin: str
+    caveat: str
+
+
+class Risk(NamedTuple):
+    """A way to cheat that proofs alone do not exclude, and whether it is still possible."""
+
+    topic: str
+    is_open: bool
+    sentence: str
+
+
+def outcomes(trace: Trace) -> list[Outcome]:
+    """The tables with proven facts, latest first, then the other results that a proven step made."""
+    final, found = {table.id for table in trace.results if table.grade != "asserted"}, []
+    for table in reversed(trace.tables):
+        facts = tuple(fact for fact in table.facts if fact.proven and not fact.outputs)
+        if facts or table.id in final:
+            found.append(Outcome(table, facts, *_origin(trace, table)))
+    return sorted(found, key=lambda outcome: not outcome.facts)
+
+
+def _origin(trace: Trace, table: Table) -> tuple[str, str]:
+    size = f"A {NOUNS[table.model]}" if table.model else count_of(table.rows, "row")
+    if not table.steps:
+        return f"{size}, as committed.", ""
+    answer = trace.came_from(table.id)
+    above = [other for other in answer.tables if other.id != table.id]
+    sources = [
+        f"{fenced(other.name)} ({count_of(other.rows, 'row')})"
+        for other in above
+        if not other.steps and not other.model
+    ]
+    models = [_model(trace, other) for other in above if other.model]
+    origin = size + (f", from {_some(sources)}" if sources else "")
+    origin += f", with {_some(models)}." if models else "."
+    steps = [step for other in answer.tables for step in other.steps]
+    if answer.exact:
+        return origin, ""
+    if not all(step.proven for step in steps):
+        return origin, "That origin is not proven."
+    if any(step.grows for step in steps):
+        return origin, "It has further rows of unknown origin."
+    if any(step.open_rows for step in steps):
+        also = "" if answer.ok else ", and some columns are not proven"
+        return origin, f"A step left the author a choice of rows or values{also}."
+    unlinked = [quoted(column.name) for column in table.record.columns if column.name not in answer.unbroken]
+    return origin, f"The origin of {_some(unlinked)} is not proven." if unlinked else "A fact is in doubt."
+
+
+def _model(trace: Trace, model: Table) -> str:
+    parents = [name_of(trace.names, parent) for parent in model.parents]
+    training = f" (proven to be trained on rows of {_some(parents)})" if _is_trained(model) else ""
+    return f"the {NOUNS[model.model]} {fenced(model.name)}{training}"
+
+
+def _is_trained(model: Table) -> bool:
+    return any(step.kind == "trained" and step.proven for step in model.steps)
+
+
+def gaps(trace: Trace) -> list[str]:
+    """What the receipts do not prove, the gravest first."""
+    found = []
+    if invalid := [fenced(receipt.name) for receipt in trace.receipts if not receipt.verdict.ok]:
+        found.append(f"Anything in {_some(invalid)}, which did not verify.")
+    edges = (*trace.order.changes, *trace.order.facts)
+    found += (f"{edge.sentence} {edge.doubt}".strip() for edge in edges if not edge.proven)
+    found += (edge.weakness for edge in edges if edge.proven and edge.weakness)
+    if untrained := [fenced(model.name) for model in trace.models if not _is_trained(model)]:
+        found.append(f"How {_some(untrained)} {_was(untrained)} trained, and on which rows.")
+    if assumed := {text for receipt in trace.receipts for text in receipt.verdict.assumptions}:
+        found.append(f"{count_of(len(assumed), 'assumption')} about column types; `zkp verify` lists them.")
+    if sources := [fenced(table.name) for table in trace.sources]:
+        found.append(f"Where {_some(sources)} came from, and whether the values are true.")
+    return [*dict.fromkeys(found)]
+
+
+def risks(audit: Audit) -> list[Risk]:
+    """Who could have cheated, and how. Those that are ruled out come last."""
+    if not any(receipt.file for receipt in audit.trace.receipts):
+        return []
+    found = (*_setups(audit), *_tables(audit), *_splits(audit), _signatures(audit))
+    return sorted(dict.fromkeys(found), key=lambda risk: not risk.is_open)
+
+
+def _trusts(trace: Trace) -> dict[str, Trust | None]:
+    """Who made each setup, by id; None where no receipt shows it."""
+    found: dict[str, Trust | None] = {}
+    for file in (receipt.file for receipt in trace.receipts if receipt.file):
+        for setup in file.setups:
+            if found.setdefault(setup, None) is None and file.verification_key:
+                with suppress(ZkpError):  # reported as a finding on the setup
+                    found[setup] = trust_in(base64.b64decode(file.verification_key))
+    return found
+
+
+def _setups(audit: Audit) -> Iterator[Risk]:
+    named = audit.policy.trust
+    for setup, trust in _trusts(audit.trace).items():
+        if trust and trust.origin == "ptau":
+            yield Risk(
+                "Setup", False, "It is public: forging a proof takes all who took part in its ceremony."
+            )
+            continue
+        contributions = trust.contributions if trust else ()
+        makers = [fenced(contribution.name) for contribution in contributions]
+        if trust and trust.origin == "dev":
+            sentence = "It is a development setup: its maker could forge every proof."
+        elif len(makers) > 1:
+            sentence = f"Its contributors, who call themselves {_some(makers)}, could forge proofs together."
+        else:
+            sentence = f"Whoever made it{f' ({makers[0]})' if makers else ''} could forge every proof."
+        # The list of known contributions is that of one machine, which may be the author's.
+        if setup in named.setups or any(it.id in named.contributions for it in contributions):
+            yield Risk(
+                "Setup", False, f"{sentence} The policy trusts {'one of them' if makers[1:] else 'it'}."
+            )
+        else:
+            yield Risk("Setup", True, sentence)
+
+
+def _tables(audit: Audit) -> Iterator[Risk]:
+    trace, policy = audit.trace, audit.policy
+    pinned = {*policy.trust.sources, *(rule.id for rule in policy.named.values() if rule.id)}
+    if chosen := [fenced(table.name) for table in trace.sources if table.id not in pinned]:
+        yield Risk(
+            "Data", True, f"The author could have made up or edited {_some(chosen)}: no policy pins the id."
+        )
+    elif trace.sources:
+        fixed = _some([fenced(table.name) for table in trace.sources])
+        yield Risk(
+            "Data", False, f"The policy pins {fixed}, so only whoever supplied the id could choose the data."
+        )
+    untrained = [model for model in trace.models if not _is_trained(model)]
+    if chosen := [fenced(model.name) for model in untrained if model.id not in audit.fixed]:
+        sentence = f"The author could have fitted {_some(chosen)} to the test labels: no policy pins the id."
+        yield Risk("Model", True, sentence)
+    elif untrained:
+        fixed = _some([fenced(model.name) for model in untrained])
+        yield Risk(
+            "Model", False, f"The policy fixes {fixed}. That helps only if the test labels came later."
+        )
+
+
+def _splits(audit: Audit) -> Iterator[Risk]:
+    trace = audit.trace
+    steps = [step for step in trace.order.changes if step.proven]
+    picked = [
+        name_of(trace.names, table)
+        for step in steps
+        if any(freedom.cause in (Cause.SPLIT, Cause.ROWS) for freedom in step.freedoms)
+        for table in step.outputs
+    ]
+    if picked:
+        yield Risk("Rows", True, f"The author could have picked the rows of {_some(picked)}.")
+    used = seeds(trace)
+    if chosen := sorted(used.difference(rule.seed for rule in audit.policy.splits)):
+        which = f"{'seed' if len(chosen) == 1 else 'seeds'} {_some([*map(str, chosen)])}"
+        yield Risk(
+            "Seed", True, f"The author chose the {which}, and could have tried others for a better result."
+        )
+    elif used:
+        yield Risk("Seed", False, "The policy gives the seed of each shuffle.")
+
+
+def seeds(trace: Trace) -> set[int]:
+    """The seeds of all shuffles."""
+    if not any(step.statement and step.statement.is_plan for step in trace.order.changes):
+        return set()
+    # Imported on first use: building the classes of plans takes time.
+    from zkp_nb.circuits.plans.statement import PlanStatement
+    from zkp_nb.formats.plan.shuffles import shuffles_of
+
+    statements = (edge.statement for edge in trace.order.changes)
+    plans = (statement.plan for statement in statements if isinstance(statement, PlanStatement))
+    return {shuffle.seed for plan in plans for shuffle in shuffles_of(plan)}
+
+
+def _signatures(audit: Audit) -> Risk:
+    signatures = [[it for it in found if it.kind == "signature"] for found in audit.endorsements.values()]
+    trusted = [[it for it in found if it.trusted] for found in signatures]
+    if all(trusted):
+        signers = [*dict.fromkeys(fenced(it.name) for found in trusted for it in found)]
+        return Risk("Sender", False, f"The receipts are signed by {_some(signers)}, whom the policy trusts.")
+    if not any(signatures):
+        return Risk("Sender", True, "Anyone could have made these receipts: none is signed.")
+    which = "some are not signed with" if any(trusted) else "none is signed with"
+    return Risk("Sender", True, f"Anyone could have made these receipts: {which} a key that a policy trusts.")
+
+
+def setup_advice(trace: Trace) -> str:
+    """How an author replaces a development setup, with the smallest download that holds the tables."""
+    rows = max(part.n_rows for record in trace.records.values() for part in record.partitions or [record])
+    lanes, depths = grids_for(min(max(rows, 1), MAX_ROWS))
+    megabytes = lanes * max(depths) * _BYTES_PER_POWER / 1e6
+    return (
+        f"To convince others, run `zkp setup public --rows {most_rows(lanes, depths)}` "
+        f"(a download of {megabytes:,.0f} MB), then restart and run your notebook or script again."
+    )
+
+
+def _some(names: list[str]) -> str:
+    return listed(first_few(names, _NAMED))
+
+
+def _was(names: list[str]) -> str:
+    return "was" if len(names) == 1 else "were"
