@@ -34,7 +34,9 @@ class Followed:
         self.tables = {key: committed(each, key) for key, each in frames.items()}
         sources = {key: _source(key, self.tables[key].table, Layout.of(each)) for key, each in frames.items()}
         anchors = [Anchor(key, Moment(2, 0), each) for key, each in sources.items()]
-        session = Code([IMPORTS, code], Moment(3, 0), variables, anchors)
+        session = Code(
+            [IMPORTS, code], Moment(3, 0), variables, anchors, result_rows=len(as_frame(self.real))
+        )
         self.readings = translate(session, name, list(as_frame(self.real).columns), self._added)
 
     def _added(self, frame, name):

@@ -248,6 +248,15 @@ out = pd.DataFrame(OneHotEncoder().fit_transform(src[['ward']]).toarray(), colum
         "out = pd.get_dummies(src[['name', 'age']].head(4), columns=['name'])",
         "out = pd.get_dummies(src[['age']], columns=['age'])",
         POLARS + "out = pol.to_dummies('dx')",
+        "out = pd.crosstab(src.ward, src.dx)",
+        "out = pd.crosstab(src.ward, src.dx, margins=True, normalize='index')",
+        "out = src.pivot_table(index='ward', columns='dx', values='income', aggfunc='sum')",
+        POLARS + "out = pol.pivot('dx', index='ward', values='income', aggregate_function='sum')",
+        "out = src.set_index('name')[['income', 'age']].head(3).T",
+        POLARS + "out = pol.select('name', 'income').head(3).transpose(column_names='name')",
+        "out = src.set_index('day').income.resample('7D').ffill()",
+        "out = src.set_index('day').income.asfreq('10D')",
+        "out = src.resample('2MS', on='day').income.count()",
     ],
 )
 def test_flags_of_private_values_need_no_further_source(patients, code):

@@ -175,6 +175,7 @@ class Context:
         objectives: see `Result`.
         name_of: the variable that holds a real object, or "".
         assigned: the real values of the variables into which the current statement unpacks.
+        result_rows: of the frame that is being explained, for code that makes up rows; 0 if they are not known.
     """
 
     def __init__(
@@ -196,6 +197,7 @@ class Context:
         self.objectives: dict[str, Objective | str] = {}
         self.name_of: Callable[[object], str] = lambda _: ""
         self.assigned: list[Any] = []
+        self.result_rows = 0
         self._numbers = count(1)
 
     def fresh(self, stem: str) -> str:

@@ -65,6 +65,7 @@ class FromCode:
     Attributes:
         expression: gives the value after the code.
         labels: the columns of its frame.
+        rows: how many a frame of pandas has.
         parents: the dataset that each variable held.
         captured: the datasets that the last cell read from files, by the code of the call.
         files: datasets, with a variable of each, that the code may have read from a file unseen.
@@ -78,6 +79,7 @@ class FromCode:
     parents: Mapping[VariableAt, str]
     captured: Sequence[tuple[str, Layout, str]] = field(default=(), repr=False)
     files: Mapping[str, VariableAt] = field(default_factory=dict)
+    rows: int = 0
 
     def readings(self, inputs: Inputs) -> list[Reading]:
         """See `Derivation`."""
@@ -104,6 +106,7 @@ class FromCode:
             captured.setdefault(site, []).append(committed(each, layout))
         until = Moment(*self.until)
         code = Code(with_tables(self.cells), until, self.variables, anchors, captured, None, inputs.published)
+        code = replace(code, result_rows=self.rows)
         # A followed script writes values from run time into its cells, where they look like literals.
         run_time = any(RUN_TIME in cell for cell in self.cells)
         files = [committed(each, _layouts[at]) for each, at in self.files.items() if at in _layouts]
@@ -129,7 +132,8 @@ def from_code(
     if current_shell() is None:
         return None
     labels = [*getattr(as_frame(frame), "columns", ())] if not is_of(frame, "pyarrow", "Table") else []
-    return FromCode(expression, (at.cell, at.line), cells(), dict(variables()), labels, parents)
+    rows = len(as_frame(frame)) if is_of(frame, "pandas", "DataFrame", "Series") else 0
+    return FromCode(expression, (at.cell, at.line), cells(), dict(variables()), labels, parents, rows=rows)
 
 
 def _source(name: str, table: Table, layout: Layout) -> Source:

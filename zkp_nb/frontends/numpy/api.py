@@ -235,6 +235,7 @@ _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "count_nonzero": lambda value, axis=None: _reduction("sum", value != 0, axis),
     "isin": lambda value, values: as_array(value.isin(values)),
     "sort": lambda value: as_array(value.sort_values()),
+    "argsort": _method("argsort"),
     "diff": _diff,
     "ravel": lambda value: as_array(value).ravel(),
     "reshape": lambda value, shape: as_array(value).reshape(shape),

@@ -3,6 +3,24 @@
 The classes are in `frame`, `series` and `scalars`. Each module that is imported here adds its methods to them.
 """
 
-from zkp_nb.frontends.pandas import builtin_calls, containers, groupby, loops, ordering, querying, reshaping
+from zkp_nb.frontends.pandas import (
+    builtin_calls,
+    containers,
+    groupby,
+    loops,
+    ordering,
+    querying,
+    resampling,
+    reshaping,
+)
 
-__all__ = ["builtin_calls", "containers", "groupby", "loops", "ordering", "querying", "reshaping"]
+__all__ = [
+    "builtin_calls",
+    "containers",
+    "groupby",
+    "loops",
+    "ordering",
+    "querying",
+    "resampling",
+    "reshaping",
+]

@@ -18,7 +18,7 @@ from pandas import (
     Period,
     Timedelta,
     Timestamp,
-    date_range,
+    bdate_range,
 )
 
 from zkp_nb.frontends.numpy.arrays import as_array
@@ -27,10 +27,11 @@ from zkp_nb.frontends.pandas import conversions, times
 from zkp_nb.frontends.pandas import frame as frames
 from zkp_nb.frontends.pandas.construction import Constructor, data_frame, from_dict, series
 from zkp_nb.frontends.pandas.construction import stand_in as stand_in
-from zkp_nb.frontends.pandas.groupby import Grouper
+from zkp_nb.frontends.pandas.frequencies import Grouper
 from zkp_nb.frontends.pandas.index import Index as _Index
 from zkp_nb.frontends.pandas.merging import concat, merge, table_of
 from zkp_nb.frontends.pandas.nearest import merge_asof
+from zkp_nb.frontends.pandas.resampling import date_range
 from zkp_nb.frontends.pandas.reshaping import crosstab, get_dummies, melt, pivot, pivot_table
 from zkp_nb.frontends.pandas.values import Values
 from zkp_nb.frontends.symbolic import Symbolic
@@ -55,6 +56,7 @@ __all__ = [
     "Timedelta",
     "Timestamp",
     "api",
+    "bdate_range",
     "concat",
     "crosstab",
     "cut",

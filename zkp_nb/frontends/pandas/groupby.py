@@ -6,7 +6,7 @@ A transform uses them as they are; an aggregation turns them into measures of th
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Final
@@ -17,13 +17,13 @@ from pandas.api.typing import DataFrameGroupBy
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Unsupported, call
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import times
 from zkp_nb.frontends.pandas.accessors import categories_of
 from zkp_nb.frontends.pandas.cellwise import attempted
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.frequencies import Grouper, Intervals
 from zkp_nb.frontends.pandas.indexing import condition
-from zkp_nb.frontends.pandas.merging import concat, listed_rows, stacked
+from zkp_nb.frontends.pandas.merging import concat, counter, listed_rows, stacked
 from zkp_nb.frontends.pandas.reductions import REDUCTIONS, UNPROVEN, reduced
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.sequences import SEQUENTIAL
@@ -32,20 +32,11 @@ from zkp_nb.frontends.pandas.summaries import aggregated, description, name_of
 from zkp_nb.frontends.pandas.table import Level, Scope, Table, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.frontends.relations import deferred
-from zkp_nb.frontends.relations.rows import Rows, ascending, shared
+from zkp_nb.frontends.relations.rows import Rows, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, ignore
 
 _TRANSFORMS: Final = (*SEQUENTIAL, "fillna", "cumprod")
 _RANKS: Final = ("row_number", "rank", "dense_rank", "lag")
-
-
-@dataclass(frozen=True)
-class Grouper:
-    """`pd.Grouper`."""
-
-    key: Any = None
-    freq: Any = None
-    level: Any = None
 
 
 class _DiffersInGroup(Exception):
@@ -121,39 +112,27 @@ class GroupBy(Symbolic):
         )
         return found if self.is_data is None else found.kept(self.is_data)
 
-    def padded(self, freq: Any = None) -> GroupBy:
-        """With a group for every category of its one key, or every interval, in case that some have no rows."""
-        (name, key), whole = self.by[0], self.whole
-        if (
-            len(self.by) > 1
-            or (freq is None and key.categories is None)
-            or CONTEXT.get().guess("no empty group")
-        ):
+    def padded(self, every_key: Callable[[], Table]) -> GroupBy:
+        """With a group for each row of a table of keys, in case that some have no data."""
+        if CONTEXT.get().guess("no empty group"):
             return self
-        if freq is None:
-            labels = listed_rows(whole, labels_index(c.categories(key)))
-        else:  # a plan cannot make up rows, so there must be no more intervals than rows
-            first, last = (reduced(each, whole.over(), key) for each in ("min", "max"))
-            rows = Rows(whole.rows.members.lineage[-1], ascending(whole.rows.key))
-            labels = Series(
-                rows, None, None, times.following(first, Col(rows.position(), "int", False), freq)
-            )
-            labels = labels.kept(a.compare("<=", labels.col, last))
+        whole, labels = self.whole, every_key()
         own = [*(each.col for each in whole.levels), *whole.cols]
         parts = [
-            (whole.rows, [key, constant(True), *own]),
-            (labels.rows, [labels.col, constant(False), *[constant(None)] * len(own)]),
+            (whole.rows, [*(key.col for key in self.by), constant(True), *own]),
+            (labels.rows, [*labels.cols, constant(False), *[constant(None)] * len(own)]),
         ]
-        rows, (every, is_data, *cols) = stacked(parts, [name, "is_data", *(it for it, _ in whole.for_plan())])
+        names = [*(key.name for key in self.by), "is_data", *(name for name, _ in whole.for_plan())]
+        rows, cols = stacked(parts, names)
+        by = [Level(name, key.moved(new.expr)) for (name, key), new in zip(self.by, cols, strict=False)]
+        is_data, *cols = cols[len(by) :]
         moved = {old.expr: old.moved(new.expr) for old, new in zip(own, cols, strict=True)}
         levels = [Level(each.name, moved[each.col.expr]) for each in whole.levels]
         whole, table = (
             it.but(rows=rows, levels=levels, cols=[moved[col.expr] for col in it.cols])
             for it in (whole, self.table)
         )
-        return replace(
-            self, whole=whole, table=table, by=[Level(name, key.moved(every.expr))], is_data=is_data
-        )
+        return replace(self, whole=whole, table=table, by=by, is_data=is_data)
 
     def _counts(self, keys: list[Level]) -> Col:
         return c.logic("and", (c.not_null(each.col) for each in keys if self.drops_nulls))
@@ -346,14 +325,6 @@ class GroupBy(Symbolic):
         found = found.called("proportion" if normalize else "count")
         return found if self.as_index else found.reset_index()
 
-    def resample(self, rule: Any, on: Any = None) -> GroupBy:
-        table = (
-            self.table.drop(columns=listed(on), errors="ignore")
-            if isinstance(self.table, DataFrame)
-            else self.table
-        )
-        return replace(self, table=table, by=[*self.by, _key(self.whole, Grouper(on, rule))])
-
     # -- one result for each row ----------------------------------------------------------------------
 
     def transform(self, func: Any, *args: Any, **options: Any) -> Any:
@@ -421,10 +392,30 @@ def _labelled(functions: Any) -> list[tuple[Any, Any]]:
     ]
 
 
+def grouper_key(table: Table, grouper: Grouper) -> Level:
+    """The column or level that a grouper names."""
+    return (
+        table.levels[table.level_at(grouper.level or 0)] if grouper.key is None else table.named(grouper.key)
+    )
+
+
+def intervals_of(table: Table, grouper: Grouper) -> Intervals:
+    """What a grouper with a frequency cuts the times of a table into."""
+    col = grouper_key(table, grouper).col
+    return Intervals(grouper, col, lambda function: reduced(function, table.over(), col))
+
+
+def every_interval(table: Table, grouper: Grouper, *, closed_end: bool = False) -> Series:
+    """A row for each interval from the first to the last, with its label or its closed end."""
+    numbers = counter(table.rows)
+    edge, is_inside = intervals_of(table, grouper).following(numbers.col, closed_end=closed_end)
+    return numbers.holding(edge).kept(is_inside)
+
+
 def _key(table: Table, key: Any) -> Level:
     if isinstance(key, Grouper):
-        name, col = table.levels[table.level_at(key.level or 0)] if key.key is None else table.named(key.key)
-        return Level(name, col if key.freq is None else times.bucket(col, key.freq))
+        name, col = grouper_key(table, key)
+        return Level(name, col if key.freq is None else intervals_of(table, key).labels())
     if isinstance(key, Mapping) or (callable(key) and not isinstance(key, Symbolic)):
         return Level(table.levels[0].name, table.index.map(key).col)
     return table.named(key)
@@ -459,13 +450,11 @@ def groupby(
         table = self.picked(self.ruler().loc[:, left])
         table.__dict__["unselected"] = table.cols
     found = GroupBy(self.but(), table, keys, as_index, sort, dropna, group_keys)
-    freq = given[0].freq if isinstance(given[0], Grouper) else None
-    return found if observed and freq is None else found.padded(freq)
-
-
-@method(Table)
-def resample(self: Table, rule: Any, on: Any = None, level: Any = None) -> GroupBy:
-    return groupby(self, Grouper(on, rule, level))
+    if len(keys) == 1 and isinstance(given[0], Grouper) and given[0].freq is not None:
+        return found.padded(lambda: every_interval(self, given[0]))
+    if len(keys) == 1 and not observed and keys[0].col.categories is not None:
+        return found.padded(lambda: listed_rows(self, labels_index(c.categories(keys[0].col))))
+    return found
 
 
 @method(Table)

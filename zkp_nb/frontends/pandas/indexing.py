@@ -11,7 +11,7 @@ import pandas as pd
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import merging
+from zkp_nb.frontends.pandas import merging, nearest
 from zkp_nb.frontends.pandas.cellwise import resolved
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -22,7 +22,7 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import Values, labels_index, method
 from zkp_nb.frontends.relations.drawing import Draw
-from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
 
 
 def _is_mask(key: Any) -> bool:
@@ -176,7 +176,9 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
             and isinstance(key, Index)
         ):
             return self.with_rows(key.rows)
-        return _taken(self.renumbered(by_place), key)
+        if by_place and key.rows.is_within(self.rows) and key.col.expr == self.places().expr:
+            return self.with_rows(key.rows)
+        return _taken(self, key, by_place)
     rows, cols, first = self.__dict__.get("first_row", (None,) * 3)
     if rows is self.rows and cols is self.cols and isinstance(key, int) and key == 0:
         return _row(self, first, 0)
@@ -215,12 +217,17 @@ def _names_several(self: Table, keys: tuple[Any, ...]) -> bool:
     return col.exact and len(col.values() or ()) in range(1, self.rows.count or 0)
 
 
-def _taken(self: Table, labels: Series) -> Any:
-    """One row for each label, null where there is none."""
+def _taken(self: Table, labels: Table, by_place: bool = False) -> Any:
+    """One row for each label or position, null where there is none."""
+    own = [self.places().expr] if by_place else [level.col.expr for level in self.levels]
+
+    def taken(col: Col) -> Col:
+        return col.moved(self.rows.lookup(col.expr, own, [it.expr for it in labels.cols]), nullable=True)
+
     levels = [Level(name, col) for name, col in zip(labels.columns, labels.cols, strict=True)]
-    own, wanted = [it.col.expr for it in self.levels], [it.expr for it in labels.cols]
-    cols = [it.moved(self.rows.lookup(it.expr, own, wanted), nullable=True) for it in self.cols]
-    return self.but(rows=labels.rows, levels=levels, cols=cols)
+    if by_place:
+        levels = [Level(name, taken(col)) for name, col in self.levels]
+    return self.but(rows=labels.rows, levels=levels, cols=[*map(taken, self.cols)])
 
 
 class Indexer(Symbolic):
@@ -407,6 +414,9 @@ def reindex(
     columns: Any = None,
     axis: Any = 0,
     fill_value: Any = None,
+    method: str | None = None,
+    limit: int | None = None,
+    tolerance: Any = None,
 ) -> Any:
     if labels is not None:
         index, columns = (index, labels) if is_columns(axis) else (labels, columns)
@@ -417,12 +427,40 @@ def reindex(
     if index is None:
         return found
     if not isinstance(index, Series):
-        wanted, known = labels_index(index), self.levels[0].col.values()
-        name = wanted.name or self.levels[0].name
-        if len(self.levels) == 1 and self.levels[0].col.exact and known is not None and {*wanted} <= {*known}:
+        wanted = pd.Index(index) if isinstance(index, range | np.ndarray) else labels_index(index)
+        name, own = wanted.name or self.levels[0].name, self.levels[0].col
+        is_listed = len(self.levels) == 1 and own.exact and wanted.is_unique and wanted.dtype == object
+        if is_listed and {*wanted} <= {*(own.values() or ())}:
             return found.loc[list(wanted)]
         index = merging.listed_rows(self, wanted).called(name)
-    return _taken(found, index).fillna(fill_value)
+    if method and method in nearest.OPPOSITE and not CONTEXT.get().guess("the index ascends"):
+        method = nearest.OPPOSITE[method]
+    return reindexed(found, index, fill_value, method, limit, tolerance)
+
+
+def reindexed(
+    table: Table,
+    labels: Table,
+    fill_value: Any = None,
+    method: str | None = None,
+    limit: int | None = None,
+    tolerance: Any = None,
+) -> Any:
+    """One row for each label. The labels have a column for each level of the index."""
+    levels = [Level(name, col) for name, col in zip(labels.columns, labels.cols, strict=True)]
+    if method is not None:
+        labels = labels.but(
+            cols=[*labels.cols[:-1], nearest.neighbours(table, labels, method, limit, tolerance)]
+        )
+    *cols, is_found = _taken(table.but(cols=[*table.cols, constant(True)]), labels).cols
+    if fill_value is not None:
+        cols = [c.guarded(c.case, [(c.is_null(is_found), constant(fill_value))], col) for col in cols]
+    return table.but(rows=labels.rows, levels=levels, cols=cols)
+
+
+@method(Table)
+def reindex_like(self: Table, other: Table, **options: Any) -> Any:
+    return reindex(self, other.index, columns=other.columns if other.ndim == 2 else None, **options)
 
 
 @method(Table)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import Any, Final
 
 import pandas as pd
 
@@ -18,7 +18,13 @@ from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.frontends.symbolic import CONTEXT, Unknown
+
+_MAX_STACKED: Final = 24
+"""Constants that become one query each."""
+
+_LONG_RANGE: Final = 4096
+"""Rows that are tried for a range which is longer than the tables and than the result."""
 
 
 def table_of(value: Any) -> Table:
@@ -197,8 +203,27 @@ def stacked(parts: Sequence[tuple[Rows, Sequence[Col]]], names: Sequence[Any]) -
     ]
 
 
+def counter(rows: Rows, count: int | None = None) -> Series:
+    """The numbers from 0, in rows of their own.
+
+    Args:
+        rows: any that the code has read.
+        count: by default, enough for a range whose length only the data decide. It follows from public row counts.
+    """
+    context, table = CONTEXT.get(), combining.largest_table(rows)
+    if count is None:
+        count = max(table.count or 0, context.result_rows)
+        if count < _LONG_RANGE and not context.guess("no range is longer than the tables"):
+            count = _LONG_RANGE
+    numbers = combining.counted(table, count)
+    return Series(numbers, None, None, Col(numbers.position(), "int", False))
+
+
 def listed_rows(table: Table, labels: pd.Index[Any]) -> Series:
     """Constants as a column with rows of its own. A plan needs some table to make a row of."""
+    if len(labels) > _MAX_STACKED:
+        numbers = counter(table.rows, len(labels))
+        return numbers.holding(numbers.column_from(labels))
     rows, (col,) = stacked([(table.rows.group(()), [constant(each)]) for each in labels], ["label"])
     return Series(rows, None, None, col)
 

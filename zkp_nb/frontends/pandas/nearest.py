@@ -1,16 +1,32 @@
-"""`merge_asof`. The rows of both tables are put in one order, in which each left row has its partner before it."""
+"""`merge_asof`, and `reindex` with a `method`.
+
+The rows of both tables are put in one order, in which each left row has its partner before it.
+"""
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Final
+
+import pandas as pd
 
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.merging import frame_of, stacked, suffixed
-from zkp_nb.frontends.pandas.table import Level, listed, sort_keys
+from zkp_nb.frontends.pandas.table import Level, Table, listed, sort_keys
 from zkp_nb.frontends.relations.rows import Rows
+
+OPPOSITE: Final = {"ffill": "bfill", "pad": "bfill", "bfill": "ffill", "backfill": "ffill"}
+"""What each method means for an index that descends."""
+
+_BACKWARD: Final = {
+    "ffill": [True],
+    "pad": [True],
+    "bfill": [False],
+    "backfill": [False],
+    "nearest": [True, False],
+}
 
 
 def merge_asof(
@@ -82,3 +98,31 @@ def merge_asof(
     levels = [Level(each.name, col) for each, col in zip(left.levels, own, strict=False)]
     kept = Rows(rows.members, rows.order[1:]).filter(c.is_null(partner).expr)
     return DataFrame(kept, levels if left_index else None, [it for it, _ in named], [col for _, col in named])
+
+
+def neighbours(table: Table, labels: Table, method: str, limit: int | None, tolerance: Any) -> Col:
+    """For each label, the value of the last index level from which `reindex` fills its row; the others must match."""
+    groups = [f"key {number}" for number in range(len(labels.cols) - 1)]
+    wanted = DataFrame(labels.rows, None, [*groups, "label"], labels.cols)
+    known = DataFrame(table.rows, None, [*groups, "known"], [level.col for level in table.levels])
+    found, gaps, own = list[Col](), list[Col](), labels.cols[-1]
+    for backward in _BACKWARD[method]:
+        direction = "backward" if backward else "forward"
+        pairs = merge_asof(wanted, known, left_on="label", right_on="known", by=groups, direction=direction)
+        *keys, label, partner = pairs.cols
+        if limit is not None:
+            is_filled = c.case([(a.compare("!=", label, partner), constant(1))], constant(None))
+            order, partition = tuple(sort_keys([label], backward)), [col.expr for col in (*keys, partner)]
+            filled = pairs.rows.window("count", is_filled.expr, partition, order=order, frame=(None, 0))
+            partner = c.case(
+                [(a.compare("<=", Col(filled, "int"), constant(limit)), partner)], constant(None)
+            )
+        found.append(labels.column_from(pairs.series(None, partner).values))
+        gaps.append(a.subtract(own, found[-1]) if backward else a.subtract(found[-1], own))
+    if found[1:]:
+        is_before = c.logic("or", [c.is_null(found[1]), a.compare("<", *gaps)])
+        found, gaps = ([c.case([(is_before, before)], after)] for before, after in (found, gaps))
+    if tolerance is None:
+        return found[0]
+    tolerance = pd.Timedelta(tolerance) if isinstance(tolerance, str) else tolerance
+    return c.case([(a.compare("<=", gaps[0], constant(tolerance)), found[0])], constant(None))

@@ -71,6 +71,19 @@ def sort_index(
     return _sorted(self, keys, ascending, kind, na_position, key).renumbered(ignore_index)
 
 
+@method(Series)
+def argsort(self: Series, axis: Any = 0, kind: str | None = None, stable: bool | None = None) -> Any:
+    rows = self.rows.sort(sort_keys([self.col]), stable=bool(stable) or kind in ("stable", "mergesort"))
+    if self.by_position:
+        return self.as_type(Array, rows=rows, cols=[self.places()])
+    # The index stays in place, while the values stay in the rows that they number.
+    found = self.but(rows=rows, cols=[self.places()])
+    if self._counts():
+        return found.renumbered()
+    index = found.brought(self.index.as_type(Array))
+    return found.but(levels=[*map(Level, index.columns, index.cols)])
+
+
 @method(Table)
 def head(self: Table, n: Any = 5) -> Any:
     return sliced(self, slice(None, n))

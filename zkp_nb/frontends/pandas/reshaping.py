@@ -16,6 +16,7 @@ from zkp_nb.frontends.pandas import conversions
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.groupby import GroupBy, groupby
+from zkp_nb.frontends.pandas.indexing import condition
 from zkp_nb.frontends.pandas.merging import concat, stacked, table_of
 from zkp_nb.frontends.pandas.reductions import only, reduced
 from zkp_nb.frontends.pandas.scalars import Row, grid_of, of_cells
@@ -70,7 +71,7 @@ def _pivoted(
 ) -> Any:
     """One column for each column of the groups and each value of the keys. With `outer` the labels name both."""
     table = groups.inside()
-    others = [*table.columns, *(each.name for each in groups.by)]
+    others = [*(table.columns if outer else ()), *(each.name for each in groups.by)]
     values = [_occurring(each.col, others) for each in keys]
     combinations = list(product(*values))
     if len(keys) > 1:
@@ -281,16 +282,25 @@ def transpose(self: Table) -> Any:
     if grid := grid_of(self):
         return of_cells(self.columns, grid[0], list(zip(*grid[1], strict=True)))
     if len(self.levels) > 1:
-        raise Unsupported("The transpose of a frame with several index levels is not supported.")
-    name, col = self.levels[0]
-    labels = _occurring(col)
-    shown = [each for each in _shown() if each in labels]
-    labels = shown if len(shown) == len(labels) else labels
-    tests = [_is_label(col, labels, each) for each in labels]
+        keys = [label for label in CONTEXT.get().result_labels if isinstance(label, tuple)]
+        if not keys or len(keys[0]) != len(self.levels):
+            raise Unsupported("The labels of the new columns are not known.")
+        CONTEXT.get().computed = True
+        index: pd.Index[Any] = pd.MultiIndex.from_tuples(keys, names=[level.name for level in self.levels])
+        tests = [condition(self, key, False) for key in keys]
+    else:
+        name, col = self.levels[0]
+        labels = _occurring(col)
+        shown = [each for each in _shown() if each in labels]
+        labels = shown if len(shown) == len(labels) else labels
+        index, tests = pd.Index(labels, name=name), [_is_label(col, labels, each) for each in labels]
+        if labels == [*CONTEXT.get().result_labels] and CONTEXT.get().guess("the columns are as transposed"):
+            # Each row is one column, so its place finds it, and its label stays out of the plan.
+            tests = [a.compare("=", self.places(), constant(place)) for place in range(len(labels))]
     records = [
         [only(self.over(), c.case([(it, each)], constant(None))) for it in tests] for each in self.cols
     ]
-    return of_cells(self.columns, pd.Index(labels, name=name), records)
+    return of_cells(self.columns, index, records)
 
 
 Table.T = property(transpose)  # type: ignore[attr-defined]
@@ -305,13 +315,15 @@ def _dummies(col: Col, prefix: str, dummy_na: bool, drop_first: bool) -> list[tu
         return f"{prefix}{value}" if prefix else value
 
     values: list[Any]
-    if known is None:
+    if known is None and col.kind == "bool":
+        known = (False, True)
+    if not prefix and (known is None or col.kind in ("bins", "period")):
+        values = _occurring(col)
+    elif known is None or col.kind in ("bins", "period"):
         values = [
-            each.removeprefix(prefix)
-            for each in shown
-            if prefix and isinstance(each, str) and each.startswith(prefix)
+            each.removeprefix(prefix) for each in shown if isinstance(each, str) and each.startswith(prefix)
         ]
-        if not values or col.kind not in (*c.TEXT, "int", "float"):
+        if not values:
             raise Unsupported("The labels of the new columns are not known.")
         with suppress(ValueError):
             values = [
@@ -322,8 +334,9 @@ def _dummies(col: Col, prefix: str, dummy_na: bool, drop_first: bool) -> list[tu
         values = values if col.categories else sorted(values)
         found = [each for each in values if label(each) in shown]
         values = found if found and not col.exact and not col.categories else values[drop_first:]
+    numbered = [None] * drop_first + values
     flags = [
-        (label(each), c.definite(c.filled(a.compare("=", col, constant(each)), constant(False))))
+        (label(each), c.definite(c.filled(_is_label(col, numbered, each), constant(False))))
         for each in values
     ]
     return [*flags, *[(label(float("nan")), c.is_null(col))] * dummy_na]

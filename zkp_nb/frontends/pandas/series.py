@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, ClassVar, Self
 
+import pandas as pd
+
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -80,4 +82,12 @@ class Series(Table):
         if not self.lists_values():
             raise Unsupported("The code loops over values of the data.")
         CONTEXT.get().computed = True
-        return iter(self.col.values() or ())
+        values = [value for value in self.col.values() or () if self.col.nullable or not pd.isna(value)]
+        order = self.rows.order
+        if order and order[0].expr == self.col.expr:
+            nulls = [value for value in values if pd.isna(value)]
+            values = sorted((value for value in values if not pd.isna(value)), reverse=order[0].descending)
+            values = nulls + values if order[0].nulls_first else values + nulls
+        elif order and order == self.every_row.reverse().order:
+            values.reverse()
+        return iter(values)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any, Final, NamedTuple, Self
 
@@ -11,7 +12,7 @@ import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Expr, Opaque, Unsupported, all_of, call
 from zkp_nb.formats.plan.operators import SortKey
-from zkp_nb.frontends.pandas import arithmetic, times
+from zkp_nb.frontends.pandas import arithmetic, frequencies, times
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.reductions import Over
@@ -250,7 +251,10 @@ class Table(Values):
             return self.brought(value if isinstance(value, Table) else value.to_series()).col
         if isinstance(value, Symbolic | Col) or not pd.api.types.is_list_like(value):
             return c.constant(value)
-        if isinstance(value, range | np.ndarray | pd.RangeIndex) and len(value) > 1:
+        if isinstance(value, pd.DatetimeIndex) and value.freq is not None and len(value) > 1:
+            with suppress(Unsupported):
+                return frequencies.stepped(frequencies.time_of(value[0]), self.places(), value.freq)
+        if isinstance(value, range | np.ndarray | pd.Index) and len(value) > 1:
             steps = np.diff(value) if np.asarray(value).dtype.kind in "iuf" else np.arange(2)
             if steps.ndim == 1 and (steps == steps[0]).all():
                 moved = (

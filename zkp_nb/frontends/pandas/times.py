@@ -77,29 +77,26 @@ def _is_edge(edge: Callable[[str, Col], Col], unit: str, col: Col) -> Col:
 def floor(col: Col, freq: Any) -> Col:
     """The start of the interval of a fixed length that holds each time."""
     seconds = to_offset(freq).nanos / 1e9
-    if unit := {_DAY: "day", 3600: "hour", 60: "minute", 1: "second"}.get(int(seconds)):
+    if unit := {_DAY: "day", 3600.0: "hour", 60: "minute", 1: "second"}.get(seconds):
         return _start(unit, col)
     return _plus(col, _floor_mod(computed("epoch", "float", col), constant(seconds)), -1)
 
 
-def bucket(col: Col, freq: Any) -> Col:
-    """The label that `resample` gives each time."""
-    name = freq if isinstance(freq, str) else freq.freqstr
-    if weekly := re.fullmatch(r"1?W-(MON|TUE|WED|THU|FRI|SAT)", name):
+def bucket(col: Col, offset: Any) -> Col | None:
+    """The label that `resample` gives each time, if that does not depend on the other times."""
+    name = offset.freqstr
+    if weekly := re.fullmatch(r"W-(MON|TUE|WED|THU|FRI|SAT)", name):
         ahead = 6 - "MONTUEWEDTHUFRISAT".index(weekly[1]) // 3
         return _plus(_last_day("week", _plus(col, ahead)), -ahead)
-    if not (found := re.fullmatch(r"1?([MQYAW])([SE]?)(-DEC|-SUN|(?<=S)-JAN)?", name)):
-        return floor(col, freq)
-    return (_start if found[2] == "S" else _last_day)(_PERIODS[found[1]], col)
+    if found := re.fullmatch(r"([MQYW])(S|S-JAN|E|E-DEC|-SUN)", name):
+        return (_start if found[2][0] == "S" else _last_day)(_PERIODS[found[1]], col)
+    divides_days = isinstance(offset, pd.offsets.Tick) and _DAY * 10**9 % offset.nanos == 0 and not col.unit
+    return floor(col, offset) if name == "D" or divides_days else None
 
 
-def following(first: Col, count: Col, freq: Any) -> Col:
-    """The label of the interval that comes some intervals after the one with the label `first`."""
-    unit = _PERIODS.get(to_offset(freq).rule_code[0], "day")
-    if unit in _MONTHS:
-        months = a.multiply(count, constant(_MONTHS[unit]))
-        return bucket(computed("add_months", "time", _start("month", first), months), freq)
-    return _plus(first, count, 7 * _DAY if unit == "week" else to_offset(freq).nanos // 10**9)
+def whole_steps(duration: Col, step: Any) -> Col:
+    """How often a fixed length fits into each duration, rounded down."""
+    return _as_kind("int", _floor_div(duration, constant(step)))
 
 
 def to_period(col: Col, freq: str) -> Col:
@@ -255,7 +252,7 @@ PROPERTIES: Final[dict[str, Callable[[Col], Col]]] = {
     "is_leap_year": lambda col: a.compare("=", _part("day_of_year", _last_day("year", col)), constant(366)),
     "date": partial(_start, "day"),
     "start_time": partial(_as_kind, "time"),
-    "days": lambda col: _as_kind("int", _floor_div(col, constant(pd.Timedelta(days=1)))),
+    "days": lambda col: whole_steps(col, pd.Timedelta(days=1)),
     "seconds": lambda col: _as_kind("int", a.whole("floor", _floor_mod(col, constant(_DAY)))),
 }
 """Of the accessor `dt`."""

@@ -12,7 +12,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.polars import dtypes, grouping, joining, reshaping
-from zkp_nb.frontends.polars.expressions import condition, flattened, operand, selection
+from zkp_nb.frontends.polars.expressions import Expr, condition, flattened, operand, selection
 from zkp_nb.frontends.polars.functions import FUNCTIONS
 from zkp_nb.frontends.polars.series import Series
 from zkp_nb.frontends.polars.table import Table
@@ -31,6 +31,7 @@ class DataFrame(Table):
     join_where = joining.join_where
     unpivot = reshaping.unpivot
     pivot = reshaping.pivot
+    transpose = reshaping.transpose
     partition_by = reshaping.partition_by
     to_dummies = reshaping.to_dummies
     group_by = grouping.group_by
@@ -118,7 +119,8 @@ class DataFrame(Table):
 
     def names(self, *selectors: Any) -> list[str]:
         """The columns that some names and selectors pick; all for None."""
-        return self.columns if selectors == (None,) else [each.name for each in self.values(*selectors)]
+        is_all = len(selectors) == 1 and selectors[0] is None
+        return self.columns if is_all else [each.name for each in self.values(*selectors)]
 
     def select(self, *inputs: Any, **named: Any) -> Self:
         values = self.values(*inputs, **named)
@@ -213,7 +215,7 @@ class DataFrame(Table):
                 return self[rows].select(self.columns[columns])
             case tuple([slice() as rows, columns]):
                 return self[rows][columns]
-        if not all(isinstance(each, str) for each in key):
+        if not isinstance(key, Expr) and not all(isinstance(each, str) for each in key):
             raise Unsupported("Selecting rows by their numbers is not supported.")
         return self.select(key)
 

@@ -1,13 +1,17 @@
-"""`pivot`, `unpivot`, `to_dummies` and `partition_by`."""
+"""`pivot`, `unpivot`, `transpose`, `to_dummies` and `partition_by`."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.reductions import only
+from zkp_nb.frontends.pandas.scalars import of_cells
+from zkp_nb.frontends.pandas.table import MAX_LISTED
 from zkp_nb.frontends.polars.expressions import selection
 from zkp_nb.frontends.polars.joining import stacked
 from zkp_nb.frontends.symbolic import CONTEXT
@@ -31,6 +35,36 @@ def unpivot(
         (self.rows, [*(self.cols[it] for it in kept), c.constant(name), self.cols[name]]) for name in melted
     ]
     return self.made(*stacked([*kept, variable_name or "variable", value_name or "value"], parts))
+
+
+def transpose(
+    self: DataFrame, *, include_header: bool = False, header_name: str = "column", column_names: Any = None
+) -> DataFrame:
+    """One row for each column, and one column for each row."""
+    cols, shown = dict(self.cols), CONTEXT.get().result_labels
+    if isinstance(column_names, str):
+        known = _categories(cols.pop(column_names), None)
+        names = [name for name in shown if name in known] if self.rows.count is None else []
+        names = names or known
+    elif column_names is None:
+        numbers = (re.fullmatch(r"column_(\d+)", name) for name in shown)
+        count = self.rows.count or max((int(found[1]) + 1 for found in numbers if found), default=0)
+        names = [f"column_{number}" for number in range(count)]
+    else:
+        names = [*column_names]
+    if not names or len(names) > MAX_LISTED:
+        raise Unsupported("The rows that become columns are not known, or are too many.")
+    frame = self.made(self.rows, cols).as_pandas()
+    places = [c.computed("=", "bool", frame.places(), place) for place in range(len(names))]
+    cells, _ = c.harmonised(frame.cols)
+    records = [
+        [c.constant(name)] * include_header
+        + [only(frame.over(), c.case([(is_here, col)], c.constant(None))) for is_here in places]
+        for name, col in zip(cols, cells, strict=True)
+    ]
+    labels = [header_name] * include_header + names
+    found = of_cells(None, labels, records)
+    return self.made(found.rows, zip(labels, found.cols, strict=True))
 
 
 def _label(value: Any) -> str:

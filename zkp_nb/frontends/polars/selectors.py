@@ -37,7 +37,12 @@ def _set_operation(name: str) -> Callable[[Selector, Any], Any]:
 for _name in ("__or__", "__and__", "__sub__", "__xor__"):
     setattr(Selector, _name, _set_operation(_name))
 
-__all__: Final = [name for name in cs.__all__ if name not in ("Selector", "expand_selector", "is_selector")]
+__all__: Final = [name for name in cs.__all__ if name not in ("Selector", "is_selector")]
+
+
+def expand_selector(target: Any, selector: Selector) -> tuple[str, ...]:
+    """The names of the columns that it picks."""
+    return tuple(target.names(selector))
 
 
 def __getattr__(name: str) -> Callable[..., Selector]:

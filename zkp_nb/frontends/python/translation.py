@@ -40,7 +40,7 @@ class Code:
         variables: the real global variables.
         captured: the tables that the last cell read from files.
         any_file: a table to try for reads that nobody saw.
-        published: see `Context`.
+        published, result_rows: see `Context`.
     """
 
     cells: Sequence[str]
@@ -50,6 +50,7 @@ class Code:
     captured: Mapping[Site, Sequence[Source]] = field(default_factory=dict)
     any_file: Source | None = None
     published: Container[str] = ()
+    result_rows: int = 0
 
 
 @dataclass(frozen=True)
@@ -126,6 +127,7 @@ class _Run:
         guess = cache(lambda _: self.interpreter.guess())
         context = Context(labels, add, self._real_of, self._variable, guess, self._code.published)
         context.mask = self._mask or context.mask
+        context.result_rows = self._code.result_rows
         token = CONTEXT.set(context)
         try:
             context.name_of = self._name_of

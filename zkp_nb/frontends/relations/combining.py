@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, Expr, Opaque, Unsupported, walk
+from zkp_nb.formats.plan.expressions import TRUE, Column, Expr, Opaque, Unsupported, call, walk
 from zkp_nb.formats.plan.operators import Named, Plan, SortKey
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.deferred import Base, RowSet, stem_of
@@ -89,6 +89,32 @@ def union(names: Sequence[str], parts: Sequence[tuple[Rows, Sequence[Expr]]]) ->
     plan = op.Union(inputs=tuple(plans)) if len(plans) > 1 else plans[0]
     columns: list[Expr] = [Column(name=name) for name in unique]
     return Rows(RowSet(Base(plan, tuple(unique), tuple(columns[-2:]))), ascending(columns[-2:])), columns[:-2]
+
+
+def largest_table(rows: Rows) -> Rows:
+    """Of the tables that some rows come from."""
+    return max(map(Rows, deferred.scans_of(rows.members)), key=lambda table: table.count or 0)
+
+
+def counted(table: Rows, count: int) -> Rows:
+    """Rows whose key counts from 0. A plan cannot make up rows, so those of a table serve as digits."""
+    base = table.count or 0
+    if base < 2:
+        table, base = union([], [(table.group(()), [])] * 2)[0], 2
+    rows, digit = Rows(table.members), table.key[0]
+    number, size = digit, base
+    while size < count:
+        needed = min(base, -(-count // size))
+        digits = Rows(table.members).filter(call("<", digit, literal(needed)))
+        rows, (low,), (high,) = join(
+            "inner", rows, [("number", number)], digits, [("digit", digit)], lambda *_: TRUE
+        )
+        number, size = call("+", low, call("*", high, literal(size))), size * needed
+    name = CONTEXT.get().fresh("number")
+    plan, _ = deferred.build(rows.filter(call("<", number, literal(count))).members, [number])
+    key = (Column(name=name),)
+    numbers = op.Project(input=plan, columns=(Named(name=name, expr=number),))
+    return Rows(RowSet(Base(numbers, (name,), key, count)), ascending(key))
 
 
 def one_row(scalars: Sequence[Expr]) -> Rows:

@@ -143,6 +143,11 @@ def row_set(step: Base | Groups | Where | Top, identity: object = None) -> RowSe
     return _registry().sets.setdefault(step if identity is None else identity, RowSet(step))
 
 
+def scans_of(rows: RowSet) -> list[RowSet]:
+    """The whole tables that some rows come from."""
+    return [_registry().sets[table] for table in op.tables_of(build(rows, [])[0])]
+
+
 def define(stem: str, definition: Definition) -> Column:
     """The column that has this definition."""
     registry = _registry()

@@ -82,15 +82,16 @@ def with_constants_from(plan: Plan, table: str, columns: Mapping[Literal, str], 
 
 
 def with_ranked_flags(plan: Plan, private: Collection[Literal], schemas: Schemas) -> Plan:
-    """The plan with each output `x = private value` tested by that value's rank among the other values of x.
+    """The plan with each `x = private value` of a column or measure tested by its rank among the values of x.
 
-    The result is the same if all values of x but the smallest have a flag, as one-hot encoding gives. Values with a
-    public flag are not ranked, so that the plan does not show where a private one sorts among them.
+    The result is the same if all values of x but the smallest are tested, as in one-hot encoding and pivots. Values
+    with a public test are not ranked, so that the plan does not show where a private one sorts among them.
     """
-    if not isinstance(plan, op.Project):
+    plan = with_inputs(plan, [with_ranked_flags(source, private, schemas) for source in inputs_of(plan)])
+    if not isinstance(plan, op.Project | op.Aggregate):
         return plan
     tested: dict[Expr, dict[Literal, Expr]] = {}
-    for part in (part for column in plan.columns for part in walk(column.expr)):
+    for part in (part for expr in expressions_of(plan) for part in walk(expr)):
         match part:
             case Call(function="=" | "not_distinct", args=(operand, Literal() as value)):
                 tested.setdefault(operand, {})[value] = part

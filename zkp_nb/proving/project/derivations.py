@@ -403,7 +403,7 @@ class Planning:
             planned = replace(planned, plan=with_sorted_lists(planned.plan, self._written.__contains__))
         if not private:
             return planned
-        if "flags" in self._written.spreads:
+        if self._written.spreads:
             schemas = {name: bound.table.names for name, bound in planned.tables.items()}
             ranked = replace(planned, plan=with_ranked_flags(planned.plan, private, schemas))
             with suppress(StatementError):
