@@ -112,6 +112,13 @@ class GroupBy(Symbolic):
         )
         return found if self.is_data is None else found.kept(self.is_data)
 
+    def with_every_category(self) -> GroupBy:
+        """With a group for every category of its key, if it has one categorical key."""
+        key = self.by[0].col
+        if len(self.by) > 1 or key.categories is None:
+            return self
+        return self.padded(lambda: listed_rows(self.whole, labels_index(c.categories(key))))
+
     def padded(self, every_key: Callable[[], Table]) -> GroupBy:
         """With a group for each row of a table of keys, in case that some have no data."""
         if CONTEXT.get().guess("no empty group"):
@@ -308,7 +315,7 @@ class GroupBy(Symbolic):
         wider = replace(
             self, by=[*self.by, *counted], as_index=True, drops_nulls=False, is_sorted=bool(self.by)
         )
-        found = wider.padded().size()
+        found = wider.with_every_category().size()
         keys = found.levels[: len(self.by)]
         tested = [*keys * self.drops_nulls, *found.levels[len(keys) :] * options.get("dropna", True)]
         found = found.but(
@@ -452,9 +459,7 @@ def groupby(
     found = GroupBy(self.but(), table, keys, as_index, sort, dropna, group_keys)
     if len(keys) == 1 and isinstance(given[0], Grouper) and given[0].freq is not None:
         return found.padded(lambda: every_interval(self, given[0]))
-    if len(keys) == 1 and not observed and keys[0].col.categories is not None:
-        return found.padded(lambda: listed_rows(self, labels_index(c.categories(keys[0].col))))
-    return found
+    return found if observed else found.with_every_category()
 
 
 @method(Table)
