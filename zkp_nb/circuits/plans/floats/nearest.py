@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import cache
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from zkp_nb.circuits.plans.floats.decoding import BIAS, FRACTION_BITS, IMPLICIT
 from zkp_nb.circuits.plans.floats.gadgets import at_least_zero, big, others, power_of_two, ranged
@@ -11,6 +11,9 @@ from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, Term
 from zkp_nb.util.arrays import np
+
+MAX_EXPONENT: Final = 700
+"""A quotient of two terms, times a power of two up to this, is a normal float."""
 
 
 class _Nearest(NamedTuple):
@@ -62,10 +65,13 @@ def _nearest(rows: Rows, number: Term, divisor: Term, bits: int) -> _Nearest:
     return _Nearest(positive.live, negative.live, floor + up, top, shift, power)
 
 
-def nearest_code(rows: Rows, number: Term, divisor: Term) -> Term:
-    """The code of the float64 nearest to a quotient, less that of 0.0. It is 0 on rows that are not live."""
+def nearest_code(rows: Rows, number: Term, divisor: Term, exponent: Term) -> Term:
+    """The code of the float64 nearest to `number / divisor * 2^exponent`, less that of 0.0.
+
+    It is 0 on rows that are not live. The exponent is at most `MAX_EXPONENT` in magnitude.
+    """
     found = _nearest(rows, number, divisor, FRACTION_BITS + 1)
-    size = (found.top + FRACTION_BITS + BIAS - 1 - found.shift) * IMPLICIT + found.significand
+    size = (found.top + FRACTION_BITS + BIAS - 1 + exponent - found.shift) * IMPLICIT + found.significand
     return ((found.positive - found.negative) * size - found.negative).within(-(2**63), 2**63 - 1).flat()
 
 

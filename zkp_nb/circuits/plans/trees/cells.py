@@ -10,10 +10,10 @@ from typing import Final, NamedTuple
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.decoding import CODE_OF_ZERO
-from zkp_nb.circuits.plans.floats.nearest import nearest_code
+from zkp_nb.circuits.plans.floats.nearest import MAX_EXPONENT, nearest_code
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, lift
+from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, lift, too_large
 from zkp_nb.circuits.plans.trees.layout import MISSING
 from zkp_nb.circuits.plans.trees.model import Model, space_for
 from zkp_nb.circuits.plans.values import Value
@@ -21,7 +21,7 @@ from zkp_nb.circuits.plans.values import Value
 _BATCH: Final = 32
 """Features in one balance. A constraint must fit one proof."""
 
-_EXACT_BITS: Final = 64
+_EXACT_BITS: Final = 80
 """A calculated feature is cut to this many bits, unless it is exact and its number and divisor have no more."""
 
 
@@ -47,13 +47,14 @@ class Cells(NamedTuple):
 
 
 class _Feature(NamedTuple):
-    """If `given`: a float with the code `number`, or a value within `error / divisor` of `number / divisor`."""
+    """If `given`: a float with the code `number`, or a value within `(number +- error) / divisor * 2^exponent`."""
 
     given: Term
     is_float: Term
     number: Term
     divisor: Term = ONE
     error: Term = ZERO
+    exponent: Term = ZERO
 
 
 def _feature(rows: Rows, model: Model, value: Value) -> _Feature:
@@ -64,11 +65,23 @@ def _feature(rows: Rows, model: Model, value: Value) -> _Feature:
     value = reals.finite(
         rows, reals.real(rows, value, "A prediction"), "A prediction from calculated features"
     )
-    if reals.error_of(value) or max(value.number.size, value.divisor.high) >> _EXACT_BITS:
-        value = reals.fixed(rows, value, _EXACT_BITS)
     top, bottom = value.unit.numerator, value.unit.denominator
-    error = lift(ceil(reals.error_of(value) * bottom))
-    return _Feature(given, ZERO, value.number * top, value.divisor * bottom, error)
+    if reals.error_of(value) or max(value.number.size * top, value.divisor.high * bottom) >> _EXACT_BITS:
+        return _shortened(rows, given, value)
+    return _Feature(given, ZERO, value.number * top, value.divisor * bottom)
+
+
+def _shortened(rows: Rows, given: Term, value: Value) -> _Feature:
+    """A real as a short number times a power of two. An exact 0 stays exact, since many splits are at 0."""
+    is_zero = ZERO if reals.error_of(value) else rows.is_zero(value.number)
+    value = reals.fixed(rows, value, _EXACT_BITS)
+    if value.unit != reals.TWO ** (exponent := reals.exponent_of(value.unit) - 1):
+        value = reals.fixed(rows, reals.in_unit(value, reals.TWO ** (exponent - _EXACT_BITS)), _EXACT_BITS)
+        exponent = reals.exponent_of(value.unit) - 1
+    if abs(exponent) > MAX_EXPONENT:
+        raise too_large()
+    error = (1 - is_zero) * ceil(reals.error_of(value) / value.unit)
+    return _Feature(given, ZERO, value.number, ONE, error, lift(exponent))
 
 
 def cells_of(rows: Rows, model: Model, values: Sequence[Value]) -> Cells:
@@ -98,6 +111,7 @@ def cells_of(rows: Rows, model: Model, values: Sequence[Value]) -> Cells:
         converted = Rows(space, all_bits([cell.given, 1 - cell.is_float]))
         size = max(number.size for number in numbers)
         number = cell.number.within(-size, size)
-        high += nearest_code(converted, number + cell.error, cell.divisor)
-        low = high if cell.error == ZERO else low + nearest_code(converted, number - cell.error, cell.divisor)
+        code = partial(nearest_code, converted, divisor=cell.divisor, exponent=cell.exponent)
+        high += code(number + cell.error)
+        low = high if cell.error == ZERO else low + code(number - cell.error)
     return Cells(Rows(space), row, feature, 1 - cell.given, low, high)
