@@ -128,6 +128,7 @@ def pin(case: Case) -> dict[str, Any]:
     """What a verifier reads of the statement of a case, with the digests of its programs."""
     exprs = [expr for operator in operators_of(case.plan) for expr in expressions_of(operator)]
     frames, needed = case.frames(), {"id", "v", *columns_of(*exprs)}
+    needed.update(() if case.model is None else case.model.columns)
     inputs = {
         name: bound(read(frames[name][[column for column in frames[name] if column in needed]], case), name)
         for name in tables_of(case.plan)

@@ -18,6 +18,8 @@ import pandas as pd
 from tests.statements.plans.building import by, joined, measure, named, number, string
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Expr, Literal, call
+from zkp_nb.frontends.trees.ensemble import Ensemble, Input, Tree
+from zkp_nb.frontends.trees.table import ensemble_table
 
 T = op.Scan(table="t", position="p")
 SIZES = (300, 17_000, 70_000)
@@ -34,6 +36,7 @@ class Case:
         scale: the output column `out` is rounded to that many digits.
         floating: the result is that of floating-point arithmetic.
         like: a plan with the same result, where the lowering only checks the output and computes none.
+        model: the table `model`, of trees.
     """
 
     plan: op.Plan
@@ -44,12 +47,13 @@ class Case:
     floating: bool = False
     like: op.Plan | None = None
     right: Mapping[str, list] = field(default_factory=dict)
+    model: pd.DataFrame | None = None
 
     def frames(self) -> dict[str, pd.DataFrame]:
         right = pd.DataFrame(self.right).convert_dtypes()
         if self.nullable and self.right:
             right = pd.concat([right, right.iloc[:1].mask(lambda row: row.notna())], ignore_index=True)
-        return {"t": table(self.rows, self.nullable), "u": right}
+        return {"t": table(self.rows, self.nullable), "u": right, "model": self.model}
 
 
 def table(rows: int, nullable: bool) -> pd.DataFrame:
@@ -408,6 +412,40 @@ def _operators() -> Iterator[tuple[str, Case]]:
     yield "one row", Case(select(T, "s", out="(+ x y)"), rows=1)
 
 
+def _prediction(features: str, values: int = 1, groups: int = 1, **options: object) -> Case:
+    """One split on each feature in each group. The output is the class, if there are classes, or the last score."""
+    exprs = [*map(expr, split(features))]
+    is_string = [feature == expr("s") for feature in exprs]
+    inputs = [
+        Input(at, None, ("ab", "b"), (1, 2, 0, 0)) if text else Input(at) for at, text in enumerate(is_string)
+    ]
+
+    def tree(feature: int, group: int) -> Tree:
+        leaves = np.sin(np.arange(3 * values) + 5 * feature + group).round(3).reshape(3, values)
+        left = np.array([1, -1, -1])
+        return Tree(
+            np.full(3, feature), np.full(3, 0.7), left, left + 1, np.full(3, feature % 2 == 0), leaves
+        )
+
+    trees = [[tree(feature, group) for feature in range(len(exprs))] for group in range(groups)]
+    table = ensemble_table(Ensemble(inputs, trees, **options))
+    output = op.Prediction(name="out", score=None if table.forest.classes else table.forest.scores - 1)
+    plan = op.Predict(input=T, model="model", forest=table.forest, features=(*exprs,), outputs=(output,))
+    return Case(select(plan, "id out"), model=table.frame)
+
+
+def _predictions() -> Iterator[tuple[str, Case]]:
+    yield "predict floats", _prediction("f; inf")
+    yield "predict numbers", _prediction("x; price; a; f; (/ x y)", values=2, classes=[3, 7])
+    yield "predict float32", _prediction("f; x", groups=3, classes=[0, 1, 2], float32=True)
+    yield "predict calculated", _prediction("(ln pos); (* f (* f price)); x", classes=[False, True])
+    yield "predict two batches", _prediction("x; f;" * 17)
+    strings = _prediction("s; x", classes=["no", "yes"])
+    yield "predict hashed", strings
+    yield "predict packed", replace(strings, packed=(*PACKED, "text"))
+    yield "predict mixed", replace(strings, packed=("s",))
+
+
 LARGE = split("""
     exact (+ x y); exact (< x y); exact (/ x y); exact (% x y); exact (< wide x); exact (< (* huge huge) x)
     exact (in x 0 9 17 18 30); float (+ f pos); float (* f pos); float (/ f pos); float (sqrt pos); float (ln pos)
@@ -416,14 +454,14 @@ LARGE = split("""
     total sum; total var_samp; grouped avg; grouped max; grouped quantile; grouped count distinct; grouped avg f
     packed key; window rank [g] by x; window lag 1 [] by p; frame (1, 1) sum; frame (1, 1) min; inner join foreign key
     left join partial; semi join repeated; inner join repeated; filter in order; sort; limit; distinct
-    rounded in place; few groups; float (ln f)
+    rounded in place; few groups; float (ln f); predict float32
 """)
 """The cases that are also pinned for large tables."""
 
 
 def cases() -> dict[str, Case]:
     """Every case without and with nulls, and some of them for each size, by name."""
-    small = dict([*_scalars(), *_measures(), *_joins(), *_operators()])
+    small = dict([*_scalars(), *_measures(), *_joins(), *_operators(), *_predictions()])
     nullable = {f"{name}, nullable": replace(case, nullable=True) for name, case in small.items()}
     large = {
         f"{name}, {rows} rows": replace(small[name], rows=rows, nullable=at % 3 == turn)
