@@ -65,6 +65,11 @@ class Matrix(_Positional, DataFrame):
 
     dimensions: ClassVar[float] = 1.9
 
+    def argmax(self, axis: int | None = None) -> Any:
+        if axis not in (1, -1):
+            raise Unsupported("`argmax` of a matrix is supported only with `axis=1`.")
+        return as_array(self.as_type(DataFrame).idxmax(axis=1), Array)
+
 
 def matrix(rows: Rows, cols: Iterable[Col]) -> Matrix:
     """Columns as an array."""

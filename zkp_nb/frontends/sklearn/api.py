@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Final
 
-from zkp_nb.frontends.sklearn import composing, custom, encoding, models, scaling, splitting
+from zkp_nb.frontends.sklearn import boosting_api, composing, custom, encoding, models, scaling, splitting
 from zkp_nb.frontends.sklearn.base import Estimator
 
 _CLASSES: Final[dict[str, type[Estimator]]] = {
@@ -46,7 +46,7 @@ def of_real(real: Any) -> Any:
     if not type(real).__module__.startswith(("sklearn.", "xgboost.", "lightgbm.")):
         return real if real is None or isinstance(real, str) else models.Model()
     name, attributes = type(real).__name__, vars(real)
-    cls = _CLASSES.get(name) or other_class(name)
+    cls = boosting_api.Boosted if name in boosting_api.MODELS else _CLASSES.get(name) or other_class(name)
     if cls is scaling.FunctionTransformer and attributes["func"] is not None:
         return models.Model()  # a real function must not be called
     found = cls(**{key: attributes[key] for key in cls.defaults if key in attributes})

@@ -5,17 +5,31 @@ from __future__ import annotations
 from typing import Any, Final
 
 from zkp_nb.frontends.sklearn.models import Model
+from zkp_nb.frontends.symbolic import ignore
+
+
+class Boosted(Model):
+    """An estimator or a booster of either library."""
+
+    best_iteration = best_iteration_ = None
+    """As LightGBM's `num_iteration`, None also means the best iteration."""
+
+    def predict(self, X: Any, *, raw_score: bool = False, output_margin: bool = False, **options: Any) -> Any:
+        ignore({name: value for name, value in options.items() if value is not None}, "validate_features")
+        return self.decision_function(X) if raw_score or output_margin else super().predict(X)
+
+    inplace_predict = predict
 
 
 def _data(data: Any, *_: Any, **__: Any) -> Any:
     return data
 
 
-_MODELS: Final = (
+MODELS: Final = (
     "Booster", "LGBMClassifier", "LGBMRanker", "LGBMRegressor", "XGBClassifier", "XGBRFClassifier", "XGBRFRegressor",
     "XGBRanker", "XGBRegressor", "train",
 )  # fmt: skip
-_MEMBERS: Final[dict[str, Any]] = {**dict.fromkeys(_MODELS, Model), "DMatrix": _data, "Dataset": _data}
+_MEMBERS: Final[dict[str, Any]] = {**dict.fromkeys(MODELS, Boosted), "DMatrix": _data, "Dataset": _data}
 __all__ = [*_MEMBERS]
 
 

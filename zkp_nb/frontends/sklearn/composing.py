@@ -14,7 +14,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.python.scopes import Instance
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
 from zkp_nb.frontends.sklearn.custom import Custom
-from zkp_nb.frontends.sklearn.models import Regressor, whole_output
+from zkp_nb.frontends.sklearn.models import Regressor, default_score, whole_output
 from zkp_nb.frontends.sklearn.parameters import Parameters
 from zkp_nb.frontends.sklearn.scaling import FunctionTransformer
 from zkp_nb.frontends.sklearn.training import note_objective
@@ -113,10 +113,10 @@ class Pipeline(Estimator):
     def _of_last_step(self, method: str, X: Any, *args: Any) -> Any:
         last, frame = self.steps_of()[-1], features(X)
         # A linear model is one table, with its coefficients and with what its steps learned.
-        if method != "score" and not isinstance(last, Regressor):
-            found = whole_output(self, method, frame)
+        if not isinstance(last, Regressor):
+            found = whole_output(self, "predict" if method == "score" else method, frame)
             if found is not None:
-                return found
+                return default_score(args[0], found) if method == "score" else found
         with self.as_whole() if isinstance(last, Regressor) else nullcontext():
             return getattr(last, method)(self._prepared(frame), *args)
 

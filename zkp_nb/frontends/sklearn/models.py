@@ -93,6 +93,11 @@ METRICS: Final[tuple[Callable[..., Any], ...]] = (
 )  # fmt: skip
 
 
+def default_score(y_true: Any, y_pred: Any) -> Any:
+    """What `score` gives: R2 for the floats of a regression, and accuracy for labels."""
+    return (r2_score if features(y_pred).cols[0].kind == "float" else accuracy_score)(y_true, y_pred)
+
+
 def published_output(model: Estimator, method: str, frame: DataFrame) -> Any:
     """What a method gives, with the model as constants, if the user has disclosed that; otherwise None."""
     context, real = CONTEXT.get(), model.real()
@@ -137,6 +142,9 @@ class Model(Estimator):
 
     def predict_proba(self, X: Any) -> Any:
         return self._predicted("predict_proba", features(X), len(classes_of(self.real()) or "01"))
+
+    def score(self, X: Any, y: Any) -> Any:
+        return default_score(y, self.predict(X))
 
     def fit_predict(self, X: Any, y: Any = None) -> Any:
         return self.fit(X, y).predict(X)
@@ -199,9 +207,6 @@ class Regressor(Model):
     def predict(self, X: Any) -> Any:
         found = self._output_of(X, list)
         return matrix_of(found) if np.ndim(self.learned("coef_")) > 1 else found
-
-    def score(self, X: Any, y: Any) -> Any:
-        return r2_score(y, self.predict(X))
 
 
 class Classifier(Regressor):
