@@ -102,7 +102,7 @@ class Verdict:
 
         if not self.ok:
             return ()
-        return receipt_actions(self._results.statements, self._results.records) or (self.sentence,)
+        return tuple(receipt_actions(self._results.statements, self._results.records)) or (self.sentence,)
 
     @property
     def unsupported(self) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import ClassVar, Final, Literal, Self, TypeAlias, get_args
 
 from pydantic import BaseModel, Field, model_validator
@@ -72,22 +72,28 @@ class Trained(PlanStatement):
             raise StatementError("The table of a linear model must have one row.")
         return super().circuit(builder)
 
-    def sentence(self, names: Mapping[str, str], *, has_ties: bool = False) -> str:
+    def model_text(self) -> str:
+        """The kind of its model, with the settings."""
         objective = self.objective
-        scanned = zip(tables_of(objective.rows), self.inputs, strict=True)
-        tables = {name: names.get(table, table[:12]) for name, table in scanned}
         kind = "a logistic regression" if objective.loss == "logistic" else "a least-squares regression"
         strength = f"{'C' if isinstance(objective.penalty, Call) else 'alpha'} = {objective.strength.value}"
         penalty = f"an L2 penalty ({strength})" if objective.is_penalized else "no penalty"
+        return f"{kind} with {penalty}{'' if objective.intercept else ' and no intercept'}"
+
+    def sentence(
+        self, names: Mapping[str, str], *, has_ties: bool = False, columns: Collection[str] = ()
+    ) -> str:
+        objective = self.objective
+        scanned = zip(tables_of(objective.rows), self.inputs, strict=True)
+        tables = {name: names.get(table, table[:12]) for name, table in scanned}
         target = "column" if objective.targets == 1 else count_of(objective.targets, "column")
         notes = "; ".join([*self._rounding_notes(), *self._float_notes()])
-        settings = penalty if objective.intercept else f"{penalty} and no intercept"
         text = (
-            f"{name_of(names, self.outputs[0])} is {kind} with {settings}. Its gradient is within {self.tolerance} "
+            f"{name_of(names, self.outputs[0])} is {self.model_text()}. Its gradient is within {self.tolerance} "
             f"standard errors of zero when it predicts the last {target} from the others of "
-            f"{describe(objective.rows, tables, has_rowid=self.has_rowid)}."
+            f"{describe(objective.rows, tables, has_rowid=self.has_rowid, columns=columns)}."
         )
         if objective.statistics:
-            query = describe(objective.statistics, tables, has_rowid=self.has_rowid)
+            query = describe(objective.statistics, tables, has_rowid=self.has_rowid, columns=columns)
             text += f" Its preprocessing has the statistics{f' ({notes})' if notes else ''} of {query}."
         return text

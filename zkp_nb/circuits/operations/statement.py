@@ -129,7 +129,9 @@ class OperationStatement(PlanStatement):
         inexact = {*dict(self.rounded), *(self.floats.bounds() if self.floats else ())}
         return [key for key in self.operation.unique_keys(self.inputs, known) if inexact.isdisjoint(key)]
 
-    def sentence(self, names: Mapping[str, str], *, has_ties: bool = False) -> str:
+    def sentence(
+        self, names: Mapping[str, str], *, has_ties: bool = False, columns: Collection[str] = ()
+    ) -> str:
         inputs = [name_of(names, table) for table in self.inputs]
         text = self.operation.sentence(inputs, name_of(names, self.outputs[0]))
         notes = [*self._rounding_notes(), *self._float_notes()]

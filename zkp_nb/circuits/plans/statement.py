@@ -209,18 +209,34 @@ class PlanStatement(Lowered):
         tables = zip(tables_of(self.plan), self.scanned, strict=True)
         return {name: [column.name for column in records[table].columns] for name, table in tables}
 
-    def sentence_for(self, records: Records, names: Mapping[str, str]) -> str:
-        has_ties = any(
-            freedom.cause in (Cause.TIES, Cause.SPLIT) for freedom in self.freedoms(records, names)
-        )
-        return self.sentence(names, has_ties=has_ties)
+    def has_ties(self, records: Records, names: Mapping[str, str]) -> bool:
+        """Whether tied rows can decide the result."""
+        return any(freedom.cause in (Cause.TIES, Cause.SPLIT) for freedom in self.freedoms(records, names))
 
-    def sentence(self, names: Mapping[str, str], *, has_ties: bool = False) -> str:
-        """`has_ties`: tied rows can decide the result, which only the records of the inputs show."""
+    def sentence_for(self, records: Records, names: Mapping[str, str]) -> str:
+        columns = {
+            column.name for table in (*self.inputs, *self.outputs) for column in records[table].columns
+        }
+        return self.sentence(names, has_ties=self.has_ties(records, names), columns=columns)
+
+    def sentence(
+        self, names: Mapping[str, str], *, has_ties: bool = False, columns: Collection[str] = ()
+    ) -> str:
+        """The options are what only the records show; see `has_ties` and `describe`."""
         tables = {
             table: names.get(each, each[:12])
             for table, each in zip(tables_of(self.plan), self.inputs, strict=True)
         }
+        is_open = has_ties or self._quantized("nearest")
+        result = (
+            "a possible result" if is_open else "the result" if self._float_notes() else "exactly the result"
+        )
+        remark = f" ({'; '.join(notes)})" if (notes := self.notes()) else ""
+        query = describe(self.plan, tables, has_rowid=self.has_rowid, columns=columns)
+        return f"{name_of(names, self.outputs[0])} is {result}{remark} of {query}."
+
+    def notes(self) -> list[str]:
+        """The clauses that qualify its query."""
         notes, sort = [], top_sort(self.plan)
         if sort and self.ordered_by < len(sort.keys):
             only = f"only for the first {count_of(self.ordered_by, 'sort key')}"
@@ -231,14 +247,7 @@ class PlanStatement(Lowered):
             notes.insert(0, f"nothing is proven about {listed(map(quoted, self.unproven))}")
         if self.renamed:
             notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
-        notes += shuffle_notes(self.plan)
-        inexact = self._float_notes()
-        notes += [*self._rounding_notes(), *inexact]
-        is_open = has_ties or self._quantized("nearest")
-        result = "a possible result" if is_open else "the result" if inexact else "exactly the result"
-        remark = f" ({'; '.join(notes)})" if notes else ""
-        query = describe(self.plan, tables, has_rowid=self.has_rowid)
-        return f"{name_of(names, self.outputs[0])} is {result}{remark} of {query}."
+        return [*notes, *shuffle_notes(self.plan), *self._rounding_notes(), *self._float_notes()]
 
     def _rounding_notes(self) -> Iterator[str]:
         for name, scale in self.rounded:

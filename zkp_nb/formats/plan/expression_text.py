@@ -63,6 +63,8 @@ def _quoted(name: str) -> str:
 
 def _string(text: str) -> str:
     parts = []
+    if blank := re.match(r" ?[\t-\r]{2,}", text):
+        parts, text = [f"E'{blank[0].encode('unicode_escape').decode()}'"], text[blank.end() :]
     for printable, run in groupby(text, str.isprintable):
         escaped = "".join(run).replace("'", "''")
         parts += [f"'{escaped}'"] if printable else [f"chr({ord(c)})" for c in escaped]
@@ -91,7 +93,7 @@ def printed(expr: Expr, columns: Mapping[str, Sql]) -> Sql:
     if isinstance(expr, Literal):
         return replace(_literal(expr), constant=True)
     if isinstance(expr, Opaque):
-        return Sql("<not proven>")
+        return Sql("not_proven()")
     args = [printed(each, columns) for each in expr.args]
     constant, aggregated = all(each.constant for each in args), any(each.aggregated for each in args)
     return replace(_call(expr, args), constant=constant, aggregated=aggregated)

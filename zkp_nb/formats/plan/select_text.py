@@ -16,6 +16,7 @@ from zkp_nb.formats.plan.operators import (
     Filter,
     Join,
     Predict,
+    Prediction,
     Project,
     Sort,
     Window,
@@ -83,7 +84,9 @@ class Select:
         keys = [each.text for each in self.group or ()]
         sorted_by_outputs = all(sql.text in outputs for sql, _ in self.order)
         distinct = keys and keys == outputs and not self.having and not self.qualify and sorted_by_outputs
-        parts = ["SELECT DISTINCT" if distinct else "SELECT", ", ".join(["*"] * self.star + items), "FROM"]
+        # SQL has no table without columns.
+        listed = ", ".join(["*"] * self.star + items) or "NULL"
+        parts = ["SELECT DISTINCT" if distinct else "SELECT", listed, "FROM"]
         if all(how == "CROSS" for how, _ in self.joins):
             parts.append(", ".join([self.first, *(table for _, table in self.joins)]))
         else:
@@ -181,15 +184,15 @@ def predicted(plan: Predict, model: str, select: Select) -> Select:
     if is_long or select.order or select.windowed or select.group is not None:
         select = select.nested()
     features = ", ".join(printed(feature, select.columns).text for feature in plan.features)
-    added = {
-        output.name: Sql(
-            f"predicted_class({model}, {features})"
-            if output.score is None
-            else f"predicted_score({model}, {features})[{output.score + 1}]"
-        )
-        for output in plan.outputs
-    }
+    added = {output.name: Sql(prediction_text(output, model, features)) for output in plan.outputs}
     return replace(select, columns={**select.columns, **added})
+
+
+def prediction_text(output: Prediction, model: str, features: str) -> str:
+    """One output of a model, as a call."""
+    if output.score is None:
+        return f"predicted_class({model}, {features})"
+    return f"predicted_score({model}, {features})[{output.score + 1}]"
 
 
 def _captures_key(select: Select) -> bool:

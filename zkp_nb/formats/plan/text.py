@@ -25,16 +25,22 @@ from zkp_nb.formats.plan.operators import (
     inputs_of,
     operators_of,
 )
+from zkp_nb.formats.plan.readable_names import with_readable_names
 from zkp_nb.formats.plan.select_text import Select, applied, join_clause, joined, predicted, sorted_projection
 
 
-def describe(plan: Plan, names: Mapping[str, str], *, has_rowid: bool = False) -> str:
+def describe(
+    plan: Plan, names: Mapping[str, str], *, has_rowid: bool = False, columns: Collection[str] = ()
+) -> str:
     """The plan as a DuckDB query on one line. `names` has the unquoted name to show for each table.
 
     Args:
         has_rowid: a table has a column called `rowid`, so that name cannot stand for row numbers.
+        columns: those of the tables and of the result, if they are known. No intermediate column gets such a name.
     """
-    return _Printer(_with_named_scans(plan, None), names, has_rowid=has_rowid).text()
+    return _Printer(
+        _with_named_scans(with_readable_names(plan, columns), None), names, has_rowid=has_rowid
+    ).text()
 
 
 class _Printer:
@@ -55,10 +61,22 @@ class _Printer:
         steps = ", ".join(f"{name} AS ({select.text()})" for name, select in self._steps.values())
         return f"WITH {steps} {query}" if steps else query
 
-    def _fresh(self, stem: str, start: int = 1) -> str:
-        name = next(it for at in count(start) if (it := f"{stem}{at}").lower() not in self._taken)
+    def _fresh(self, stem: str) -> str:
+        candidates = (f"{stem}_{at}" if at > 1 else stem for at in count(1))
+        name = next(candidate for candidate in candidates if candidate.lower() not in self._taken)
         self._taken.add(name.lower())
         return identifier(name)
+
+    def _alias(self, plan: Plan) -> str:
+        """A new name for a subquery, after its first table and its last aggregate or union."""
+        kind = ""
+        while not isinstance(plan, Scan):
+            if isinstance(plan, Aggregate):
+                kind = kind or ("groups" if plan.keys else "statistics")
+            elif isinstance(plan, Union):
+                kind = kind or "stacked"
+            plan = inputs_of(plan)[0]
+        return self._fresh(f"{self._names[plan.table]}_{kind or 'rows'}")
 
     def _is_step(self, plan: Plan) -> bool:
         return self._readers[plan] > 1 and not all(
@@ -70,7 +88,7 @@ class _Printer:
             return self._operator(plan)
         if plan not in self._steps:
             select = self._operator(plan)
-            self._steps[plan] = self._fresh("step"), select
+            self._steps[plan] = self._alias(plan), select
         return Select(self._steps[plan][0])
 
     def _operator(self, plan: Plan) -> Select:
@@ -138,12 +156,12 @@ class _Printer:
             name = self._names[plan.table]
             table = alias = identifier(name)
             if name.lower() in self._aliased:
-                alias = self._fresh(f"{name}_", 2)
+                alias = self._fresh(name)
                 table += f" AS {alias}"
             self._aliased.add(name.lower())
             own = {it: "rowid" if it == plan.position else identifier(it) for it in read}
         else:
-            source, alias = self._select(plan).nested().first, self._fresh("t")
+            source, alias = self._select(plan).nested().first, self._alias(plan)
             table, own = f"{source} AS {alias}", {it: identifier(it) for it in read}
         return Select(table, star=False, columns={it: Sql(f"{alias}.{text}") for it, text in own.items()})
 

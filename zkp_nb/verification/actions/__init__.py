@@ -1,21 +1,47 @@
-"""A step as a short list of what was done, which the verifier derives from its statement alone."""
+"""A step as a short list of what was done, which the verifier derives from its statement alone.
+
+The list names every filter, join, limit and changed column, or says where it is shortened. No verdict rests on it.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.circuits.statement import Records, Statement
-from zkp_nb.circuits.wording import names_of
+from zkp_nb.circuits.wording import listed, name_of, names_of
+
+
+def has_query(step: Statement) -> bool:
+    """Whether the sentence of a step is a query, for which its actions are the short form."""
+    return step.kind in ("plan", "trained")
 
 
 def actions_of(step: Statement, records: Records, names: Mapping[str, str]) -> tuple[str, ...]:
     """What a plan does, one sentence for each action. Any other statement has its sentence as the one item."""
-    return (sentence_with_notes(step, records, names),)
+    whole = sentence_with_notes(step, records, names)
+    if not has_query(step):
+        return (whole,)
+    # Imported on first use: building the classes of plans takes time.
+    from zkp_nb.circuits.plans.statement import PlanStatement
+    from zkp_nb.verification.actions.plans import statement_actions
+
+    assert isinstance(step, PlanStatement)
+    notes = whole.removeprefix(step.sentence_for(records, names)).strip()
+    return (*statement_actions(step, records, names), *filter(None, [notes]))
 
 
-def receipt_actions(statements: Sequence[Statement], records: Records) -> tuple[str, ...]:
-    """The actions of all steps of a receipt."""
+def heading_of(step: Statement, names: Mapping[str, str]) -> str:
+    """The sentence that names the tables of a step that `has_query`."""
+    inputs = listed(name_of(names, table) for table in dict.fromkeys(step.inputs))
+    return f"{name_of(names, step.outputs[0])} is derived from {inputs}."
+
+
+def receipt_actions(statements: Sequence[Statement], records: Records) -> Iterator[str]:
+    """The actions of all steps of a receipt. If there are several, each plan begins with its heading."""
     names = names_of(records)
-    steps = (step for statement in statements for step in statement.parts)
-    return tuple(action for step in steps for action in actions_of(step, records, names))
+    steps = [step for statement in statements for step in statement.parts]
+    for step in steps:
+        if has_query(step) and len(steps) > 1:
+            yield heading_of(step, names)
+        yield from actions_of(step, records, names)

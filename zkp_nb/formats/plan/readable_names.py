@@ -1,0 +1,85 @@
+"""Readable names for the intermediate columns that front ends number, such as `quantile_price#2`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping
+from itertools import count
+from typing import Any, Final
+
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Node, columns_of
+
+_NUMBERED: Final = re.compile(r"(.*?)(?:#[0-9]+)+(?:_[0-9]+)*", re.DOTALL)
+_STEMS: Final = {"": "value", "row": "row_position", "row_number": "row_rank"}
+_NAMING: Final = (Column, op.Named, op.Measure, op.Prediction)
+
+
+def with_readable_names(plan: op.Plan, columns: Collection[str]) -> op.Plan:
+    """The same plan, in which numbered columns have names that nothing else has, even in another case.
+
+    Args:
+        columns: those of its tables and of its result, which keep their names.
+    """
+    scanned: set[str] = set()
+    outputs = _visible(plan, scanned)
+    nodes = [node for node in _nodes(plan) if isinstance(node, _NAMING)]
+    positions = [
+        node.position for node in op.operators_of(plan) if isinstance(node, op.Scan) and node.position
+    ]
+    names = dict.fromkeys([*positions, *(node.name for node in nodes)])
+    medians = {node.name for node in nodes if isinstance(node, op.Measure) and node.fraction == "0.5"}
+    kept = scanned.union(columns or outputs)
+    taken = {name.lower() for name in (*kept, *names, "rowid")}
+    new = {}
+    for name in names:
+        if name not in kept and (numbered := _NUMBERED.fullmatch(name)):
+            stem = _STEMS.get(numbered[1], numbered[1])
+            stem = re.sub("^quantile", "median", stem) if name in medians else stem
+            candidates = (f"{stem}_{at}" if at > 1 else stem for at in count(1))
+            new[name] = next(candidate for candidate in candidates if candidate.lower() not in taken)
+            taken.add(new[name].lower())
+    result: op.Plan = _renamed(plan, new) if new else plan
+    return result
+
+
+def _visible(plan: op.Plan, scanned: set[str]) -> set[str]:
+    """The output columns that the plan defines. Those that it reads without defining them are added to `scanned`."""
+    inputs = [_visible(source, scanned) for source in op.inputs_of(plan)]
+    known = set[str]().union(*inputs)
+    scanned |= columns_of(*op.expressions_of(plan)) - known
+    match plan:
+        case op.Scan():
+            return set() if plan.position is None else {plan.position}
+        case op.Project():
+            return {column.name for column in plan.columns}
+        case op.Aggregate():
+            return {key.name for key in plan.keys} | {measure.name for measure in plan.measures}
+        case op.Window():
+            return known | {measure.name for measure in plan.measures}
+        case op.Predict():
+            return known | {output.name for output in plan.outputs}
+        case op.Union() | op.Join(how="semi" | "anti"):
+            return inputs[0]
+    return known
+
+
+def _nodes(value: object) -> Iterator[Node]:
+    """All nodes in a part of a plan, the inputs first."""
+    parts = vars(value).values() if isinstance(value, Node) else value if isinstance(value, tuple) else ()
+    for part in parts:
+        yield from _nodes(part)
+    if isinstance(value, Node):
+        yield value
+
+
+def _renamed(value: Any, new: Mapping[str, str]) -> Any:
+    if isinstance(value, tuple):
+        return tuple(_renamed(part, new) for part in value)
+    if not isinstance(value, Node):
+        return value
+    fields = {name: _renamed(part, new) for name, part in vars(value).items()}
+    if isinstance(value, (*_NAMING, op.Scan)):
+        field = "position" if isinstance(value, op.Scan) else "name"
+        fields[field] = new.get(fields[field], fields[field])
+    return value.model_copy(update=fields)

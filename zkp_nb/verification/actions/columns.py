@@ -1,0 +1,225 @@
+"""What a plan does to columns. Each column of the result, and of the first table, is accounted for.
+
+An idiom matches a whole definition or nothing, and whatever matches none is shown as its formula.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.wording import count_of
+from zkp_nb.formats.plan.expression_text import identifier
+from zkp_nb.formats.plan.expressions import Call, Expr, Literal, Opaque
+from zkp_nb.formats.plan.operators import Measure
+from zkp_nb.verification.actions.formulas import GAP, Leaf, code, few
+from zkp_nb.verification.actions.rows import Reader, Relation
+
+_STATISTICS: Final = {"avg": "mean", "min": "minimum", "max": "maximum"}
+
+_CHANGES: Final = {
+    "lower": ("lowercased ", ""),
+    "upper": ("uppercased ", ""),
+    "title": ("put ", " in title case"),
+    "to_number": ("converted ", " to numbers, or to missing where that fails"),
+    "to_string": ("converted ", " to strings"),
+}
+
+_WHITESPACE: Final = frozenset(" \t\n\r\x0b\x0c\xa0")
+_ZERO, _ONE = (Literal(type="number", value=digit) for digit in "01")
+
+Wording = tuple[str, str]
+"""The words before and after a list of columns. Columns with the same wording share a sentence."""
+
+
+@dataclass
+class _Group:
+    """The columns of one sentence, and for indicators the value that each stands for."""
+
+    names: list[str] = field(default_factory=list)
+    values: list[str] = field(default_factory=list)
+
+
+class ColumnActions:
+    """The actions that turn the columns of the first table into those of a result.
+
+    Args:
+        models: for the columns that only depend on the scores of a hidden model, its table in the plan and its noun.
+    """
+
+    def __init__(self, reader: Reader, rows: Relation, models: Mapping[str, tuple[str, str]]) -> None:
+        self._reader, self._formulas, self._rows, self._models = reader, reader.formulas, rows, models
+
+    def __iter__(self) -> Iterator[str]:
+        columns, own = self._rows.columns, self._rows.own
+        same = [name for name, expr in columns.items() if own.get(name) == expr]
+        dropped = {expr: name for name, expr in own.items() if name not in columns}
+        groups: dict[tuple[Wording, ...], _Group] = {}
+        for name, expr in columns.items():
+            if own.get(name) == expr:
+                continue
+            value = ""
+            if name not in own and expr in dropped:
+                wordings: Sequence[Wording] = [(f"renamed {fenced(dropped.pop(expr))} to ", "")]
+            elif name not in own and (indicator := self._indicator(expr)):
+                wordings, value = [indicator[0]], indicator[1]
+            else:
+                wordings = self._wordings(name, expr)
+            group = groups.setdefault(tuple(wordings), _Group())
+            group.names.append(fenced(name))
+            group.values += [value] if value else []
+        for steps, group in groups.items():
+            for before, after in steps:
+                names = few(group.names) if after or before.endswith(" ") else ""
+                values = (
+                    few(group.values) + ", respectively" * (len(group.values) > 1) if group.values else ""
+                )
+                yield before + names + after + values
+        changed = {name for name in own.keys() & columns.keys() if own[name] != columns[name]}
+        if any(
+            leaf.column in changed - {name}
+            for name, expr in columns.items()
+            for leaf in self._formulas.sources(expr)
+        ):
+            yield "formulas read the columns as they were before this step"
+        same = [] if self._rows.is_grouped else same
+        yield from _rest([*map(fenced, same)], [*map(fenced, dropped.values())], has_others=bool(groups))
+
+    def _wordings(self, name: str, expr: Expr) -> Sequence[Wording]:
+        rows, formulas = self._rows, self._formulas
+        verb = "replaced" if name in rows.own else "computed" if rows.is_grouped else "added"
+        if isinstance(expr, Opaque):
+            return [("replaced " if name in rows.own else "added ", " with values that are not proven")]
+        leaf = formulas.leaf(expr)
+        if leaf and leaf.column == name and name not in rows.own and leaf in self._reader.origins:
+            return [("took ", f" from {fenced(leaf.table or self._table_of(leaf))}")]
+        if name in rows.own and (changes := self._changes(expr, rows.own[name])):
+            return changes
+        table, noun = self._models.get(name, (None, ""))
+        formula = code(f"{identifier(name)} = {formulas.sql(expr)}")
+        if not noun and GAP not in formula:
+            return [
+                (f"{'set' if name in rows.own else verb} {formula}{formulas.notes(rows.scopes, expr)}", "")
+            ]
+        sources = (
+            it for it in formulas.sources(expr) if table is None or self._reader.origins.get(it) != table
+        )
+        read = [*dict.fromkeys(code(it.text) if it.table else fenced(it.column or "") for it in sources)]
+        how = f"the predictions of the hidden {noun} {fenced(self._reader.names[table])}" if table else ""
+        how = f", based on {how}{' for ' * bool(read)}" if how else f" by a long formula{' of ' * bool(read)}"
+        return [(f"{verb} ", f"{how}{few(read) if read else ''} {GAP}")]
+
+    def _table_of(self, leaf: Leaf) -> str:
+        aliases = (alias for alias, leaves in self._rows.tables.items() if leaf in leaves)
+        return next(aliases, self._reader.names[self._reader.origins[leaf]])
+
+    def _changes(self, expr: Expr, source: Expr) -> list[Wording] | None:
+        """The idioms that, one after another, turn a column into an expression; None if there are none."""
+        if expr == source:
+            return []
+        inner, wording = self._idiom(expr) or (None, ("", ""))
+        earlier = None if inner is None else self._changes(inner, source)
+        return None if earlier is None else [*earlier, wording]
+
+    def _idiom(self, expr: Expr) -> tuple[Expr, Wording] | None:
+        """The operand of an expression's outermost change, and the words for that change."""
+        match expr:
+            case Call(function=function, args=(inner,)) if function in _CHANGES:
+                return inner, _CHANGES[function]
+            case Call(function="trim", args=(inner, Literal(type="string", value=characters))) if {
+                *characters
+            } == _WHITESPACE:
+                return inner, ("stripped whitespace from ", "")
+            case Call(
+                function="round" | "round_even", args=(inner, Literal(type="number", value=digits))
+            ) if digits.isdecimal() and len(digits) < 3:
+                return inner, ("rounded ", f" to {count_of(int(digits), 'decimal place')}")
+            case Call(function="coalesce", args=(inner, Literal() as value)):
+                return inner, ("filled missing ", f" with {self._formulas.codes(value)[0]}")
+            case Call(function="coalesce", args=(inner, value)) if found := self._statistic(value, inner):
+                measure, where = found
+                is_median = measure.function == "quantile" and measure.fraction == "0.5"
+                if noun := "median" if is_median else _STATISTICS.get(measure.function):
+                    return inner, ("filled missing ", f" with its {noun}{where}")
+            case Call(function="/", args=(Call(function="-", args=(inner, centre)), scale)):
+                return self._scaling(inner, centre, scale)
+        return None
+
+    def _scaling(self, inner: Expr, centre: Expr, scale: Expr) -> tuple[Expr, Wording] | None:
+        match _unguarded(scale):
+            case Call(function="sqrt", args=(variance,)):
+                parts = [centre, _unguarded(variance)]
+            case Call(function="-", args=(high, low)):
+                parts = [centre, high, low]
+            case _:
+                return None
+        found = [statistic for part in parts if (statistic := self._statistic(part, inner))]
+        if len(found) < len(parts) or len({where for _, where in found}) > 1:
+            return None
+        where = found[0][1]
+        match [measure.function for measure, _ in found]:
+            case ["avg", "var_pop" | "var_samp"] if len(parts) == 2:
+                return inner, ("standardized ", f" by its mean and standard deviation{where}")
+            case ["min", "max", "min"]:
+                return inner, ("scaled ", f" from 0 at its minimum to 1 at its maximum{where}")
+        return None
+
+    def _statistic(self, expr: Expr, operand: Expr) -> tuple[Measure, str] | None:
+        """The plain aggregate of the operand that an expression is, and the words for its rows."""
+        formulas, scopes = self._formulas, self._rows.scopes
+        leaf = formulas.leaf(expr)
+        measure = leaf and leaf.measure
+        if not (leaf and measure and measure.arg) or measure.distinct or measure.frame != (None, None):
+            return None
+        text, is_clear = formulas.sql(operand), leaf.is_clear_in(scopes)
+        if GAP in text or text != formulas.sql(measure.arg):
+            return None
+        # The same text has the same meaning only among the same rows, or if it holds no statistic.
+        if any(it.meaning and not (is_clear and it.is_clear_in(scopes)) for it in formulas.leaves(operand)):
+            return None
+        if any(it.meaning for it in formulas.leaves(*leaf.partition)):
+            return None
+        where = f" for each {few(formulas.codes(*leaf.partition))}" if leaf.partition else ""
+        return measure, where + ("" if is_clear else f" {leaf.meaning}")
+
+    def _indicator(self, expr: Expr) -> tuple[Wording, str] | None:
+        """For a column that tells whether a value is a constant, the wording for that value, and the constant."""
+        match expr:
+            case Call(function="case", args=(test, one, zero)) if (one, zero) == (_ONE, _ZERO):
+                expr = test
+            case Call(function="coalesce", args=(test, Literal(type="bool", value="false"))):
+                expr = test
+        match expr:
+            case Call(function="=", args=(subject, Literal() as value)):
+                text, constant = self._formulas.codes(subject, value)
+                notes = self._formulas.notes(self._rows.scopes, subject)
+                return ("added ", f" to mark where {text}{notes}{',' * bool(notes)} is "), constant
+        return None
+
+
+def _unguarded(scale: Expr) -> Expr:
+    """A divisor without the guard that replaces 0 by 1."""
+    match scale:
+        case Call(function="case", args=(Call(function="=", args=(tested, zero)), one, value)) if (
+            tested,
+            zero,
+            one,
+        ) == (value, _ZERO, _ONE):
+            return value
+    return scale
+
+
+def _rest(same: Sequence[str], dropped: Sequence[str], *, has_others: bool) -> Iterator[str]:
+    """The columns that were dropped, and those that are unchanged. Of many, the shorter list is named."""
+    if len(dropped) > max(len(same), 4):
+        kept = f"kept {few(same)} unchanged, and " if same else ""
+        yield f"{kept}dropped the {'other ' * bool(same or has_others)}{len(dropped):,} columns"
+        return
+    if dropped:
+        yield f"dropped {few(dropped)}"
+    if len(same) == 1:
+        yield f"{same[0]} is unchanged"
+    elif same:
+        yield f"{'the other' if has_others or dropped else 'all'} {len(same):,} columns are unchanged"

@@ -1,0 +1,112 @@
+"""The actions of a statement of kind `plan` or `trained`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Final
+
+from zkp_nb.circuits.models.training import Trained
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.statement import Records
+from zkp_nb.circuits.wording import count_of, name_of
+from zkp_nb.formats.plan.models import Usage
+from zkp_nb.formats.plan.operators import Plan, Project, SortKey, tables_of
+from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.formats.plan.shuffles import chooses_places
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.verification.actions.columns import ColumnActions
+from zkp_nb.verification.actions.formulas import GAP, code, few, sentence
+from zkp_nb.verification.actions.rows import Reader, Relation
+
+_MAX_ACTIONS: Final = 16
+"""About rows, and again about columns."""
+
+
+def statement_actions(step: PlanStatement, records: Records, names: Mapping[str, str]) -> list[str]:
+    """The actions of a step, followed by the qualifications of its sentence."""
+    plan = step.objective.rows if isinstance(step, Trained) else step.plan
+    ids = dict(zip(tables_of(plan), step.inputs, strict=True))
+    tables = {table: records[dataset] for table, dataset in ids.items()}
+    shown = {table: names.get(dataset, dataset[:12]) for table, dataset in ids.items()}
+    if isinstance(step, Trained):
+        return [*map(sentence, _training(step, Reader(tables, shown), name_of(names, step.outputs[0])))]
+    notes = step.notes()
+    if step.has_ties(records, names):
+        notes.append("the prover could choose among tied rows")
+    outputs = [column.name for column in records[step.outputs[0]].columns]
+    covered = ["its columns are called", "nothing is proven", *([] if top_sort(plan) else ["its order is"])]
+    notes = [note for note in notes if not note.startswith(tuple(covered))]
+    labelled = (f"{'Precision' if ' to within ' in note else 'Note'}: {note}." for note in notes)
+    return [*plan_actions(plan, tables, shown, outputs), *labelled]
+
+
+def plan_actions(
+    plan: Plan, records: Mapping[str, DatasetRecord], names: Mapping[str, str], outputs: Sequence[str]
+) -> list[str]:
+    """What a plan does to rows, then to their order, then to columns.
+
+    Args:
+        records, names: of the tables, by their names in the plan.
+        outputs: the names of the result's columns.
+    """
+    if chooses_places(plan):
+        return ["Numbered the rows in an order that the prover chose."]
+    reader = Reader(records, names)
+    sort = top_sort(plan)
+    rows = result = reader.read(sort or plan)
+    if sort and isinstance(plan, Project):
+        result = reader.projected(plan, rows)
+    renamed = dict(zip(result.columns, outputs, strict=True))
+    result = replace(result, columns={renamed[name]: expr for name, expr in result.columns.items()})
+    models = {
+        renamed[name]: (table, "linear model" if usage.kind == "linear" else "tree model")
+        for table in records
+        if (usage := Usage(plan, table)).kind == "trees" or records[table].n_rows == 1
+        for name in usage.outputs
+    }
+    clauses = _row_actions(rows, reader)
+    keys = reader.inlined_keys(sort.keys, rows) if sort else ()
+    if not rows.is_single and not (sort and sort.limit == 1):
+        clauses += _sorting(reader, keys, rows, is_limited=bool(sort and (sort.limit or sort.offset)))
+    return [*map(sentence, [*clauses, *_limited([*ColumnActions(reader, result, models)])])]
+
+
+def _row_actions(rows: Relation, reader: Reader) -> list[str]:
+    needs_start = len(reader.names) > 1 and rows.start.startswith("`")
+    return [f"started from {rows.start}"] * needs_start + _limited(rows.actions)
+
+
+def _sorting(reader: Reader, keys: Sequence[SortKey], rows: Relation, *, is_limited: bool) -> list[str]:
+    """The action of the last sort; none if it keeps the order of the inputs."""
+    if not keys:
+        return ["the order of the rows is not proven"]
+    keys = reader.sort_keys(keys, rows)
+    if keys and is_limited:
+        return ["sorted them in that order"]
+    if len(keys) == 1 and not keys[0].descending and (shuffle := reader.shuffle(keys[0].expr, rows)):
+        return [f"put the rows in the order of {shuffle}"]
+    notes = reader.formulas.notes(rows.scopes, *(key.expr for key in keys))
+    return [f"sorted by {reader.formulas.order(keys)}{notes}"] if keys else []
+
+
+def _training(step: Trained, reader: Reader, model: str) -> Iterator[str]:
+    rows, features = reader.read(step.objective.rows), step.objective.features
+    yield from _row_actions(rows, reader)
+    exprs = [*rows.columns.values()]
+    texts = []
+    for part in (exprs[features:], exprs[:features]):
+        sources = [*dict.fromkeys(code(leaf.text) for leaf in reader.formulas.sources(*part))]
+        is_plain = all((leaf := reader.formulas.leaf(expr)) and leaf.column is not None for expr in part)
+        computed = f"{count_of(len(part), 'value')} computed from {few(sources or ['constants'])} {GAP}"
+        texts.append(few(sources) if is_plain else computed)
+    yield f"trained {model}, {step.model_text()}, to predict {texts[0]} from {texts[1]}"
+    yield f"its gradient is within {step.tolerance} standard errors of zero"
+    if step.objective.statistics:
+        yield f"it also holds {count_of(len(step.objective.statistics.columns), 'statistic')} for preprocessing {GAP}"
+
+
+def _limited(clauses: Sequence[str]) -> list[str]:
+    if len(clauses) <= _MAX_ACTIONS:
+        return [*clauses]
+    return [*clauses[: _MAX_ACTIONS - 1], f"{len(clauses) - _MAX_ACTIONS + 1:,} further actions follow {GAP}"]
