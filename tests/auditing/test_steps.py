@@ -296,7 +296,8 @@ def test_a_long_step_is_shortened_but_whole_in_json(sender):
     terms = " + ".join(f"age * {factor}" for factor in range(1000, 1040))
     sender.sql("scored", f"SELECT {terms} AS a, {terms} + 1 AS b FROM patients WHERE ill = guess")
     audit = sender.audit(tables={"scored": {"from": "patients"}})
-    (line,) = (line for line in audit.lines() if "ill = guess" in line)
+    actions, line = (line for line in audit.lines() if "ill = guess" in line)
+    assert "Kept the rows where `ill = guess`." in actions
     assert "more characters" in line
     assert "age * 1020" not in line
     assert any("age * 1020" in step for finding in audit.to_json()["findings"] for step in finding["steps"])

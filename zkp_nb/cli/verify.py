@@ -268,12 +268,19 @@ def _say_within(indent: int, text: str) -> None:
 
 def _print_verdict(file: str, verdict: Verdict) -> None:
     from zkp_nb.circuits.naming import fenced
+    from zkp_nb.circuits.wording import names_of
+    from zkp_nb.verification.actions import outline
 
     grade = grade_of_verdict(verdict)
     if not verdict.ok or not verdict.status:
         say(f"{SHAPES[grade]} {file}: {grade_words(grade).upper()}")  # why is said on stderr
         return
-    tell(f"{SHAPES[grade]} {file}:", str(verdict))
+    text, records = str(verdict), verdict.results.records
+    steps = [step for statement in verdict.results.statements for step in statement.parts]
+    if lines := outline(steps, records, names_of(records)):
+        status = text.removeprefix(verdict.sentence)
+        text = "\n".join([lines[0] + status, *lines[1:], f"Details: {verdict.sentence}"])
+    tell(f"{SHAPES[grade]} {file}:", text)
     for line in limits(verdict.weaknesses, verdict.assumptions):
         say(f"    {line}")
     for check in verdict.checks:

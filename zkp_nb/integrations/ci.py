@@ -35,7 +35,9 @@ def junit_xml(audit: Audit) -> bytes:
         else:
             body = SubElement(case, "system-out")
         # XML cannot hold control characters.
-        body.text = "\n".join(map(printable, (str(finding), *finding.steps)))
+        body.text = "\n".join(
+            map(printable, [str(finding), *(line for step in finding.steps for line in step.split("\n"))])
+        )
     indent(root)
     return bytes(tostring(root, encoding="utf-8", xml_declaration=True))
 

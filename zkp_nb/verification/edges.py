@@ -25,6 +25,7 @@ from zkp_nb.circuits.wording import name_of
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry
 from zkp_nb.util.text import printable
+from zkp_nb.verification.actions import actions_of, has_query, heading_of
 
 Records = Mapping[str, DatasetRecord]
 Names = Mapping[str, str]
@@ -76,12 +77,22 @@ class ProvenanceEdge:
     @cached_property
     def actions(self) -> tuple[str, ...]:
         """What a plan does, as a short list of sentences. Any other step has its `sentence` as the one item."""
-        # Imported on first use: no verdict rests on it.
-        from zkp_nb.verification.actions import actions_of
-
         if self.statement is None or not self.records:
             return (self.sentence,)
         return actions_of(self.statement, self.records, self.names)
+
+    @property
+    def heading(self) -> str:
+        """The sentence that introduces its `actions`; "" if they are just its `sentence`."""
+        step = self.statement
+        return heading_of(step, self.names) if step and self.records and has_query(step) else ""
+
+    @property
+    def description(self) -> str:
+        """Its actions on one line and its query on another; for any other step, its `sentence`."""
+        if not self.heading:
+            return self.sentence
+        return f"{self.heading} {' '.join(self.actions)}\nDetails: {self.sentence}"
 
     @property
     def unproven(self) -> tuple[str, ...]:

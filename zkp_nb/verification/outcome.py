@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final, Literal
 
+from zkp_nb.verification.actions import receipt_actions
 from zkp_nb.verification.known import Head
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import FORGEABLE, TRUSTED, Origin
@@ -97,9 +98,6 @@ class Verdict:
 
         A step that is not a plan has its sentence as the one item. `sentence` has the whole query of a plan.
         """
-        # Imported on first use: no verdict rests on it.
-        from zkp_nb.verification.actions import receipt_actions
-
         if not self.ok:
             return ()
         return tuple(receipt_actions(self._results.statements, self._results.records)) or (self.sentence,)

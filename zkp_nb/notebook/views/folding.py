@@ -54,6 +54,9 @@ def _merged(earlier: list[Node], node: Node) -> Node:
         node,
         state=min((each.state for each in steps), key=_WORST_FIRST.index),
         sentence="\n".join(each.sentence for each in steps),
+        outline=tuple(line for step in steps for line in step.outline or [step.sentence])
+        if any(step.outline for step in steps)
+        else (),
         parents=tuple(
             dict.fromkeys(parent for each in steps for parent in each.parents if parent not in gone)
         ),

@@ -22,6 +22,7 @@ from zkp_nb.ledger.listing import Unreadable, described, listing
 from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
 from zkp_nb.util.graphs import reachable
 from zkp_nb.util.text import printable
+from zkp_nb.verification.actions import outline
 from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import made_by, reason_of, sentence_of
@@ -61,6 +62,7 @@ class Node:
         absorbed: names of the earlier versions and intermediate tables that are folded into it.
         unlinked: the columns whose chain from the sources is not proven exactly.
         model: "linear" or "trees" for a model, and "" for data.
+        outline: the lines to show before `sentence`, if that has a query. The items of lists begin with "- ".
     """
 
     id: str
@@ -77,6 +79,12 @@ class Node:
     absorbed: tuple[str, ...] = ()
     unlinked: tuple[str, ...] = ()
     model: str = ""
+    outline: tuple[str, ...] = ()
+
+    @property
+    def short_text(self) -> str:
+        """Its `outline` as running text, or else its sentence."""
+        return " ".join(line.removeprefix("- ") for line in self.outline) or self.sentence
 
     @property
     def standing(self) -> str:
@@ -200,6 +208,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
     ledger = project.ledger
     records: dict[str, DatasetRecord] = {}
     names: dict[str, str] = {}
+    outlines: dict[int | None, list[str]] = {}
 
     def read(logged: LoggedEntry) -> tuple[int, ProofEntry | AssertedEntry, str] | None:
         entry = logged.entry
@@ -209,6 +218,8 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
         mentioned = (each for ids in entry.named().values() for each in ids)
         spoken_of = {each: records.get(each) or ledger.dataset(each) for each in mentioned}
         sentence = sentence_of(entry, spoken_of)
+        if isinstance(entry, ProofEntry):
+            outlines[logged.index] = outline(parse(entry.statement).parts, spoken_of, names_of(spoken_of))
         records.update(spoken_of)
         names.update(names_of(spoken_of))
         return logged.index, entry, sentence
@@ -237,6 +248,8 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
                 weak += [weakness_of(freedoms)] if freedoms else []
                 is_picked |= picks_rows(freedoms)
             state, kind = "weak" if weak else "proven", operations_of([statement])
+        if outlines.get(number):
+            outlines[number] += weak
         sentence = " ".join([said, *weak, *why_no_proof(reason_of(entry))])
         parents = tuple(each for each in named["inputs"] if each not in made)
         if not made:
@@ -282,6 +295,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
                 parents=tuple(dict.fromkeys(parents)),
                 facts=tuple(facts.get(each, ())),
                 entry=index,
+                outline=tuple(outlines.get(index, ())),
                 dev=state != "asserted" and record.srs_id in forgeable,
                 kind=kind,
                 unlinked=tuple(it.name for it in record.columns if (each, it.name) in lost),

@@ -9,12 +9,13 @@ from __future__ import annotations
 import base64
 from collections.abc import Callable
 from dataclasses import dataclass
+from itertools import groupby
 from typing import Any, Final
 
 from zkp_nb.notebook.views.cards import Bundle, card
 from zkp_nb.notebook.views.folding import FOLD_ABOVE, folded_graph, opening_graph
 from zkp_nb.notebook.views.graph import Graph, Node
-from zkp_nb.notebook.views.markup import Content, element, folded, prose, table
+from zkp_nb.notebook.views.markup import Content, Element, bullets, element, folded, prose, table
 from zkp_nb.notebook.views.picture import chain_words, graph_svg, legend
 from zkp_nb.notebook.views.saved_graph import SavedGraph
 from zkp_nb.notebook.views.words import SHAPES
@@ -108,7 +109,9 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
             node.name,
             node.standing,
             ", ".join(names[each] for each in node.parents if each in names) or "–",
-            prose(" ".join((node.sentence, *node.facts))),
+            [_outline(node), prose(" ".join(node.facts))]
+            if node.outline
+            else prose(" ".join((node.sentence, *node.facts))),
         )
         for node in graph.nodes
     ]
@@ -159,9 +162,19 @@ def _details(node: Node, graph: Graph) -> dict[str, Any]:
         "parents": list(node.parents),
         "absorbed": list(node.absorbed),
         "text": [
-            *(element("p", prose(each)) for each in (node.sentence, *node.facts)),
+            *(_outline(node) if node.outline else [element("p", prose(node.sentence))]),
+            *(element("p", prose(fact)) for fact in node.facts),
             *(element("p", prose(each), class_="zkp-graph-quiet") for each in notes),
         ],
         "columns": [list(each) for each in node.columns],
         "entry": node.entry,
     }
+
+
+def _outline(node: Node) -> list[Element]:
+    """The actions of a node's steps, with their queries under Details."""
+    parts: list[Element] = []
+    for is_list, group in groupby(node.outline, lambda line: line.startswith("- ")):
+        lines = [line.removeprefix("- ") for line in group]
+        parts.append(bullets(lines) if is_list else element("p", prose(" ".join(lines))))
+    return [*parts, folded("Details", element("p", prose(node.sentence)))]

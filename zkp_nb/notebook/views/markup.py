@@ -28,7 +28,8 @@ _NAME_OR_STRING: Final = re.compile(r"""`([^`]*)`|(?<!\w)(?:'(?:\\.|[^'\\])*'|"(
 
 _QUOTED: Final = r"""'[^']*'|"[^"]*\""""
 _QUERY: Final = re.compile(
-    rf"(`[^`]*` is (?:exactly )?the result(?: \((?:`[^`]*`|[^`()])*\))? of) (\(*SELECT (?:{_QUOTED}|[^'\"])*?)\.(?: |$)"
+    rf"(`[^`]*` is (?:(?:exactly )?the|a possible) result(?: \((?:`[^`]*`|[^`()])*\))? of) "
+    rf"(\(*(?:SELECT|WITH) (?:{_QUOTED}|[^'\"])*?)\.(?: |$)"
 )
 _CLAUSE: Final = re.compile(
     rf"{_QUOTED}|[()]|(?<!DISTINCT) (?=(?:FROM|WHERE|GROUP BY|HAVING|QUALIFY|ORDER BY|LIMIT|UNION|SELECT"

@@ -164,7 +164,7 @@ def _edge(
         path += f"{_bend((x, y), (near, lane), at)} L{at(near + sign * size[0], lane)}"
         x, y = near + sign * size[0], lane
     source, node = ends
-    sentence = escape(f"{node.standing}: {without_fences(node.sentence)}")
+    sentence = escape(f"{node.standing}: {without_fences(node.short_text)}")
     back = end - sign * 9
     return (
         f'<g class="zkp-edge zkp-{node.state}" data-from="{escape(source.id)}" data-to="{escape(node.id)}">'
@@ -196,7 +196,7 @@ def _operation(node: Node, corner: str, down: bool) -> str:
 
 def _node(node: Node, corner: str, chain: Lineage | None) -> str:
     rows = f"{NOUNS[node.model]}, " if node.model else "" if node.rows is None else f"{node.rows:,} rows, "
-    words = [f"{node.name}, {rows}{node.standing_words}.", without_fences(node.sentence)]
+    words = [f"{node.name}, {rows}{node.standing_words}.", without_fences(node.short_text)]
     words += [without_fences(chain_words(node, chain))] if chain else []
     words += [f"{len(node.facts)} more said about it."] if node.facts else []
     label = escape(" ".join(words))

@@ -132,7 +132,7 @@ def audit_bundle(audit: Audit) -> Bundle:
 
 
 def _checks(audit: Audit) -> Element:
-    edges = {edge.sentence: edge for edge in (*audit.trace.order.changes, *audit.trace.order.facts)}
+    edges = {edge.description: edge for edge in (*audit.trace.order.changes, *audit.trace.order.facts)}
     rows = [
         (
             element("span", "! allowed", class_="zkp-mark-waived")

@@ -9,7 +9,8 @@ from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.circuits.wording import count_of, listed, name_of, names_of, quoted
 from zkp_nb.notebook.views.figures import figure, inline_figures
-from zkp_nb.notebook.views.markup import Content, Element, element, prose
+from zkp_nb.notebook.views.markup import Content, Element, bullets, element, prose
+from zkp_nb.verification.actions import actions_of, has_query, heading_of
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.results.readers import READERS, results_of
 
@@ -67,14 +68,16 @@ def summarize(statements: Sequence[Statement], records: Records, names: Mapping[
     profile = {"null-count", "min-max"} <= {part.kind for part in parts}
     drawn = [part for part in parts if _is_drawn(part, names) or (profile and part.kind == "unique")]
     others = [part for part in parts if not any(part is each for each in drawn)]
-    sentences = [
-        prose(sentence_with_notes(part, records, names) + _proven_columns(part, records)) for part in others
-    ]
+    steps = [_step(part, records, names) for part in others]
     if len(parts) == 1 and others:
-        return Summary(element("span", sentences), element("div"))
-    listing = element("ul", (element("li", each) for each in sentences)) if sentences else None
+        return steps[0]
+    items = (element("li", step.headline.children, step.body.children) for step in steps)
+    listing = element("ul", items) if steps else None
     if not drawn:
-        return Summary(element("span", prose(_count_headline(parts, names))), element("div", listing))
+        headline_text = prose(_count_headline(parts, names))
+        return Summary(
+            element("span", headline_text), element("div", listing), all(step.complete for step in steps)
+        )
     results = Results(each for part in drawn for each in results_of(part, records, names))
     notes = [sentence_with_notes(part, records, names).removeprefix(part.sentence(names)) for part in drawn]
     # The prover picks the unit, and a figure replaces the sentence that names it.
@@ -107,6 +110,14 @@ def key_figures(fact: Statement, records: Records, names: Mapping[str, str]) -> 
     figures = [": ", inline_figures(main, _KEY_FIGURES)] if not main.across and main.index != ("bin",) else []
     notes = sentence.removeprefix(fact.sentence(names))
     return [prose(subject[0].upper() + subject[1:]), figures, ".", prose(notes)]
+
+
+def _step(part: Statement, records: Records, names: Mapping[str, str]) -> Summary:
+    """The actions of a plan, or else the sentence."""
+    is_short = has_query(part)
+    text = heading_of(part, names) if is_short else sentence_with_notes(part, records, names)
+    body = element("div", bullets(actions_of(part, records, names)) if is_short else None)
+    return Summary(element("span", prose(text + _proven_columns(part, records))), body, not is_short)
 
 
 def _proven_columns(part: Statement, records: Records) -> str:

@@ -11,7 +11,7 @@ from zkp_nb.notebook.views.picture import graph_svg
 from zkp_nb.notebook.views.words import limits
 from zkp_nb.util.text import printable
 from zkp_nb.verification.provenance import Answer, Table, Trace
-from zkp_nb.verification.provenance.words import answers, remarks, told
+from zkp_nb.verification.provenance.words import answers, outlined, remarks, told
 from zkp_nb.verification.trust import FORGEABLE
 
 
@@ -67,4 +67,7 @@ def _node(trace: Trace, table: Table, forgeable: bool) -> Node:
         kind=operations_of(step.statement for step in table.steps if step.statement),
         unlinked=tuple(each.name for each in table.record.columns if each.name not in intact),
         model=table.model,
+        outline=tuple(line for step in table.steps for line in outlined(step) or [told(step)])
+        if any(step.heading for step in table.steps)
+        else (),
     )

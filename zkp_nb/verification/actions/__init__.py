@@ -22,7 +22,7 @@ def actions_of(step: Statement, records: Records, names: Mapping[str, str]) -> t
     whole = sentence_with_notes(step, records, names)
     if not has_query(step):
         return (whole,)
-    # Imported on first use: building the classes of plans takes time.
+    # Imported on first use: no verdict rests on it, and building the classes of plans takes time.
     from zkp_nb.circuits.plans.statement import PlanStatement
     from zkp_nb.verification.actions.plans import statement_actions
 
@@ -45,3 +45,17 @@ def receipt_actions(statements: Sequence[Statement], records: Records) -> Iterat
         if has_query(step) and len(steps) > 1:
             yield heading_of(step, names)
         yield from actions_of(step, records, names)
+
+
+def outline(steps: Sequence[Statement], records: Records, names: Mapping[str, str]) -> list[str]:
+    """Lines of text: the heading of each plan with its actions as a list, and the sentence of each other step.
+
+    Empty if no step `has_query`, as the sentences are then their own short form.
+    """
+    lines: list[str] = []
+    for step in steps if any(map(has_query, steps)) else ():
+        actions = actions_of(step, records, names)
+        lines += (
+            [heading_of(step, names), *(f"- {action}" for action in actions)] if has_query(step) else actions
+        )
+    return lines

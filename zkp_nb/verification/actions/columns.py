@@ -76,7 +76,8 @@ class ColumnActions:
                 values = (
                     few(group.values) + ", respectively" * (len(group.values) > 1) if group.values else ""
                 )
-                yield before + names + after + values
+                each = ", each" * (len(group.names) > 1 and after.startswith(" with its "))
+                yield before + names + each + after + values
         changed = {name for name in own.keys() & columns.keys() if own[name] != columns[name]}
         if any(
             leaf.column in changed - {name}
@@ -161,9 +162,9 @@ class ColumnActions:
         where = found[0][1]
         match [measure.function for measure, _ in found]:
             case ["avg", "var_pop" | "var_samp"] if len(parts) == 2:
-                return inner, ("standardized ", f" by its mean and standard deviation{where}")
+                return inner, ("standardized ", f" by the mean and standard deviation{where}")
             case ["min", "max", "min"]:
-                return inner, ("scaled ", f" from 0 at its minimum to 1 at its maximum{where}")
+                return inner, ("scaled ", f" from 0 at the minimum to 1 at the maximum{where}")
         return None
 
     def _statistic(self, expr: Expr, operand: Expr) -> tuple[Measure, str] | None:

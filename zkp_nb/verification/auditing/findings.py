@@ -48,7 +48,7 @@ class Finding:
     Attributes:
         detail: what was found, in plain English.
         waived: the check failed, and passes only because the policy allows that.
-        steps: the whole sentences of the steps that it is about, the earliest first.
+        steps: the steps that it is about, the earliest first. A plan has a line of actions, then one with its query.
     """
 
     rule: Rule

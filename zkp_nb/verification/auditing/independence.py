@@ -79,7 +79,7 @@ class Independence:
         for sentence, exception, steps in faults:
             allowed = getattr(self._allow, exception)
             hint = "" if allowed else f" To accept that, set allow.{exception}."
-            quotes = tuple(dict.fromkeys(step.sentence for step in steps))
+            quotes = tuple(dict.fromkeys(step.description for step in steps))
             yield Finding(rule, allowed, sentence + hint, waived=allowed, steps=quotes)
 
     def _label_faults(self, kind: str, label: Node, predictions: Sequence[Node]) -> Iterator[_Fault]:

@@ -61,10 +61,10 @@ def check_training(
         bound = f"within {tolerance:f} standard errors of zero"
         if rule.max_gradient is None or tolerance <= rule.max_gradient:
             detail = f"{called} was trained on {origin} alone: its gradient is {bound}."
-            return Finding("model", True, detail, steps=(training.sentence,))
+            return Finding("model", True, detail, steps=(training.description,))
         reason = f"Its gradient is proven only to be {bound}, and the policy demands {rule.max_gradient:f}."
     detail = f"{called} is not shown to be trained on {origin} alone. {reason}"
-    return Finding("model", False, detail, steps=(training.sentence,) if training else ())
+    return Finding("model", False, detail, steps=(training.description,) if training else ())
 
 
 def check_predictions(
@@ -94,7 +94,7 @@ def check_predictions(
             yield Finding("model", True, detail, steps=steps)
         else:
             subject = f"{listed(map(quoted, columns), 'or')} of {name_of(names, table)}"
-            steps = tuple(step.edge.sentence for step in graph.derivations(table))
+            steps = tuple(step.edge.description for step in graph.derivations(table))
             detail = f"The steps do not show that {subject} is the output of a model that the policy names."
             yield Finding("model", False, detail, steps=steps)
 

@@ -302,7 +302,7 @@ class _Auditor:
     def _derivation(self, rule: Rule, table: str, *sources: str) -> Finding:
         came_from = partial(self._trace.came_from, table, *sources, models=self._accepted_models)
         strict, allow = came_from(), self._policy.allow
-        steps = tuple(dict.fromkeys(step.sentence for step in steps_of(strict)))
+        steps = tuple(dict.fromkeys(step.description for step in steps_of(strict)))
         if strict.ok and strict.exact:
             return Finding(rule, True, strict.sentence, steps=steps)
         lenient = came_from(allow_asserted=allow.asserted)

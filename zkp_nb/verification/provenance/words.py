@@ -72,15 +72,29 @@ def table_lines(trace: Trace, table: Table, *, begins: bool = False) -> Iterator
     elif not table.steps:
         yield Line(_INDENT, "A source. Nothing is said of where it came from.")
     elif len(table.steps) == 1:
-        yield Line(_INDENT, f"From {_called(trace, table.parents)}, {told(table.steps[0])}")
+        yield from _step_lines(f"From {_called(trace, table.parents)}, ", table.steps[0])
     else:
         yield Line(_INDENT, f"From {_called(trace, table.parents)}, by {len(table.steps)} steps:")
         for number, step in enumerate(table.steps, 1):
-            yield Line(_INDENT, f"{number}. {told(step)}")
+            yield from _step_lines(f"{number}. ", step)
     for fact in table.facts:
         # The report has already stated that a source's origin is unproven.
         if fact.outputs or fact.status == "proven":
-            yield Line(_INDENT, f"Also {told(fact)}")
+            yield from _step_lines("Also ", fact)
+
+
+def _step_lines(prefix: str, step: ProvenanceEdge) -> Iterator[Line]:
+    first, *others = outlined(step) or [told(step)]
+    yield Line(_INDENT, prefix + first)
+    if others:
+        yield from (Line(2 * _INDENT, line) for line in (*others, f"Details: {step.sentence}"))
+
+
+def outlined(step: ProvenanceEdge) -> list[str]:
+    """The status and heading of a plan, then its actions as a list; empty for any other step."""
+    if not step.heading:
+        return []
+    return [told(step, step.heading), *(f"- {action}" for action in step.actions)]
 
 
 def answer(trace: Trace, table: str, sources: Sequence[str], steps: Sequence[ProvenanceEdge]) -> str:
@@ -263,13 +277,14 @@ def complaint(trace: Trace, *, allow_asserted: bool = False) -> str:
     return f"Not all of this is proven: {listed(found)}." if found else ""
 
 
-def told(each: ProvenanceEdge) -> str:
-    """The sentence of a statement, prefixed with its proof status."""
+def told(each: ProvenanceEdge, sentence: str = "") -> str:
+    """The sentence of a statement, or another in its place, prefixed with its proof status."""
+    sentence = sentence or each.sentence
     if each.doubt:
-        return f"in doubt: {each.sentence} {each.doubt}"
+        return f"in doubt: {sentence} {each.doubt}"
     if each.weakness:
-        return f"proven, weak: {each.sentence} {each.weakness}"
-    return " ".join([f"{each.status}: {each.sentence}", *why_no_proof(each.reason)])
+        return f"proven, weak: {sentence} {each.weakness}"
+    return " ".join([f"{each.status}: {sentence}", *why_no_proof(each.reason)])
 
 
 def _is(tables: Sequence[str]) -> str:
