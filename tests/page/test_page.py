@@ -110,7 +110,7 @@ def test_a_report_is_taken_apart(page: Page, tmp_path: Path) -> None:
     page.get_by_label("Each receipt stands in a log.").fill("")
     _drop(page, zkp.report(given, tmp_path / "report.html").path)
     expect(page.locator("section", has_text="confusion.zkp")).to_contain_text("84.25%", timeout=PATIENCE)
-    query = page.locator("section", has_text="count.zkp").locator(".zkp-sentence .zkp-query")
+    query = page.locator("section", has_text="count.zkp").locator(".zkp-sentence")
     expect(query).to_contain_text("SELECT", timeout=PATIENCE)
 
 

@@ -178,7 +178,9 @@ class Audit:
 
 
 def _items(sentences: Sequence[str], noun: str) -> Iterator[str]:
-    yield from (printable(f"{_INDENT}- {_shortened(sentence)}") for sentence in sentences[:_MOST_STEPS])
+    for sentence in sentences[:_MOST_STEPS]:
+        for at, line in enumerate(sentence.split("\n")):
+            yield printable(f"{_INDENT}{' ' if at else '-'} {_shortened(line)}")
     if len(sentences) > _MOST_STEPS:
         yield f"{_INDENT}- … ({count_of(len(sentences) - _MOST_STEPS, f'more {noun}')} in the JSON output)"
 
