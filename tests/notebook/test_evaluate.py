@@ -41,7 +41,7 @@ def test_the_rates_by_group_are_those_of_the_real_model(notebook):
     test = notebook.run("test.assign(guess=model.predict(test[['age']]))")
     assert card.results["accuracy"] == (test.guess == test.ill).mean()
     assert card.overlap.sentence == "No id of `test` occurs in `train`, nulls aside."
-    assert zkp.trace(card).came_from("model predictions", "visits").exact
+    assert zkp.trace(card).came_from("model predictions", "visits", models=["model"]).exact
     shown = text_of(card._repr_html_())
     assert "selection rate true positive rate false positive rate" in shown
     for sex, rows in test.groupby("sex"):
