@@ -225,10 +225,8 @@ def cause_of(case: Case, outcome: str) -> str:
         return "lists or structs in a table or the result; a table holds only their hashes"
     if re.search("The query cannot be (read|run)", outcome):
         return "zkp.sql cannot run the query"
-    if "The query uses the function" in outcome:
-        return "a function without a plan"
     if "The query " in outcome:
-        return "other syntax, casts or functions without a plan"
+        return "a function, cast or clause without a plan"
     return "the plan cannot be proven for these types or values, or does not give the result"
 
 

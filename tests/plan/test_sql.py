@@ -221,7 +221,8 @@ select strftime(d, '%Y-%m-%d')::date = d, (strftime(d, '%Y-%m-%d') || ' 10:20:30
 select arg_min_null(x, x * 9 + y), arg_max_null(nullif(x, (select max(x) from u where y is not null)), x * 9 + y) from u
 select k, regr_count(a, b), regr_avgx(a, b), regr_avgy(a, b), regr_sxx(a, b), regr_syy(a, b), regr_sxy(a, b) from t group by k
 select a, nth_value(a, 9) over (order by a), nth_value(a, 2) over (partition by k order by a rows between unbounded preceding and unbounded following) from t
-select columns(*) from u
+select columns(*), columns('[x|y]') + 1 from u
+select * exclude (k) from t, u
 select -columns('^[ab]$|k.*') from t order by a, b, k
 select a + b from (select min(columns(* exclude (s, d))) + max(columns(* exclude (s, d))) from t)
 select d::varchar, add(d, a) = d, subtract(a, b + 1), multiply(a + 1, b), divide(a, 2) from t

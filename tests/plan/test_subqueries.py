@@ -35,6 +35,7 @@ select a, i from t join range(6) r(i) on i = a + 3
 select count(*) from t where (case when a > 0 then '2024-02-29 10:00:00' when a = 0 then '2024-03-01' end)::date = '2024-02-29'
 select k, mode(s), mode(a order by a) from t group by k
 select (date '2024-02-28' + a::int)::varchar from t
+select count(*) from t where a < '12345678901234567890123'::hugeint
 select (select count(*) from t), (select max(x) from u), 3
 """.strip().splitlines()
 

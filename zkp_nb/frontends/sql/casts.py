@@ -95,6 +95,8 @@ def _bounds(name: str, sizes: list[int | None]) -> tuple[int, int]:
 def _number(value: Expr, kind: str, target: str, sizes: list[int | None], *, polars: bool) -> Expr:
     if isinstance(value, Literal) and value.value.lower() in ("inf", "-inf", "infinity", "-infinity"):
         return Literal(type="number", value=value.value.lower().removesuffix("inity"))
+    if kind == "text" and isinstance(value, Literal) and re.fullmatch("-?[1-9][0-9]{18,38}", value.value):
+        value, kind = Literal(type="number", value=value.value), "int"  # too long for `to_number`
     value = as_integer(value) if kind == "bool" else call("to_number", value) if kind == "text" else value
     if target == "float32":
         return call("to_float32", value)

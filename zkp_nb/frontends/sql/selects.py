@@ -34,7 +34,7 @@ from zkp_nb.frontends.sql.tables import joined, one_row
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator
 
-_PLAIN_PATTERN: Final = re.compile(r"(?!(?:.*[*+]){4})(?:[\w^$| ]|\.[*+]?|\[\w+\])+")
+_PLAIN_PATTERN: Final = re.compile(r"(?!(?:.*[*+]){4})(?:[\w^$| ]|\.[*+]?|\[\w(?:\|?\w)*\])+")
 """Regular expressions that Python and DuckDB read alike, with too few repetitions to be slow."""
 
 
@@ -189,7 +189,10 @@ class Select:
                 expr = self._binder.bind(each.this) if clause == "replace" else find(fields, old)
                 changed[folded(old)] = Field(alias, expr or NULL)
                 names.append(old)
-        if not all(find(fields, name) for name in names) or len({*map(folded, names)}) < len(names):
+        known = {folded(field.name) for field in fields if field.name}
+        for name in changed:
+            find(fields, name)  # Only EXCLUDE takes a name that several columns have.
+        if not {*map(folded, names)} <= known or len({*map(folded, names)}) < len(names):
             raise unsupported("EXCLUDE, REPLACE or RENAME of a column that does not exist, or of one twice")
         excluded = {*map(folded, names)} - changed.keys()
         kept = (each for each in fields if each.name is None or folded(each.name) not in excluded)

@@ -67,7 +67,7 @@ def execute(
             raise too_large(budget) from None
         return None
     columns = zip(result, wide, strict=True)
-    return pl.DataFrame([_narrowed(column) if is_wide else column for column, is_wide in columns])
+    return pl.DataFrame([narrowed(column) if is_wide else column for column, is_wide in columns])
 
 
 def _string(text: str) -> str:
@@ -122,7 +122,7 @@ def _without_intervals(column: pa.ChunkedArray[Any]) -> pa.ChunkedArray[Any]:
     return pa.chunked_array([pa.array(lengths, pa.duration("us"))])
 
 
-def _narrowed(column: pl.Series) -> pl.Series:
+def narrowed(column: pl.Series) -> pl.Series:
     """A sum of integers as 64-bit integers where it fits. Arrow has it as decimals."""
     narrow = column.cast(pl.Int64, strict=False)
     return narrow if narrow.null_count() == column.null_count() else column

@@ -75,9 +75,9 @@ def sql(query: str, /, **tables: object) -> Any:
     frames = {name: _as_polars(name, frame) for name, frame in found.items()}
     try:
         result = result_of(query, parsed, frames, Queried(query, found).orders())
+        made = _like(next(iter(found.values()), None), result)
     except pl.exceptions.PolarsError as error:
         _explain(error, found)
-    made = _like(next(iter(found.values()), None), result)
     _remember(made, query, found)
     return made
 
@@ -190,12 +190,20 @@ def _as_polars(name: str, frame: Any) -> pl.DataFrame:
 
 def _like(frame: object, result: pl.DataFrame) -> Any:
     """The result as a frame of the library that another one is of."""
-    if isinstance(frame, (pa.Table, pa.RecordBatch)):
-        return result.to_arrow()
-    if not is_pandas(frame):
-        return result
-    import pandas as pd
     import polars as pl
+
+    from zkp_nb.notebook.sql.database import narrowed
+
+    is_arrow = isinstance(frame, (pa.Table, pa.RecordBatch))
+    if not is_arrow and not is_pandas(frame):
+        return result
+    # Arrow has no integers of 128 bits.
+    result = result.with_columns(
+        narrowed(column.cast(pl.Decimal(38, 0))) for column in result if column.dtype == pl.Int128
+    )
+    if is_arrow:
+        return result.to_arrow()
+    import pandas as pd
 
     made = result.to_pandas()
     for name, column in zip(result.columns, result, strict=True):
