@@ -15,8 +15,8 @@ from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, Unsupported, conjuncts, walk
 from zkp_nb.formats.plan.functions import FUNCTIONS
+from zkp_nb.formats.plan.iso_times import parsed_time
 from zkp_nb.formats.plan.positions import top_sort
-from zkp_nb.frontends.sql.casts import parsed_time
 from zkp_nb.frontends.sql.syntax import calls, has_double, has_inner_order
 
 Signs: TypeAlias = frozenset[int]

@@ -10,6 +10,7 @@ from typing import Final
 from sqlglot import exp
 
 from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Literal, call, walk
+from zkp_nb.formats.plan.iso_times import parsed_time
 from zkp_nb.frontends.building import as_integer, of, string
 from zkp_nb.frontends.sql import functions
 from zkp_nb.frontends.sql.kinds import NUMBERS
@@ -18,7 +19,6 @@ from zkp_nb.frontends.sql.syntax import Syntax, expect, natural, only, unsupport
 _DATE: Final = "[0-9]{4}-[0-9]{2}-[0-9]{2}"
 _TIME: Final = r"([ T][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?)?"
 
-_FORMATS: Final = ("%Y-%m-%d", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S")
 _BITS: Final = {"TINYINT": 8, "SMALLINT": 16, "INT": 32, "BIGINT": 64, "INT128": 128}
 _TARGETS: Final = {
     **{sign + name: "int" for sign in ("", "U") for name in _BITS},
@@ -67,18 +67,12 @@ def cast(node: Syntax, value: Expr, kind: str, *, polars: bool) -> Expr:
         case "date", "text":
             year = of("coalesce", call("year", value), 1)
             has_four_digits = call("and", of(">", year, 0), of("<", year, 10_000))
-            return call("checked", has_four_digits, functions.apply("strftime", [value, string(_FORMATS[0])]))
+            return call("checked", has_four_digits, functions.apply("strftime", [value, string("%Y-%m-%d")]))
         case "bool", "text":
             return call("case", value, string("true"), call("not", value), string("false"), NULL)
         case "int" | "decimal" | "float64", "bool":
             return of("!=", value, 0)
     raise unsupported(f"CAST to {type_.this.name} of {kind or 'such'} values")
-
-
-def parsed_time(text: Expr) -> Expr:
-    """The time that a string names. The further formats of DuckDB must not pass for null, so they have no proof."""
-    time = call("coalesce", *(call("strptime", text, string(format_)) for format_ in _FORMATS))
-    return call("checked", call("or", call("is_null", text), call("not", call("is_null", time))), time)
 
 
 def _bounds(name: str, sizes: list[int | None]) -> tuple[int, int]:
