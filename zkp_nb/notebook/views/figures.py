@@ -54,32 +54,31 @@ def figure(results: ResultTable) -> Content:
 
 def inline_figures(results: ResultTable, limit: int) -> list[Content]:
     """Returns the first few values as words: those of a whole table, or one for each group."""
+    figures: list[Content]
     if results.results[0].group:
         metrics = [*map(str, results.columns)]
-        at = next((metrics.index(metric) for metric in ("rate", "mean", "share") if metric in metrics), 0)
-        pairs = [
-            (
-                f"{_label(metrics[at])} for ({_row_name(results.index, key)})",
-                number_text(row[at], metrics[at]),
-            )
-            for key, row in zip(results.keys, results.cells, strict=True)
+        main = next((metrics.index(metric) for metric in ("rate", "mean", "share") if metric in metrics), 0)
+        figures = [
+            [
+                f"{_label(metrics[main])} " if position == 0 else None,
+                element("b", number_text(row[main], metrics[main])),
+                f" for {_row_name(results.index, key)}",
+            ]
+            for position, (key, row) in enumerate(zip(results.keys, results.cells, strict=True))
         ]
     else:
-        pairs = [
-            (
-                (f"{_row_name(results.index, key)}: " if len(results.keys) > 1 else "") + _label(metric),
-                number_text(row[at], metric),
-            )
+        figures = [
+            [
+                f"{_row_name(results.index, key)}: " if len(results.keys) > 1 else None,
+                f"{_label(results.columns[at])} ",
+                element("b", number_text(row[at], str(results.columns[at]))),
+            ]
             for key, row in zip(results.keys, results.cells, strict=True)
             for at in _shown(results)
-            for metric in [str(results.columns[at])]
-            if row[at] or metric not in _SKIPPED_ROWS
+            if row[at] or results.columns[at] not in _SKIPPED_ROWS
         ]
-    words: list[Content] = [
-        [", " * bool(position), f"{label} ", element("b", value)]
-        for position, (label, value) in enumerate(pairs[:limit])
-    ]
-    return [*words, f" and {len(pairs) - limit:,} more"] if len(pairs) > limit else words
+    words: list[Content] = [["; " if at else None, shown] for at, shown in enumerate(figures[:limit])]
+    return [*words, f"; and {len(figures) - limit:,} more"] if len(figures) > limit else words
 
 
 def number_text(value: Value, metric: str = "") -> str:

@@ -18,6 +18,8 @@ Point = tuple[int, int]
 
 _OPTIONS: Final = {"rankdir": "LR", "nodesep": 18, "edgesep": 14, "ranksep": 96, "marginx": 14, "marginy": 14}
 
+_EDGE_MARGIN: Final = 4
+
 
 @dataclass(frozen=True)
 class Layout:
@@ -59,12 +61,15 @@ def laid_out(nodes: int, edges: tuple[tuple[int, int], ...], size: Point) -> Lay
     found = json.loads(_engine().get("layout")(json.dumps(wanted)))
     layers = {round(x) for x, _ in found["nodes"]}
     routes = [[(round(x), round(y)) for x, y in points[1:-1]] for points in found["edges"]]
+    # dagre's bounds leave out the edges that pass above or below all nodes.
+    lanes = [y for route in routes for x, y in route if x in layers]
+    down = max([0, *(_EDGE_MARGIN - y for y in lanes)])
     return Layout(
-        corners=tuple((round(x) - width // 2, round(y) - height // 2) for x, y in found["nodes"]),
+        corners=tuple((round(x) - width // 2, round(y) + down - height // 2) for x, y in found["nodes"]),
         # dagre also adds bend points between layers, where no node is in the way; drop those.
-        routes=tuple(tuple(point for point in route if point[0] in layers) for route in routes),
+        routes=tuple(tuple((x, y + down) for x, y in route if x in layers) for route in routes),
         width=round(found["width"]),
-        height=round(found["height"]),
+        height=max([round(found["height"]), *(y + _EDGE_MARGIN for y in lanes)]) + down,
     )
 
 

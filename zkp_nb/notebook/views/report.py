@@ -180,9 +180,8 @@ def _claims(trace: Trace, about: Table) -> Element:
     groups = [*([step] for step in about.steps), *facts.values()]
     intact = trace.unbroken(about.id)
     unlinked = [each.name for each in about.record.columns if each.name not in intact]
-    parents = listed([name_of(trace.names, parent) for parent in about.parents] or [""])
     role = f"A {NOUNS[about.model]}" if about.model else shape_of(about.record)
-    role += f", from {parents}." if parents else "." if about.model else ", a source."
+    role += "." if about.model or about.steps else ", a source."
     if about.model:
         role += f" {model_caveat(trace, about.id, about.model, is_fixed=True)}"
     return element(
@@ -204,13 +203,10 @@ def _claim(trace: Trace, edges: Sequence[ProvenanceEdge]) -> Element:
         line = head("asserted", "", prose(first.sentence))
         return element("div", line, caveats, quiet(why_no_proof(first.reason)), class_="zkp-claim")
     grade, origin = "proven" if first.exact else "weak", origins[first.receipts[0]]
-    if first.outputs:
-        is_whole = first.actions == (first.sentence,)
-        details = None if is_whole else folded("Details", element("p", prose(first.sentence)))
-        line = head(grade, origin, prose(" ".join(first.actions)))
-        return element("div", line, caveats, details, class_="zkp-claim")
     summary = summarize([each.statement for each in edges if each.statement], trace.records, trace.names)
-    return element("div", head(grade, origin, summary.headline), summary.body, caveats, class_="zkp-claim")
+    details = folded("Details", element("p", prose(first.sentence))) if first.heading else None
+    line = head(grade, origin, summary.headline)
+    return element("div", line, summary.body, caveats, details, class_="zkp-claim")
 
 
 def _who_and_when(audit: Audit) -> Content:

@@ -80,13 +80,7 @@ def summarize(statements: Sequence[Statement], records: Records, names: Mapping[
         )
     results = Results(each for part in drawn for each in results_of(part, records, names))
     notes = [sentence_with_notes(part, records, names).removeprefix(part.sentence(names)) for part in drawn]
-    # The prover picks the unit, and a figure replaces the sentence that names it.
-    notes += (
-        f"The sum of {quoted(it.columns[0])} in {name_of(names, it.dataset)} is rounded to a multiple of "
-        f"{it.rounding:f}."
-        for it in results
-        if it.rounding
-    )
+    notes += _rounding_notes(results, names)
     body: Content = [
         element("div", map(figure, results.tables), class_="zkp-figures" + " zkp-several" * (len(drawn) > 1)),
         listing,
@@ -108,7 +102,7 @@ def key_figures(fact: Statement, records: Records, names: Mapping[str, str]) -> 
     # A summary of groups, such as the ratio of their rates, says less than the groups do.
     main = results.tables[-1 if fact.kind == "group-rates" else 0]
     figures = [": ", inline_figures(main, _KEY_FIGURES)] if not main.across and main.index != ("bin",) else []
-    notes = sentence.removeprefix(fact.sentence(names))
+    notes = " ".join([sentence.removeprefix(fact.sentence(names)), *_rounding_notes(results, names)])
     return [prose(subject[0].upper() + subject[1:]), figures, ".", prose(notes)]
 
 
@@ -118,6 +112,17 @@ def _step(part: Statement, records: Records, names: Mapping[str, str]) -> Summar
     text = heading_of(part, names) if is_short else sentence_with_notes(part, records, names)
     body = element("div", bullets(actions_of(part, records, names)) if is_short else None)
     return Summary(element("span", prose(text + _proven_columns(part, records))), body, not is_short)
+
+
+def _rounding_notes(results: Results, names: Mapping[str, str]) -> list[str]:
+    """The prover picks the unit of a sum of floats, and a figure replaces the sentence that names it."""
+    notes = (
+        f"The sum of {quoted(result.columns[0])} in {name_of(names, result.dataset)} is rounded to a multiple of "
+        f"{result.rounding:f}."
+        for result in results
+        if result.rounding
+    )
+    return [*dict.fromkeys(notes)]
 
 
 def _proven_columns(part: Statement, records: Records) -> str:

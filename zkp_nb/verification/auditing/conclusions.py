@@ -53,8 +53,9 @@ class Risk(NamedTuple):
 
 
 def outcomes(trace: Trace) -> list[Outcome]:
-    """The tables with proven facts, latest first, then the other results that a proven step made."""
+    """The tables with proven facts, latest first, then the proven final tables that no fact mentions."""
     final, found = {table.id for table in trace.results if table.grade != "asserted"}, []
+    final -= {table for fact in trace.order.facts if fact.proven for table in fact.inputs}
     for table in reversed(trace.tables):
         facts = tuple(fact for fact in table.facts if fact.proven and not fact.outputs)
         if facts or table.id in final:
@@ -182,6 +183,14 @@ def _tables(audit: Audit) -> Iterator[Risk]:
         yield Risk(
             "Model", False, f"The policy fixes {fixed}. That helps only if the test labels came later."
         )
+    if trained := [
+        fenced(model.name) for model in trace.models if _is_trained(model) and model.id not in audit.fixed
+    ]:
+        sentence = (
+            f"The author chose the features and the penalty of {_some(trained)}. "
+            "A small penalty can leave some coefficients to the author too."
+        )
+        yield Risk("Training", True, sentence)
 
 
 def _splits(audit: Audit) -> Iterator[Risk]:
