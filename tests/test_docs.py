@@ -125,10 +125,10 @@ def test_a_model_gets_its_card(notebook: Notebook) -> None:
     pytest.importorskip("sklearn")
     run_examples(notebook, "docs/models.md")
     card = notebook.shell.user_ns["card"]
-    assert card.status == "proven"
-    assert zkp.verify("model.zkp")
-    for said in (" AS guess FROM ", "No patient of `scored` occurs in `train`", "accuracy about"):
-        assert said in card.sentence
+    assert "[proven]" in str(card)
+    assert "Training: Optimal" in str(card)
+    assert zkp.trace("receipts").came_from("model predictions", "visits").exact
+    assert notebook.shell.user_ns["ranking"].notes.unproven == ()
 
 
 @pytest.mark.parametrize("path", sorted((ROOT / "notebooks").glob("*.ipynb")), ids=lambda path: path.stem)

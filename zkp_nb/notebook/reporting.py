@@ -24,6 +24,8 @@ from zkp_nb.verification.provenance.reading import receipts_at
 from zkp_nb.verification.verdict import made_by
 
 if TYPE_CHECKING:
+    from zkp_nb.ledger import Ledger
+    from zkp_nb.ledger.remote import RemoteLedger
     from zkp_nb.proving.project import Project
     from zkp_nb.verification.auditing.policy import AnyPolicy
 
@@ -134,6 +136,9 @@ def lineage_receipts(frame: object | None, *, history: bool = False) -> list[Rec
                 own = project.ledger.find(table, ("dataset",))[:1]
             found |= {each.index for each in own}
             inputs = {parent for each in own for parent in each.entry.named().get("inputs", ())}
+            # A fact about floats is stated about a rounded copy.
+            outputs = {child for each in entries for child in made_by(each.entry)}
+            inputs |= {child for child in outputs if _is_copy_with_facts(project.ledger, child)}
             waiting += inputs - seen
             seen |= inputs
         return _without_steps([project.receipt(index) for index in sorted(found)])
@@ -154,6 +159,12 @@ def _last_versions(project: Project, newest_first: Sequence[str]) -> list[str]:
                 if (current := project.dataset(shell.user_ns[name])) and current.id in tables:
                     tables.insert(0, current.id)
     return [tables[0] for tables in versions.values()]
+
+
+def _is_copy_with_facts(ledger: Ledger | RemoteLedger, table: str) -> bool:
+    if not ledger.dataset(table).made_for_a_proof:
+        return False
+    return any(not made_by(logged.entry) for logged in ledger.find(table, ("inputs",)))
 
 
 def _without_steps(receipts: list[Receipt]) -> list[Receipt]:

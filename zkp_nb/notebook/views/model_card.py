@@ -107,7 +107,7 @@ class ModelCard:
         for step, _ in steps:
             if self.model and step.kind == "trained" and self.model.id in step.outputs:
                 bound = f"{dict(step)['tolerance']} standard errors"
-                return f"Optimal to within {bound} for rows of {listed(map(self._name, step.inputs))}."
+                return f"Optimal to within {bound} on rows drawn from {listed(map(self._name, step.inputs))}."
         reason = "The training of trees is not proven." if is_trees else "Not proven."
         reason = (self.model and self.model.omitted) or reason
         return f"{reason} Unless the model was fixed before its owner knew the test labels, it can have memorized them."
