@@ -66,7 +66,14 @@ def test_a_ridge_regression_is_proven_with_its_training(notebook):
     card.save("receipts")
     assert card.metrics.index in [receipt.index for receipt in card]
     policy = {"allow": {"untrusted_setup": True}, "models": {"release": {"trained_on": "train"}}}
+    claim = {"kind": "prediction-errors", "tables": "release predictions", "rounding": 1e-6}
+    policy["claims"] = [claim | {"results": {"rmse": {"max": 3}}}]
     assert zkp.audit("receipts", policy).failures == ()
+    leaky = notebook.run(
+        "leaky = Ridge().fit(visits[['age']], visits.days)\nzkp.evaluate(leaky, test, 'days')"
+    )
+    failures = zkp.audit(leaky, {"allow": policy["allow"]}).failures
+    assert [finding.rule for finding in failures] == ["leakage"]
 
 
 @pytest.mark.parametrize(

@@ -182,6 +182,7 @@ def as_chosen(follow: Follow) -> Follow:
 def apart_from_label(graph: FlowGraph, label: Node, follow: Follow) -> Follow:
     """`follow`, but it stops at values that a step reads only in other rows of a split than those of the label."""
     splits: list[tuple[Parts, Part]] = []
+    label = _unrounded(graph, label)
     for root in graph.ancestors(label.table):
         steps = (step for table in graph.ancestors(root) for step in graph.derivations(table))
         if root != label.table and all(step.flow.row_wise for step in steps):
@@ -200,3 +201,13 @@ def apart_from_label(graph: FlowGraph, label: Node, follow: Follow) -> Follow:
         return (found for found in follow(node, step) if (found.table, found.column) not in barred)
 
     return followed
+
+
+def _unrounded(graph: FlowGraph, column: Node) -> Node:
+    """The column of which this one is a rounded copy, as in a fact about floats; otherwise the column itself."""
+    match graph.derivations(column.table):
+        case [step] if step.flow.row_wise:
+            flow = step.flow.columns[column.column]
+            if flow.rounded and len(flow.copies) == 1 and not flow.selectors:
+                return flow.copies[0]
+    return column
