@@ -218,3 +218,11 @@ marked.zkp.prove(zkp.mean("mark"))
         written.audit
     )
     assert not re.search(r"\bw\d+\b", _section(written.path, "what-is-disclosed"))
+
+
+@pytest.mark.parametrize(
+    ("kind", "line"),
+    [("nulls", "Nulls of age: nulls 0."), ("group_by", "Totals of amount by age: mean")],
+)
+def test_the_first_page_has_the_figures_of_a_fact(kind, line, tmp_path: Path) -> None:
+    assert line in _section(zkp.report(RELEASED / f"{kind}.zkp", tmp_path / "r.html").path, "results")

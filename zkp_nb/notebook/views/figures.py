@@ -57,7 +57,8 @@ def inline_figures(results: ResultTable, limit: int) -> list[Content]:
     figures: list[Content]
     if results.results[0].group:
         metrics = [*map(str, results.columns)]
-        main = next((metrics.index(metric) for metric in ("rate", "mean", "share") if metric in metrics), 0)
+        kinds = [metric.partition("(")[0] for metric in metrics]
+        main = next((kinds.index(kind) for kind in ("rate", "mean", "share") if kind in kinds), 0)
         figures = [
             [
                 f"{_label(metrics[main])} " if position == 0 else None,
@@ -75,7 +76,7 @@ def inline_figures(results: ResultTable, limit: int) -> list[Content]:
             ]
             for key, row in zip(results.keys, results.cells, strict=True)
             for at in _shown(results)
-            if row[at] or results.columns[at] not in _SKIPPED_ROWS
+            if row[at] or results.columns[at] not in _hidden_if_zero(results)
         ]
     words: list[Content] = [["; " if at else None, shown] for at, shown in enumerate(figures[:limit])]
     return [*words, f"; and {len(figures) - limit:,} more"] if len(figures) > limit else words
@@ -116,9 +117,12 @@ def _shown(results: ResultTable) -> list[int]:
     return [at for at, name in enumerate(names) if _IMPLIED_BY.get(str(name)) not in names[:at]]
 
 
+def _hidden_if_zero(results: ResultTable) -> tuple[str, ...]:
+    return _SKIPPED_ROWS if results.results[0].kind in ("histogram", "confusion") else ()
+
+
 def _tiles(results: ResultTable) -> Element | None:
-    (row,), first = results.cells, results.results[0]
-    quiet = _SKIPPED_ROWS if first.kind in ("histogram", "confusion") else ()
+    (row,), first, quiet = results.cells, results.results[0], _hidden_if_zero(results)
     tiles = [
         element(
             "span",

@@ -101,9 +101,9 @@ def key_figures(fact: Statement, records: Records, names: Mapping[str, str]) -> 
     subject = _figure_headline([fact], results, False).removesuffix(f" in {name_of(names, fact.inputs[0])}")
     # A summary of groups, such as the ratio of their rates, says less than the groups do.
     main = results.tables[-1 if fact.kind == "group-rates" else 0]
-    figures = [": ", inline_figures(main, _KEY_FIGURES)] if not main.across and main.index != ("bin",) else []
+    figures = inline_figures(main, _KEY_FIGURES) if not main.across and main.index != ("bin",) else []
     notes = " ".join([sentence.removeprefix(fact.sentence(names)), *_rounding_notes(results, names)])
-    return [prose(subject[0].upper() + subject[1:]), figures, ".", prose(notes)]
+    return [prose(subject[0].upper() + subject[1:]), ": " if figures else None, figures, ".", prose(notes)]
 
 
 def _step(part: Statement, records: Records, names: Mapping[str, str]) -> Summary:
