@@ -71,4 +71,4 @@ def test_an_unknown_function_parses_is_quoted_and_is_refused():
     unknown = Call.model_validate_json(call("no such", Column(name="x")).model_dump_json())
     assert printed(unknown, {}).text == '"no such"(x)'
     with pytest.raises(Unsupported, match="The function 'no such' is not supported"):
-        calls.evaluate(None, unknown.function, [])
+        functions.apply(None, unknown.function, [])
