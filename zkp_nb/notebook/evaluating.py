@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from os import PathLike
 from pathlib import Path
@@ -152,10 +153,9 @@ def evaluate(
                 codes[called] = code
         scored = pd.DataFrame(columns | {_PREDICTION: predicted})
 
-        try:
+        committed: Dataset | None = None
+        with suppress(ModelUnclear):  # The card says that its predictions are not proven.
             committed = session.committed_model(model, None, progress)
-        except ModelUnclear:
-            committed = None  # The card says that its predictions are not proven.
         variable = session.variable_of(model)
         name = name or f"{committed.name if committed else variable or 'model'} predictions"
         # The code that built the model is needed only for steps of the user's own, and is wrong in some loops.
