@@ -44,8 +44,11 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
       if (turn === this._latest) {
         const card = receiptCard(this.node, { kind: 'checked', view });
         if (view.ok) {
+          // Above the figures, since a note may say that their column has no proven origin.
+          const figures = card.children.item(1);
           for (const note of notesOf(model)) {
-            add(card, 'p', `The notebook adds, unchecked: ${note}`, 'zkp-quiet');
+            const text = `The notebook adds, unchecked: ${note}`;
+            card.insertBefore(add(card, 'p', text, 'zkp-warning'), figures);
           }
           this.node.setAttribute(CHECKED, view.tone);
           button(card, 'Save receipt', () => save(`${text}\n`, 'receipt.zkp'));

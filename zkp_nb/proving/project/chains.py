@@ -27,9 +27,11 @@ def unproven_origin(
     Args:
         is_derived: code made the table from others.
     """
-    steps = _steps(ledger, record.id)
     named = {text for fact in facts for text in strings_in(fact.document()["parameters"])}
     columns = [column.name for column in record.columns if column.name in named]
+    if not columns:
+        return ()  # On a server, each ancestor costs a request.
+    steps = _steps(ledger, record.id)
     if not steps:
         columns = columns if is_derived or any(fact.kind in _METRICS for fact in facts) else []
     elif any(step.statement is None or step.statement.unproven for step in steps):
