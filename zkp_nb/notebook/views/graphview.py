@@ -104,7 +104,7 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
     if not graph.nodes:
         return element("p", graph_text(graph))
     names = {node.id: node.name for node in graph.nodes}
-    rows = [
+    rows: list[tuple[Content, ...]] = [
         (
             node.name,
             node.standing,

@@ -390,7 +390,8 @@ class Reader:
         order: dict[str, Expr] = {}
         for name, *exprs in zip(parts[0].columns, *(part.columns.values() for part in parts), strict=True):
             pairs = [*zip(parts, exprs, strict=True)]
-            source = (leaf := self.formulas.leaf(exprs[0])) and leaf.column
+            leaf = self.formulas.leaf(exprs[0])
+            source = leaf.column if leaf else None
             if source is not None and all(part.own.get(source) == expr for part, expr in pairs):
                 columns[name] = own[source]
             elif all(self._is_position(expr, part) for part, expr in pairs):
@@ -399,8 +400,8 @@ class Reader:
                 columns[name] = self._by_part(which, exprs)
                 order |= {"part": columns[name]} if _ascends(exprs) else {}
         tables = {next(iter(parts[0].tables)): [*leaves.values(), self.formulas.leaves(position)[0]]}
-        keys = (order["part"], order["row"]) if len(order) == 2 else ()
-        keys = tuple(key for key in keys if not isinstance(key, Literal))
+        both = (order["part"], order["row"]) if len(order) == 2 else ()
+        keys = tuple(key for key in both if not isinstance(key, Literal))
         actions = (f"stacked {stacked}",)
         return Relation("several parts", columns, tables, own, keys, actions, frozenset([number]))
 

@@ -132,8 +132,8 @@ HAS_X = select(where(T, "contains", S, string("x")), K)
 REPLACED = select(T, a=call("replace", S, string("x"), string("y")))
 
 
-def violated(plan, result, inputs=ROWS, choices=(0, 0)):
-    return Forger(plan, inputs, result, choices=choices).violated()
+def violated(plan, result, inputs=ROWS, choices=(0, 0), version=1):
+    return Forger(plan, inputs, result, choices=choices, version=version).violated()
 
 
 def with_steps(monkeypatch, change):
@@ -258,7 +258,7 @@ def test_both_verifiers_accept_titles_and_printed_numbers(monkeypatch):
     plan = select(T, a=call("title", S), b=FIXED.columns[0].expr, c=SHORTEST.columns[0].expr)
     rows = {"t": table(s=["éa b"], k=[-1234.5])}
     result = table(a=["Éa B"], b=["-1,234.50"], c=["-1234.5"])
-    forger = Forger(plan, rows, result, choices=circuit_of(plan, rows, result).choices)
+    forger = Forger(plan, rows, result, choices=circuit_of(plan, rows, result).choices, version=2)
     verify_all(*proven(plan, forger, monkeypatch), verifier="both")
 
 
@@ -266,14 +266,18 @@ def test_both_verifiers_accept_titles_and_printed_numbers(monkeypatch):
     ("plan", "text"), [(FIXED, "1.51"), (FIXED, "-1.50"), (SHORTEST, "15.0"), (SHORTEST, "1.6")]
 )
 def test_the_string_of_another_number(plan, text, monkeypatch):
+    rows = {"t": table(k=[1.5])}
+    choices = circuit_of(plan, rows, table(a=["1.50" if plan is FIXED else "1.5"])).choices
     monkeypatch.setattr("zkp_nb.circuits.plans.strings.functions._spelled", lambda *_: text)
-    assert violated(plan, table(a=[text]), {"t": table(k=[1.5])}) == [Zero]
+    assert violated(plan, table(a=[text]), rows, choices, version=2) == [Zero]
 
 
 def test_another_spelling_beside_the_run_of_the_true_one(monkeypatch):
+    rows = {"t": table(k=[1.5])}
+    choices = circuit_of(FIXED, rows, table(a=["1.50"])).choices
     monkeypatch.setattr("zkp_nb.circuits.plans.strings.functions._spelled", lambda *_: "01.50")
     with_steps(monkeypatch, lambda run, _: run([b"1.50"]))
-    assert violated(FIXED, table(a=["01.50"]), {"t": table(k=[1.5])}) == [Balance]
+    assert violated(FIXED, table(a=["01.50"]), rows, choices, version=2) == [Balance]
 
 
 def test_a_number_is_not_rounded_when_it_is_printed():
