@@ -12,6 +12,7 @@ import zkp_nb as zkp
 from zkp_nb.ledger.keys import create_key
 from zkp_nb.notebook import session
 from zkp_nb.notebook.reporting import lineage_receipts
+from zkp_nb.verification.auditing.conclusions import risks
 
 pytest.importorskip("sklearn")
 
@@ -50,8 +51,7 @@ def run(notebook, *cells):
     return [notebook.run(cell) for cell in cells][-1]
 
 
-def failures(notebook, receipts, model, *, is_linear=False, **keys):
-    """What the policy refuses, as (rule, detail)."""
+def audited(notebook, receipts, model, *, is_linear=False, **keys):
     policy = {
         "allow": {"untrusted_setup": True},
         "tables": {"patients": {"id": notebook.run("source.id")}},
@@ -76,7 +76,16 @@ def failures(notebook, receipts, model, *, is_linear=False, **keys):
             },
         ],
     }
-    return [(finding.rule, finding.detail) for finding in zkp.audit(receipts, policy).failures]
+    return zkp.audit(receipts, policy)
+
+
+def failures(*arguments, **options):
+    """What the policy refuses, as (rule, detail)."""
+    return [(finding.rule, finding.detail) for finding in audited(*arguments, **options).failures]
+
+
+def may_have_leaked(audit):
+    return [risk.is_open for risk in risks(audit) if risk.topic == "Leakage"]
 
 
 def assert_refused(found, *expected):
@@ -105,7 +114,9 @@ def numbers_in(receipts):
 )
 def test_an_honest_model_passes_and_stays_hidden(notebook, fit, secrets):
     card = run(notebook, DATA, SPLIT, fit, EVALUATE)
-    assert failures(notebook, card, card.model, is_linear=fit == LOGISTIC) == []
+    audit = audited(notebook, card, card.model, is_linear=fit == LOGISTIC)
+    assert audit.failures == ()
+    assert may_have_leaked(audit) == ([False] if fit == LOGISTIC else [])
     hidden = np.abs(np.array(notebook.run(secrets)))
     assert len(hidden) > 10
     assert not np.isclose(hidden[:, None], numbers_in(card), rtol=1e-4, atol=0).any()
@@ -161,6 +172,7 @@ def test_picked_test_rows_fail(notebook):
 
 def test_a_linear_model_that_saw_the_test_rows_fails(notebook):
     card = run(notebook, DATA, SPLIT, LOGISTIC.replace("X_train, y_train", "X, y"), EVALUATE)
+    assert may_have_leaked(audited(notebook, card, card.model, is_linear=True)) == [True]
     found = failures(notebook, card, card.model, is_linear=True)
     assert_refused(
         found,

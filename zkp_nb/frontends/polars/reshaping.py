@@ -44,8 +44,9 @@ def transpose(
     cols, shown = dict(self.cols), CONTEXT.get().result_labels
     if isinstance(column_names, str):
         known = _categories(cols.pop(column_names), None)
-        names = [name for name in shown if name in known] if self.rows.count is None else []
-        names = names or known
+        # The result shows the order of the rows, and which of them a filter kept.
+        names = [name for name in shown if name in known]
+        names = names if names and self.rows.count in (None, len(names)) else known
     elif column_names is None:
         numbers = (re.fullmatch(r"column_(\d+)", name) for name in shown)
         count = self.rows.count or max((int(found[1]) + 1 for found in numbers if found), default=0)

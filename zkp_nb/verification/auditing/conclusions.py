@@ -93,7 +93,7 @@ def _origin(trace: Trace, table: Table) -> tuple[str, str]:
 
 def _model(trace: Trace, model: Table) -> str:
     parents = [name_of(trace.names, parent) for parent in model.parents]
-    training = f" (proven to be trained on rows of {_some(parents)})" if _is_trained(model) else ""
+    training = f" (proven to be trained on rows drawn from {_some(parents)})" if _is_trained(model) else ""
     return f"the {NOUNS[model.model]} {fenced(model.name)}{training}"
 
 
@@ -122,7 +122,7 @@ def risks(audit: Audit) -> list[Risk]:
     """Who could have cheated, and how. Those that are ruled out come last."""
     if not any(receipt.file for receipt in audit.trace.receipts):
         return []
-    found = (*_setups(audit), *_tables(audit), *_splits(audit), _signatures(audit))
+    found = (*_setups(audit), *_tables(audit), *_leakage(audit), *_splits(audit), _signatures(audit))
     return sorted(dict.fromkeys(found), key=lambda risk: not risk.is_open)
 
 
@@ -191,6 +191,17 @@ def _tables(audit: Audit) -> Iterator[Risk]:
             "A small penalty can leave some coefficients to the author too."
         )
         yield Risk("Training", True, sentence)
+
+
+def _leakage(audit: Audit) -> Iterator[Risk]:
+    """Whether a model whose training is proven saw the test rows. Its inputs do not tell: a plan may filter them."""
+    passed = [finding.detail for finding in audit.findings if finding.rule == "split" and finding.ok]
+    for model in filter(_is_trained, audit.trace.models):
+        name = name_of(audit.trace.names, model.id)
+        if apart := [detail for detail in passed if detail.startswith(f"{name} and ")]:
+            yield Risk("Leakage", False, f"{name} was not trained on the test rows: {apart[0]}")
+        else:
+            yield Risk("Leakage", True, f"No check shows that {name} was trained without the test rows.")
 
 
 def _splits(audit: Audit) -> Iterator[Risk]:
