@@ -21,7 +21,10 @@ class Boosted(Model):
     inplace_predict = predict
 
 
-def _data(data: Any, *_: Any, **__: Any) -> Any:
+def _data(data: Any, label: Any = None, **options: Any) -> Any:
+    ignore(
+        options, "categorical_feature enable_categorical feature_name feature_names nthread reference weight"
+    )
     return data
 
 

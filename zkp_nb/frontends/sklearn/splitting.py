@@ -19,7 +19,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.relations.drawing import Draw, chosen, count_of, seeded
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, ignore
 
 
 def _sizes(total: int, train_size: Any, test_size: Any, default: float) -> tuple[int, int]:
@@ -127,6 +127,7 @@ class _DataSplitter(_Splitter):
     """A splitter whose rows depend on labels or groups."""
 
     def __init__(self, n_splits: int = 5, **options: Any) -> None:
+        ignore(options, "n_repeats random_state shuffle test_size train_size")  # The rows count as chosen.
         super().__init__(n_splits)
 
 
