@@ -93,7 +93,7 @@ def test_training() -> None:
     outputs = told["outputs"]
     for name in ("train.parquet", "test.parquet"):
         assert outputs[name]["status"] == "proven"
-        assert "is in exactly one of `train` and `test`" in outputs[name]["sentences"][0]
+        assert "is exactly the result (the owner chose the seed 0" in outputs[name]["sentences"][0]
     assert outputs["scored.feather"]["status"] == "proven"
     assert "AS predicted" in outputs["scored.feather"]["sentences"][0]
     assert outputs["scored.feather"]["opening"]
