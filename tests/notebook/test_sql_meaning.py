@@ -4,6 +4,7 @@ from decimal import Decimal
 
 import pandas as pd
 import polars as pl
+import pyarrow as pa
 import pytest
 
 import zkp_nb as zkp
@@ -77,6 +78,15 @@ def test_both_verifiers_accept_local_days_and_a_column_of_nulls(project):
     receipt = project.prove(zkp.sql(query, t=rows), [zkp.query(query, t=rows)], name="days")
     assert receipt.exact
     assert zkp.verify(receipt.to_bytes(), verifier="both").ok
+
+
+def test_the_end_of_a_day_is_not_read_as_null():
+    times = pa.array([80, None, 86_400], pa.int32()).view(pa.time32("s"))
+    assert pa.table(zkp.sql("SELECT count(d) AS n FROM t", t=pa.table({"d": times[:2]})))[
+        "n"
+    ].to_pylist() == [1]
+    with pytest.raises(StatementError, match="end of a day"):
+        zkp.sql("SELECT count(d) FROM t", t=pa.table({"d": times.cast(pa.time64("us"))}))
 
 
 def test_names_are_resolved_as_in_duckdb():

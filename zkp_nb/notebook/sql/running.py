@@ -153,6 +153,16 @@ def _named(
     return found
 
 
+def _check_times(name: str, table: pa.Table, read: pl.DataFrame) -> None:
+    """Refuses the time 24:00, which polars reads as null."""
+    for field, column, converted in zip(table.schema, table.columns, read, strict=True):
+        if pa.types.is_time(field.type) and converted.null_count() > column.null_count:
+            raise StatementError(
+                f"Column {field.name!r} of {name!r} has a time that is not before the end of a day.",
+                todo="Convert the column to durations.",
+            )
+
+
 def _as_polars(name: str, frame: Any) -> pl.DataFrame:
     import polars as pl
 
@@ -170,7 +180,8 @@ def _as_polars(name: str, frame: Any) -> pl.DataFrame:
                 frame.assign(**{it: frame[it].cat.rename_categories(str) for it in intervals})
             )
         else:
-            read = pl.DataFrame(pa.table(at_hand(frame)))
+            read = pl.DataFrame(table := pa.table(at_hand(frame)))
+            _check_times(name, table, read)
         return read.with_columns(
             read[column].cast(pl.String).cast(pl.Enum([*map(str, found)])) for column, found in labels.items()
         )
