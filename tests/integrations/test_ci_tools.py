@@ -57,7 +57,8 @@ def test_names_stay_text():
 def test_the_pre_commit_hook_is_a_command_that_works():
     (hook,) = yaml.safe_load((Path(__file__).parents[2] / ".pre-commit-hooks.yaml").read_text("utf-8"))
     program, *arguments = shlex.split(hook["entry"])
-    command = [Path(sys.executable).with_name(program), *arguments, *hook["args"], "--policy", "policy.toml"]
+    assert program == "zkp"
+    command = [sys.executable, "-m", "zkp_nb", *arguments, *hook["args"], "--policy", "policy.toml"]
     assert subprocess.run(command, capture_output=True).returncode == 0
 
 

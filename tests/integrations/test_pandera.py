@@ -73,6 +73,7 @@ def test_we_agree_with_pandera(schema: pa.DataFrameSchema) -> None:
     assert ours == holds(lambda: schema.validate(LOANS), SchemaError, SchemaErrors)
 
 
+@pytest.mark.filterwarnings("ignore::FutureWarning")  # of pandas 2, in its report of failures
 def test_the_error_lists_the_columns_that_pandera_lists():
     schema = pa.DataFrameSchema(
         {
