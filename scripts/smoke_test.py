@@ -45,7 +45,7 @@ def main(dist: Path) -> None:
         full.install(dist, "zkp-nb", "demo")
         full.run("zkp", "demo", "--out", Path(work, "demo"))
         verifier.install(dist, "zkp-nb-verifier", "query")
-        verifier.run("zkp", "verify", min(Path(work, "demo").rglob("*.zkp")))
+        verifier.run("zkp", "verify", min(Path(work, "demo").glob("?*.zkp")))
 
 
 if __name__ == "__main__":
