@@ -165,11 +165,45 @@ def test_the_image_alone_is_a_single_node(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "url", ["postgresql://me:pw@elsewhere/db", "postgresql://postgres/db", "pw", "postgres://["]
+    ("url", "cause"),
+    [
+        ("postgresql://zkp_ledger:s3cret@elsewhere/zkp_ledger", "a host other"),
+        ("postgresql://zkp_ledger:s3cret@postgres.example.org/zkp_ledger", "a host other"),
+        ("postgresql://zkp_ledger:s3cret@postgres.billing.svc/zkp_ledger", "a host other"),
+        ("postgresql://zkp_ledger:s3cret@postgres,elsewhere/zkp_ledger", "a host other"),
+        ("postgresql://zkp_ledger:s3cret@postgres:6432/zkp_ledger", "a port other"),
+        ("postgresql://me:s3cret@postgres/zkp_ledger", "a user other"),
+        ("postgresql://zkp_ledger:s3cret@postgres/billing", "a database other"),
+        ("postgresql://zkp_ledger:s3cret@postgres/zkp_ledger?host=elsewhere", "parameters"),
+        ("postgresql://zkp_ledger@postgres/zkp_ledger", "no password"),
+        ("postgresql://zkp_ledger:s3cret/x@postgres/zkp_ledger", "not a valid URL"),
+        ("s3cret", "does not begin"),
+        ("postgres://[", "not a valid URL"),
+    ],
 )
-def test_another_database_is_refused(url):
-    with pytest.raises(ZkpError, match="database-url"):
+def test_another_database_is_refused(url, cause):
+    with pytest.raises(ZkpError, match=f"database-url .*{cause}") as caught:
         Container({"DATABASE_URL": url}).database_password()
+    assert "s3cret" not in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    "place",
+    [
+        "postgres",
+        "postgres-primary:5432/zkp_ledger",
+        "postgres.zkp-ledger.svc.cluster.local/zkp_ledger?sslmode=require\n",
+    ],
+)
+def test_the_own_database_is_accepted_under_each_of_its_names(place):
+    assert provisioning.database_password(f"postgres://zkp_ledger:p%40ss@{place}") == "p@ss"
+
+
+def test_the_setup_job_refuses_another_database(tmp_path):
+    store = provisioning.Volumes(tmp_path)
+    store.write("secrets", {"database-url": "postgresql://zkp_ledger:s3cret@postgres.example.org/zkp_ledger"})
+    with pytest.raises(ZkpError, match="a host other"):
+        provisioning.provide(store, "kubernetes")
 
 
 def test_nginx_has_the_announced_nodes(tmp_path):

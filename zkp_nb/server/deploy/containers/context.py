@@ -11,12 +11,11 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 from typing import Any, Final
-from urllib.parse import unquote, urlsplit
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy.configuration import Configuration
 from zkp_nb.server.deploy.containers import layout
-from zkp_nb.server.deploy.containers.provisioning import SHARED, write_private
+from zkp_nb.server.deploy.containers.provisioning import SHARED, database_password, write_private
 from zkp_nb.server.deploy.topology import PORTS, Member, Port, Topology
 from zkp_nb.util.encoding import decode_text
 
@@ -92,17 +91,7 @@ class Container:
         """Returns the nodes' password, from `DB_PASSWORD` or `DATABASE_URL`."""
         if "DATABASE_URL" not in self.environment:
             return self.variable("DB_PASSWORD")
-        try:
-            url = urlsplit(self.environment["DATABASE_URL"].strip())
-            usable = url.scheme in ("postgresql", "postgres") and (url.hostname or "").startswith("postgres")
-        except ValueError:
-            usable = False
-        if not usable or not url.password:
-            raise ZkpError(
-                "The secret database-url does not name the deployment's own database with a password.",
-                todo="Write it as postgresql://zkp_ledger:PASSWORD@postgres/zkp_ledger, with PASSWORD percent-encoded.",
-            )
-        return unquote(url.password)
+        return database_password(self.environment["DATABASE_URL"])
 
     def configure(self, service: layout.Service, *more: Member, **variables: Any) -> Configuration:
         """Returns the configuration of this container, which is the first of `more` if there are any."""
