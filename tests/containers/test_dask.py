@@ -17,6 +17,7 @@ import zkp_nb as zkp
 from tests.containers.stack import until
 from tests.containers.test_manifests import COMPOSE, SECRETS, container_of, settings_of
 from tests.server.conftest import serving, token
+from tests.server.sockets import abandoned_sockets  # noqa: F401
 from tests.server.work import loans, task_of, verified
 from zkp_nb.errors import WorkersError
 from zkp_nb.proving import LocalProver
@@ -27,7 +28,11 @@ from zkp_nb.server.deploy.containers.__main__ import STARTS
 from zkp_nb.server.jobs import dask_prover
 from zkp_nb.srs import MAX_DEPTH
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the containers run on Linux")
+pytestmark = [
+    pytest.mark.skipif(sys.platform != "linux", reason="the containers run on Linux"),
+    # Dask leaves the socket of a refused connection to the garbage collector.
+    pytest.mark.filterwarnings("ignore:unclosed <(ssl.SSLSocket|socket.socket):ResourceWarning"),
+]
 
 LARGE = loans(140_000)
 """Enough lanes for two workers."""
