@@ -25,6 +25,7 @@ default_tsa = ours
 serial = serial
 signer_cert = tsa.pem
 signer_key = tsa.key
+certs = root.pem
 signer_digest = sha256
 default_policy = 1.2.3.4
 digests = sha256

@@ -11,6 +11,7 @@ from pathlib import Path
 import pandas as pd
 import pytest
 from cryptography import x509
+from cryptography.hazmat.primitives.serialization import Encoding
 
 import zkp_nb as zkp
 from tests.auditing.services import answering, program, timestamp_authority, witness_vkey
@@ -127,6 +128,25 @@ def test_another_authority_or_checkpoint_dates_nothing(project, authority, tmp_p
         assert failed(late.endorsed((), [stamp]), authority.root, require=required) == ["timestamp"]
     # Without its consistency proof, the early checkpoint could be of another history.
     assert "stamp in the receipt is invalid" in zkp.verify(late.endorsed((), [early])).failure
+
+
+@pytest.mark.parametrize("order", [("tsa.pem", "root.pem"), ("root.pem", "tsa.pem")])
+def test_the_certificates_of_a_response_may_come_in_any_order(project, authority, order):
+    first, second = (
+        x509.load_pem_x509_certificate(authority.root.with_name(name).read_bytes()).public_bytes(Encoding.DER)
+        for name in order
+    )
+
+    def reordered(query):
+        response = authority.reply(query).replace(second + first, first + second)
+        assert first + second in response
+        return 200, response
+
+    project.commit(FRAME, "test")
+    with answering(reordered) as url:
+        project.stamp(timestamp=url)
+    receipt = project.prove(FRAME, [zkp.sum("age")]).to_bytes()
+    assert failed(receipt, authority.root, tables={"test": {"committed_before": TOMORROW}}) == []
 
 
 def test_a_service_that_misbehaves_leaves_no_stamp(project, authority):

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
-from typing import TYPE_CHECKING
+from itertools import islice
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.errors import LedgerError
 
 if TYPE_CHECKING:
     from cryptography.x509 import Certificate
+
+_SEQUENCE: Final = 0x30
+_FIRST_TAGGED: Final = 0xA0
 
 
 @dataclass(frozen=True)
@@ -38,7 +42,7 @@ def read_timestamp(response: bytes, message: bytes, roots: Sequence[Certificate]
     from rfc3161_client import PKIStatus, VerificationError, VerifierBuilder, decode_timestamp_response
 
     try:
-        decoded = decode_timestamp_response(response)
+        decoded = decode_timestamp_response(with_sorted_certificates(response))
         if decoded.status != PKIStatus.GRANTED:
             raise LedgerError("The timestamp was not granted.", why=" ".join(decoded.status_string)[:200])
         info, signed = decoded.tst_info, decoded.signed_data
@@ -59,3 +63,38 @@ def read_timestamp(response: bytes, message: bytes, roots: Sequence[Certificate]
     except (ValueError, TypeError, LookupError, OverflowError, x509.InvalidVersion, x509.DuplicateExtension):
         raise LedgerError("The timestamp is not a valid RFC 3161 response.") from None
     return Timestamp(min(names, default="an unnamed authority"), time, trusted)
+
+
+def with_sorted_certificates(response: bytes) -> bytes:
+    """The response with its certificates in the order of DER, which our parser demands and CMS does not.
+
+    Many authorities send the leaf first. The signature does not cover this set, and sorting changes no length.
+    """
+    start, end = 0, len(response)
+    # TimeStampResp, its token, the token's content, SignedData, and its certificates
+    for tag, place in (
+        (_SEQUENCE, 0),
+        (_SEQUENCE, 1),
+        (_FIRST_TAGGED, 1),
+        (_SEQUENCE, 0),
+        (_FIRST_TAGGED, 3),
+    ):
+        elements = [*islice(_elements(response, start, end), place, place + 1)]
+        if not elements or response[elements[0][0]] != tag:
+            return response
+        _, start, end = elements[0]
+    certificates = sorted(response[header:stop] for header, _, stop in _elements(response, start, end))
+    return response[:start] + b"".join(certificates) + response[end:]
+
+
+def _elements(encoded: bytes, start: int, end: int) -> Iterator[tuple[int, int, int]]:
+    """Where the header and the content of each ASN.1 element in a range begin, and where it ends."""
+    while start < end:
+        length, content = encoded[start + 1], start + 2
+        if length >= 0x80:
+            content += length - 0x80
+            length = int.from_bytes(encoded[start + 2 : content])
+        if content + length > end:
+            raise ValueError("an element is longer than its container")
+        yield start, content, content + length
+        start = content + length

@@ -15,7 +15,7 @@ from socksio import SOCKSError
 from zkp_nb.errors import LedgerError
 from zkp_nb.formats.endorsements import cosignatures
 from zkp_nb.formats.note import Checkpoint, NoteError, VerifierKey
-from zkp_nb.formats.timestamps import read_timestamp
+from zkp_nb.formats.timestamps import read_timestamp, with_sorted_certificates
 from zkp_nb.ledger.connections import client_for
 from zkp_nb.verification.known import LogView
 
@@ -86,7 +86,7 @@ def timestamped(checkpoint: Checkpoint, url: str) -> bytes:
         read_timestamp(answer, text)
     except LedgerError as error:
         raise LedgerError(f"{who} gave no timestamp.", why=str(error), todo="Check the address.") from None
-    info = decode_timestamp_response(answer).tst_info
+    info = decode_timestamp_response(with_sorted_certificates(answer)).tst_info
     if info.nonce != request.nonce or info.message_imprint.message != hashlib.sha256(text).digest():
         raise LedgerError(f"{who} answered another request.", todo="Try again.")
     return answer
