@@ -51,6 +51,30 @@ def test_croissant_describes_a_table_that_stays_private(pipeline: Path) -> None:
     )
 
 
+@croissant
+def test_croissant_names_creators_and_the_date(pipeline: Path) -> None:
+    import mlcroissant
+
+    options = [
+        "--creator",
+        "Example Bank",
+        "--creator-person",
+        "A. Curator",
+        "--date-published",
+        "2026-03-31",
+    ]
+    assert run(["export", "croissant", str(pipeline / "receipts"), "--table", "adults", *options]) == 0
+    document = json.loads(Path("croissant.json").read_text())
+    assert [(one["@type"], one["name"]) for one in document["creator"]] == [
+        ("sc:Organization", "Example Bank"),
+        ("sc:Person", "A. Curator"),
+    ]
+    assert mlcroissant.Dataset("croissant.json").metadata.date_published.date().isoformat() == "2026-03-31"
+    for wrong in ({"date_published": "31.3.2026"}, {"creator": {"nme": "x"}}, {"creator": ""}):
+        with pytest.raises(zkp.ZkpError, match=r"is not (a date|valid)"):
+            integrations.write_croissant(pipeline / "receipts", table="adults", **wrong)
+
+
 def test_another_file_is_not_attested(pipeline: Path) -> None:
     def attest() -> None:
         integrations.write_attestation(pipeline / "receipts", path="a", file="scored.parquet", sign=False)
@@ -145,6 +169,18 @@ def test_metrics_of_different_conditions_have_different_keys(pipeline: Path) -> 
     assert run(["export", "metrics", str(pipeline / "receipts")]) == 0
     found = json.loads(Path("metrics.json").read_text())
     assert (found["scored.share.age_lt_40"], found["scored.share.age_gt_40"]) == (0.25, 0.5)
+
+
+def test_a_metric_key_means_one_column_whatever_else_is_exported(project) -> None:
+    names = ["доход", "расход", "price ($)", "price (%)", "net price"]
+    frame = pd.DataFrame({name: [place, 1] for place, name in enumerate(names)})
+    project.commit(frame, "t")
+    receipts = [project.prove(frame, [zkp.sum(name)]) for name in names]
+    singly = {key: value for receipt in receipts for key, value in integrations.metrics(receipt).items()}
+    assert singly == integrations.metrics(*receipts)
+    assert sorted(singly.values()) == [1, 2, 3, 4, 5]
+    assert singly["t.sum.net_price"] == 5
+    assert all(key.isascii() for key in singly)
 
 
 def test_a_missing_library_names_its_extra(pipeline: Path, monkeypatch: pytest.MonkeyPatch) -> None:

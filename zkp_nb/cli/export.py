@@ -72,10 +72,14 @@ def openlineage(receipts: Sequence[Path], namespace: str, out: Path | None) -> N
 @click.option("--description", help="The description of the dataset.")
 @click.option("--license", help="The URL of its licence.")
 @click.option("--url", help="Its home page.")
-def croissant(receipts: Sequence[Path], out: Path, **options: Any) -> None:
+@click.option("--creator", multiple=True, help="An organisation that made it. Repeat for several.")
+@click.option("--creator-person", multiple=True, help="A person who made it. Repeat for several.")
+@click.option("--date-published", metavar="DATE", help="When it was published, such as 2026-03-31.")
+def croissant(receipts: Sequence[Path], out: Path, creator_person: Sequence[str], **options: Any) -> None:
     """Write Croissant metadata for a table."""
     from zkp_nb.integrations import write_croissant
 
+    options["creator"] += tuple({"@type": "Person", "name": name} for name in creator_person)
     say(str(write_croissant(*receipts, path=out, **options)))
 
 

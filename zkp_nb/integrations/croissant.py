@@ -5,6 +5,8 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+from collections.abc import Mapping, Sequence
+from datetime import date, datetime
 from pathlib import Path
 from typing import Any, Final
 
@@ -32,6 +34,8 @@ _TYPES: Final = {
     "timestamp": "DATETIME",
 }
 
+_OF_CREATORS: Final = frozenset({"name", "email", "url"})
+
 
 def write_croissant(
     *sources: object,
@@ -43,6 +47,8 @@ def write_croissant(
     url: str | None = None,
     version: str | None = None,
     cite_as: str | None = None,
+    creator: str | Mapping[str, str] | Sequence[str | Mapping[str, str]] = (),
+    date_published: str | date | None = None,
 ) -> Path:
     """Verifies receipts, writes Croissant metadata for a table, and saves the receipts in `receipts/` beside it.
 
@@ -53,14 +59,19 @@ def write_croissant(
         file: the table as a Parquet, CSV, TSV or JSON lines file, if it is published. It is checked against the
             commitment, and becomes a record set that Croissant's loaders can read.
         description, license, url, version, cite_as: Croissant's properties of these names.
+        creator: one or a list. A string names an organisation. A person is
+            `{"@type": "Person", "name": ..., "email": ..., "url": ...}`, with an optional address and page.
+        date_published: a date, or one in ISO 8601. Croissant requires it and `creator` for a published dataset.
 
     Raises:
         ReceiptError: a receipt does not verify, or `file` is another table.
-        IntegrationError: mlcroissant is not installed, or refused the metadata.
+        IntegrationError: mlcroissant is not installed, or the metadata is not valid.
     """
     with needs("croissant"):
         import mlcroissant as mlc
 
+    creators = [creator] if isinstance(creator, (str, Mapping)) else creator
+    published = None if date_published is None else _moment(date_published)
     evidence, target = Evidence.of(sources), Path(path)
     subject = evidence.subject(table)
     above = evidence.trace.above(subject.id)
@@ -90,6 +101,8 @@ def write_croissant(
             url=url,
             version=version,
             cite_as=cite_as,
+            creators=[_creator(mlc, one) for one in creators] or None,
+            date_published=published,
             distribution=files,
             record_sets=record_sets,
             data_preprocessing_protocol=[
@@ -104,6 +117,26 @@ def write_croissant(
     document = metadata.to_json() | {"identifier": f"urn:zkp-nb:dataset:{subject.id}"}
     evidence.save(target.parent / "receipts")
     return save(target, ".json", json.dumps(document, indent=2).encode() + b"\n", "The metadata")
+
+
+def _creator(mlc: Any, creator: str | Mapping[str, str]) -> Any:
+    properties = {"name": creator} if isinstance(creator, str) else {**creator}
+    kind = properties.pop("@type", "Organization")
+    if kind not in ("Organization", "Person") or not properties.get("name") or {*properties} - _OF_CREATORS:
+        raise IntegrationError(
+            "A creator is not valid.",
+            todo='Give a name, or a mapping with "name" and any of "email", "url" and "@type" (Person, Organization).',
+        )
+    return getattr(mlc, kind)(**properties)
+
+
+def _moment(published: str | date) -> datetime:
+    try:
+        return datetime.fromisoformat(str(published))
+    except ValueError:
+        raise IntegrationError(
+            f"The date of publication {published!r} is not a date.", todo="Write it as 2026-03-31."
+        ) from None
 
 
 def _published(mlc: Any, evidence: Evidence, table: Table, file: Path, folder: Path) -> tuple[Any, Any]:

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.formats.records import ColumnRecord
+from zkp_nb.formats.records import ColumnRecord, sha256_hex
 from zkp_nb.integrations.evidence import Evidence
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance.tables import Table
@@ -56,8 +56,9 @@ def table_document(table: Table) -> dict[str, Any]:
 def metrics(*sources: object) -> dict[str, float]:
     """Verifies receipts and returns their proven numbers, under keys such as `test.accuracy.label.guess`.
 
-    Keys consist of ASCII letters, digits and `_-.`, which experiment trackers accept. For exact and non-numeric values,
-    use `receipt.results`.
+    Keys consist of ASCII letters, digits and `_-.`, which experiment trackers accept. A name that these cannot tell
+    from others, such as one in another alphabet, ends in a hash of itself. For exact and non-numeric values, use
+    `receipt.results`.
 
     Args:
         sources: as in `save_receipts`.
@@ -69,15 +70,33 @@ def metrics_of(evidence: Evidence) -> dict[str, float]:
     """See `metrics`. Results whose keys would be equal are numbered."""
     found: dict[str, float] = {}
     uses = Counter[str]()
+    names = {column.name for record in evidence.trace.records.values() for column in record.columns}
+    spellings = Counter(map(_in_ascii, names))
+
+    def part_of_key(word: str) -> str:
+        spelling = _in_ascii(word)
+        is_shared = word in names and spelling != word and spellings[spelling] > 1
+        return spelling if word.isascii() and not is_shared else f"{spelling.rstrip('_')}_{_hash(word)}"
+
     for result in dict.fromkeys(_results(evidence)):
         if result.number is None or not math.isfinite(number := _float(result)):
             continue
         words = [result.table, result.metric, *result.columns, _spelt(result.condition)]
         words += (f"{dimension}_{json_value(key)}" for dimension, key in result.group)
-        key = ".".join(re.sub(r"[^A-Za-z0-9_-]+", "_", each) for each in words if each)[:_MAX_KEY]
+        key = ".".join(part_of_key(word) for word in words if word)
+        if len(key) > _MAX_KEY:
+            key = f"{key[:_MAX_KEY]}_{_hash(key)}"
         uses[key] += 1
         found[key if uses[key] == 1 else f"{key}..{uses[key]}"] = number
     return found
+
+
+def _in_ascii(word: str) -> str:
+    return re.sub(r"[^A-Za-z0-9_-]+", "_", word)
+
+
+def _hash(word: str) -> str:
+    return sha256_hex(word.encode())[:10]
 
 
 def _results(evidence: Evidence) -> Iterator[Result]:
