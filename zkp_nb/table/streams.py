@@ -124,6 +124,10 @@ class Slice:
         """The number of its rows."""
         return sum(len(each.rows) for each in self.ranges)
 
+    def head(self, n_rows: int) -> Slice:
+        """At most that many of its first rows."""
+        return Slice(self.file, *_regrouped(self.ranges, [min(n_rows, self.n_rows)]))
+
     def read(self, omitted: list[str] | None = None) -> pa.Table:
         """Its rows. Sentences about what is left out are added to `omitted`.
 

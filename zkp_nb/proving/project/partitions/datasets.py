@@ -19,16 +19,15 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.records import DatasetEntry, DatasetRecord, sha256_hex
 from zkp_nb.ledger.sizes import check_receipt_size
 from zkp_nb.progress import Progress
-from zkp_nb.proving.project.committing import committed
 from zkp_nb.proving.project.partitions.tables import (
     Partition,
     Schema,
     Survey,
-    numbered,
-    read_as,
+    commit_partition,
     schema_of,
     survey,
 )
+from zkp_nb.proving.runner import Job, Runner
 from zkp_nb.proving.vault.vault import FILE_NAME, SEED_SIZE, Vault
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table import ColumnType, from_frame
@@ -89,7 +88,8 @@ class Committer:
     """Commits files in partitions."""
 
     def __init__(self, vault: Vault, prover: Prover, recorder: Recorder, progress: Progress | None) -> None:
-        self._vault, self._prover, self._recorder, self._progress = vault, prover, recorder, progress
+        self._vault, self._prover, self._recorder = vault, prover, recorder
+        self._runner = Runner(prover, progress)
 
     def find(self, files: Files, name: str, like: Mapping[str, ColumnType]) -> PartitionedDataset | None:
         """The dataset of that name, if the files seem unchanged and it has the types in `like`. No row is read."""
@@ -130,22 +130,10 @@ class Committer:
                 todo="Raise the memory budget, and commit it under a new name to merge small partitions.",
             )
         proposed = {each: [it[each] for it in (like, earlier) if each in it] for each in {*like, *earlier}}
-        surveys = []
-        for at, rows in enumerate(slices):
-            if self._progress:
-                self._progress("read", at, len(slices))
-            surveys.append(survey(rows, proposed))
+        surveys = self._runner.results("read", [Job(rows.n_rows, survey, rows, proposed) for rows in slices])
         is_same = last is not None and last.digests[0] == surveys[0].digest
         schema = _schema(surveys, [like, earlier] if is_same else [like], scales, widths)
-        partitions, is_new = [], False
-        for at, (rows, each) in enumerate(zip(slices, surveys, strict=True)):
-            partition, was_new = self._partition(name, at, rows, each.digest, schema, len(slices))
-            if not at:
-                DatasetRecord.of_partitions(name, [partition.record])  # refuses a bad name early
-                sizes = (partition.record.model_copy(update={"name": str(it)}) for it in range(len(slices)))
-                check_receipt_size(self._prover.verification_key(), sizes)
-            partitions.append(partition)
-            is_new |= was_new
+        partitions, is_new = self._partitions(name, slices, [each.digest for each in surveys], schema)
         record = DatasetRecord.of_partitions(name, [each.record for each in partitions])
         self._recorder.append(DatasetEntry(record=record))
         # The openings list the project's datasets. This one has no commitments of its own, and so needs no seed.
@@ -175,24 +163,40 @@ class Committer:
             fingerprint if is_usable else "",
         )
 
-    def _partition(
-        self, name: str, at: int, rows: Slice, digest: bytes, schema: Schema, count: int
-    ) -> tuple[Partition, bool]:
-        """A committed partition, and whether it is new."""
+    def _partitions(
+        self, name: str, slices: Sequence[Slice], digests: Sequence[bytes], schema: Schema
+    ) -> tuple[list[Partition], bool]:
+        """The committed partitions, and whether any is new."""
         types = [(column, type_.to_json(), nullable) for column, (type_, nullable) in schema.items()]
+        srs_id = srs_id_of(self._prover.verification_key())
         # Shared with no other dataset or place, which would disclose that their rows are equal.
-        key = _key("partition", name, at, digest.hex(), types, srs_id_of(self._prover.verification_key()))
-        if note := self._vault.note(key):
-            text, seed = json.loads(note)
-            return Partition(
-                DatasetRecord.model_validate_json(text), rows, digest, bytes.fromhex(seed)
-            ), False
-        table = read_as(rows, digest, schema)
-        held = committed(table, f"partition {at + 1}", self._prover, numbered(self._progress, at, count))
-        self._vault.put_note(
-            key, held.record.id, json.dumps([held.record.canonical().decode(), held.seed.hex()])
-        )
-        return Partition(held.record, rows, digest, held.seed), True
+        keys = [_key("partition", name, at, digest.hex(), types, srs_id) for at, digest in enumerate(digests)]
+        found: dict[int, Partition] = {}
+
+        def add(at: int, partition: Partition) -> None:
+            if not found:  # Refuses a bad name or too large a receipt early.
+                DatasetRecord.of_partitions(
+                    name, [partition.record.model_copy(update={"name": "partition 1"})]
+                )
+                sizes = (partition.record.model_copy(update={"name": str(it)}) for it in range(len(slices)))
+                check_receipt_size(self._prover.verification_key(), sizes)
+            found[at] = partition
+
+        for at, key in enumerate(keys):
+            if note := self._vault.note(key):
+                text, seed = json.loads(note)
+                record = DatasetRecord.model_validate_json(text)
+                add(at, Partition(record, slices[at], digests[at], bytes.fromhex(seed)))
+        new = [at for at in range(len(slices)) if at not in found]
+        jobs = [
+            Job(slices[at].n_rows, commit_partition, f"partition {at + 1}", slices[at], digests[at], schema)
+            for at in new
+        ]
+        for index, partition in self._runner.as_finished("commit", jobs):
+            note = json.dumps([partition.record.canonical().decode(), partition.seed.hex()])
+            self._vault.put_note(keys[new[index]], partition.record.id, note)
+            add(new[index], partition)
+        return [found[at] for at in range(len(slices))], bool(new)
 
 
 def _schema(

@@ -9,22 +9,20 @@ import json
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
-import pyarrow as pa
 
-from zkp_nb.circuits.facts.distribution import MAX_LISTED
 from zkp_nb.circuits.partitions.checksums import Challenges
-from zkp_nb.circuits.partitions.facts import CLAIMS, TABLE, Aggregated, unsupported_claim
+from zkp_nb.circuits.partitions.facts import TABLE
 from zkp_nb.circuits.partitions.parts import Part, TotalsChecksum
 from zkp_nb.circuits.partitions.splitting import totals_names
 from zkp_nb.circuits.partitions.statement import Outline, Partitioned, Proof, partitions_of, plan_claim
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
-from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.type_safety import type_statement
-from zkp_nb.errors import ReceiptError, StatementError, StatementFalse
+from zkp_nb.errors import ReceiptError, StatementFalse
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -33,12 +31,12 @@ from zkp_nb.formats.records import DatasetEntry, DatasetRecord, PartProof, Proof
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
-from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.project.committing import committed
-from zkp_nb.proving.project.partitions.tables import Partition, loaded, numbered, schema_of
-from zkp_nb.proving.project.partitions.totals import Extreme, Totals, as_table, merged
+from zkp_nb.proving.project.partitions.tables import Partition, schema_of
+from zkp_nb.proving.project.partitions.totals import Totals, as_table, merged
 from zkp_nb.proving.project.partitions.work import Choices, Measured, Proving, measure, prove_part
 from zkp_nb.proving.project.recorder import PROVER
+from zkp_nb.proving.runner import Job, Runner, Site
 from zkp_nb.proving.statements.partitions.checksums import checksum
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.statement import state_plan
@@ -54,8 +52,6 @@ if TYPE_CHECKING:
 
 MAX_PARTIAL_GROUPS: Final = 4_000_000
 """Groups of all partitions together, which are merged in memory."""
-
-_SAMPLE: Final = 1_000
 
 
 class _Prepared(NamedTuple):
@@ -89,91 +85,22 @@ class PartitionedProof:
         progress: Progress | None,
     ) -> None:
         self._workspace, self._vault, self._prover, self._progress = workspace, vault, prover, progress
-        self._records, self._partitions = {**records}, partitions
+        self.records, self.partitions = {**records}, partitions
+        self.runner = Runner(prover, progress)
         self._prepared: list[_Prepared] = []
         self._started = time.perf_counter()
-
-    def add_fact(self, claim: Claim, record: DatasetRecord) -> None:
-        """Adds a fact about a dataset.
-
-        Raises:
-            StatementError: it does not hold, or has no proof over partitions.
-        """
-        fact, sample = self._template(claim, record)
-        outline = Outline(fact, self._records)
-        assert outline.fact is not None
-        measured = self._measured(outline, outline.fact.types)
-        totals, partials, table = self._totals(outline, measured)
-        if keys := outline.fact.keys:
-            if totals.rows > MAX_LISTED:
-                raise StatementError(
-                    f"There are {totals.rows:,} groups; a statement lists at most {MAX_LISTED:,}.",
-                    todo="Prove the grouped table with zkp.query.",
-                )
-            # One row for each group, so that the claim names their keys, or refuses them.
-            own = {key.name: replace(it, name=key.name) for key, it in zip(keys, table.columns, strict=False)}
-            rows = sample.table.take(np.zeros(totals.rows, np.int64))
-            rows = Table(totals.rows, tuple(own.get(each.name, each) for each in rows.columns))
-            texts = {
-                name: pa.array(it.texts, pa.string()) for name, it in own.items() if it.type.kind == "text"
-            }
-            fact = claim.state(replace(uncommitted(rows, record.name, sample), frame=texts))
-        cells = (
-            [
-                None if count == 0 else value
-                for value, count in zip(it.value.tolist(), it.present, strict=True)
-            ]
-            if isinstance(it, Extreme)
-            else it.tolist()
-            for it in totals.measures
-        )
-        slots = zip(*(each.tolist() for each in totals.key), strict=True) if keys else [()]
-        found = dict(zip(slots, zip(*cells, strict=True), strict=True))
-        fact = Aggregated(fact, Source(record.id, record)).with_results(found)
-        self._add_totals(
-            fact, measured, partials, totals, self._logged(table, record.id, _totals_name(outline)), None
-        )
-
-    def _template(self, claim: Claim, record: DatasetRecord) -> tuple[Statement, BoundTable]:
-        """The claim's statement with the results of some rows, and these rows."""
-        if claim.text.partition("(")[0] not in CLAIMS:
-            raise unsupported_claim()
-        partition = self._partitions[record.partitions[0].id]
-        table = loaded(partition).table
-        first = np.arange(_SAMPLE) // 2 % table.n_rows  # each twice, for a variance
-        like = BoundTable(partition.record.id, partition.record, table.take(first))
-
-        def commit(table: Table, name: str) -> BoundTable:
-            return uncommitted(table, name, like)
-
-        # With 0 in place of nulls, a claim such as a mean has the values that other partitions may hold.
-        filled = (
-            it.never_null() if it.null is not None and it.null.all() else it for it in like.table.columns
-        )
-        numbers = {it.name: it for it in filled if not it.type.is_hashed}
-        candidates = like.table, Table(_SAMPLE, tuple(numbers.get(it.name, it) for it in like.table.columns))
-        frame, failures = partition.rows.read().take(first), []
-        for each in candidates:
-            rows = replace(commit(each, record.name), frame=frame, commit=commit)
-            try:
-                return claim.state(rows).model_copy(update={"inputs": (record.id,)}), rows
-            except StatementFalse as error:
-                failures.append(error)
-        raise StatementFalse(
-            f"{claim.text} does not hold for the first rows of `{record.name}`.", why=failures[0].why
-        )
 
     def add_plan(self, plan: op.Plan, tables: Mapping[str, DatasetRecord], output: DatasetRecord) -> None:
         """Adds the claim that a dataset is the result of a plan. Raises as `add_fact`."""
         claim = plan_claim(plan, tables, output)
-        outline = Outline(claim, self._records)
+        outline = Outline(claim, self.records)
         if not outline.partitions:
             raise StatementFalse(f"`{output.name}` has rows, and the tables of the query have none.")
         if outline.rest is None:
             self._add_rows(outline, output)
             return
-        measured = self._measured(outline)
-        totals, partials, table = self._totals(outline, measured)
+        measured = self.measured(outline)
+        totals, partials, table = self.totals(outline, measured)
         held, witnesses = self._workspace.tables, list[CommittedTable]()
 
         def commit(table: Table, name: str) -> BoundTable:
@@ -185,24 +112,24 @@ class PartitionedProof:
         state_plan(
             outline.rest, {**inputs, outline.large: uncommitted(table, "totals", subject)}, _trial(subject)
         )
-        logged = self._logged(table, output.id, _totals_name(outline))
+        logged = self.logged_totals(outline, table, output.id)
         rest = state_plan(outline.rest, {**inputs, outline.large: held.bound(logged)}, subject)
         whole = {name: getattr(claim, name) for name in ("inputs", "witnesses", "plan", "has_rowid")}
-        self._add_totals(rest.model_copy(update=whole), measured, partials, totals, logged, (rest, witnesses))
+        self.add_totals(rest.model_copy(update=whole), measured, partials, totals, logged, (rest, witnesses))
 
     def _add_rows(self, outline: Outline, output: DatasetRecord) -> None:
         types, shown = [type_ for type_, _ in schema_of(output).values()], partitions_of(output)
         # The challenges depend on the factors, which are 1 unless the output has fewer digits than the plan.
-        measured = self._measured(outline, types, seed := outline.seed(None, [1] * len(types)))
+        measured = self.measured(outline, types, seed := outline.seed(None, [1] * len(types)))
         if seed != (seed := outline.seed(None, measured[0].factors)):
-            measured = self._measured(outline, types, seed)
+            measured = self.measured(outline, types, seed)
         sums = [each.result for each in measured if isinstance(each.result, int)]
         needs = [Choices()]
-        for at, each in enumerate(shown):
-            self._report("read the result", at, len(shown))
-            own = measure(
-                op.Scan(table=TABLE), [self._table(each.id)], each.id, types, measured[0].factors, seed
-            )
+        scan, factors = op.Scan(table=TABLE), measured[0].factors
+        jobs = [
+            Job(it.n_rows, measure, scan, [self._table(it.id)], it.id, types, factors, seed) for it in shown
+        ]
+        for own in self.runner.results("read the result", jobs):
             needs.append(own.choices)
             sums += [own.result] if isinstance(own.result, int) else []
         if (sum(sums[: len(measured)]) - sum(sums[len(measured) :])) % FIELD_MODULUS:
@@ -212,34 +139,41 @@ class PartitionedProof:
             )
         self._add(outline, measured, sums, None, None, Choices.covering(needs))
 
-    def _measured(
+    def measured(
         self, outline: Outline, types: Sequence[ColumnType] | None = None, seed: str = ""
     ) -> list[Measured]:
-        def of(at: int, least: Choices) -> Measured:
-            self._report("read", at, len(ids))
-            tables = [*map(self._table, outline.inputs(outline.each, ids[at]))]
-            if found:
-                return measure(outline.each, tables, ids[at], found[0].types, found[0].factors, seed, least)
-            return measure(outline.each, tables, ids[at], types, None, seed, least)
-
-        ids, found, groups = [each.id for each in outline.partitions], list[Measured](), 0
-        for at in range(len(ids)):
-            found.append(own := of(at, found[-1].choices if found else Choices()))
-            if isinstance(own.result, Totals) and (groups := groups + own.result.rows) > MAX_PARTIAL_GROUPS:
-                raise Unsupported(
-                    f"The partitions have more than {MAX_PARTIAL_GROUPS:,} groups together.",
-                    todo="Group by fewer columns, or filter the rows first.",
+        """What the plan gives on each partition. Those whose choices differ from the others' are measured again."""
+        records, found = outline.partitions, dict[int, Measured]()
+        pending, least = [*range(len(records))], Choices()
+        factors: Sequence[int] | None = None
+        while pending:
+            jobs = []
+            for record in (records[at] for at in pending):
+                tables = [*map(self._table, outline.inputs(outline.each, record.id))]
+                jobs.append(
+                    Job(record.n_rows, measure, outline.each, tables, record.id, types, factors, seed, least)
                 )
-        # Another strategy or size brings other range checks, whose width is not known yet.
-        last = found[-1].choices
-        return [
-            own
-            if (own.choices.all_matched, own.choices.sizes) == (last.all_matched, last.sizes)
-            else of(at, last)
-            for at, own in enumerate(found)
-        ]
+            for index, own in self.runner.as_finished("read", jobs):
+                found[pending[index]] = own
+                groups = sum(it.result.rows for it in found.values() if isinstance(it.result, Totals))
+                if groups > MAX_PARTIAL_GROUPS:
+                    raise Unsupported(
+                        f"The partitions have more than {MAX_PARTIAL_GROUPS:,} groups together.",
+                        todo="Group by fewer columns, or filter the rows first.",
+                    )
+            # Another strategy or size brings other range checks, whose width is not known yet.
+            before, least = least, Choices.covering([least, *(it.choices for it in found.values())])
+            types, factors = found[0].types, found[0].factors
+            pending = [
+                at
+                for at, own in sorted(found.items())
+                if (own.types, own.factors) != (types, factors)
+                or least.shape not in (own.choices.shape, before.shape)
+            ]
+        return [found[at] for at in range(len(records))]
 
-    def _totals(self, outline: Outline, measured: Sequence[Measured]) -> tuple[Totals, list[Totals], Table]:
+    def totals(self, outline: Outline, measured: Sequence[Measured]) -> tuple[Totals, list[Totals], Table]:
+        """The totals of an aggregate, the partial ones, and the table of the totals."""
         assert isinstance(outline.each, op.Aggregate)
         totals, partials = merged([each.result for each in measured if isinstance(each.result, Totals)])
         nullable = [*map(any, zip(*(each.nullable for each in measured), strict=True))]
@@ -250,7 +184,7 @@ class PartitionedProof:
             as_table(totals, totals_names(outline.each), measured[0].types, nullable, strings),
         )
 
-    def _add_totals(
+    def add_totals(
         self,
         claim: Statement,
         measured: Sequence[Measured],
@@ -259,7 +193,8 @@ class PartitionedProof:
         logged: str,
         rest: tuple[Statement, Sequence[CommittedTable]] | None,
     ) -> None:
-        outline = Outline(claim, self._records)
+        """Adds a claim about the logged table of totals."""
+        outline = Outline(claim, self.records)
         challenges, sides = (
             Challenges.of(outline.seed(logged, measured[0].factors)),
             [*partials, *([totals] if totals.rows else [])],
@@ -311,22 +246,24 @@ class PartitionedProof:
         own += [(part, part.inputs[0], of_result) for part in parts[len(ids) :]]
         self._prepared.append(_Prepared(proof, own, rest))
 
+    def logged_totals(self, outline: Outline, table: Table, subject: str) -> str:
+        """Commits and logs the table of totals, and gives its id."""
+        # Tables of one name and content are one dataset, which would show that two aggregates have equal totals.
+        aggregate = outline.each.model_dump_json() + "".join(each.id for each in outline.tables.values())
+        return self._logged(table, subject, f"totals {sha256_hex(aggregate.encode())[:8]}")
+
     def _logged(self, table: Table, subject: str, name: str) -> str:
         """Commits and logs a table that all parts share. A proof that resumes finds it again."""
         tables = self._workspace.tables
         record = tables[
-            tables.commit_for_a_proof(table, f"{self._records[subject].name[:150]}: {name}")
+            tables.commit_for_a_proof(table, f"{self.records[subject].name[:150]}: {name}")
         ].record
         self._workspace.recorder.append(DatasetEntry(record=record))
-        self._records[record.id] = record
+        self.records[record.id] = record
         return record.id
 
     def _table(self, dataset: str) -> Partition | CommittedTable:
-        return self._partitions.get(dataset) or self._workspace.tables[dataset]
-
-    def _report(self, stage: str, done: int, total: int) -> None:
-        if self._progress:
-            self._progress(stage, done, total)
+        return self.partitions.get(dataset) or self._workspace.tables[dataset]
 
     def receipt(self) -> Receipt:
         """Proves the claims, unless the ledger has them, and returns their receipt."""
@@ -339,25 +276,20 @@ class PartitionedProof:
         workspace.gate.clear_claims([statement])
         named = (*statement.inputs, *statement.outputs, *statement.witnesses)
         workspace.tables.check_receipt_size(named)
-        parts, count = list[PartProof](), sum(len(each.parts) + bool(each.rest) for each in self._prepared)
+        parts, proven_parts, site = (
+            list[PartProof](),
+            iter(self._proven_parts()),
+            Site(self._prover, self._progress),
+        )
         for each in self._prepared:
-            for part, large, choices in each.parts:
-                key = sha256_hex(part.canonical() + json.dumps([workspace.ledger.id, choices]).encode())
-                if not (note := self._vault.note(key)):
-                    proving = self._proving(part, numbered(self._progress, len(parts), count))
-                    tables = [*map(self._table, dict.fromkeys((*part.inputs, *part.witnesses)))]
-                    note = self._kept(prove_part(part, tables, large, choices, proving)).model_dump_json()
-                    self._vault.put_note(key, large, note)
-                parts.append(PartProof.model_validate_json(note))
-                if len(parts) == 1:
-                    _check_size(note, each.proof.sides[0], self._records)
+            parts += islice(proven_parts, len(each.parts))
             if each.rest:
                 rest, witnesses = each.rest
                 held = [*(workspace.tables[it] for it in (*rest.inputs, *rest.outputs)), *witnesses]
-                proving = self._proving(rest, numbered(self._progress, len(parts), count))
-                parts.append(self._kept(proving.prove(rest, held, [it.record for it in witnesses])))
+                records = [it.record for it in witnesses]
+                parts.append(self._kept(self._proving(rest).prove(site, rest, held, records)))
         held = [workspace.tables[each.checksums] for each in statement.claims]
-        own = Proving(self._prover, workspace.ledger.id, None).prove(statement, held, ())
+        own = Proving(workspace.ledger.id, None).prove(Site(self._prover), statement, held, ())
         proven = time.perf_counter()
         entry = ProofEntry(
             version=entry_version(statement, (), (), parts),
@@ -371,6 +303,31 @@ class PartitionedProof:
         index = recorder.append(entry)
         return recorder.receipt(index, prove=proven - self._started, verify=time.perf_counter() - proven)
 
+    def _proven_parts(self) -> list[PartProof]:
+        """The parts of all claims, in order. Claim follows claim, so that it can reuse the type proofs."""
+        parts = list[PartProof]()
+        for prepared in self._prepared:
+            keys, jobs = list[str](), dict[str, tuple[str, Job[PartProof]]]()
+            for part, large, choices in prepared.parts:
+                keys.append(
+                    sha256_hex(part.canonical() + json.dumps([self._workspace.ledger.id, choices]).encode())
+                )
+                if not self._vault.note(keys[-1]):
+                    tables = [*map(self._table, dict.fromkeys((*part.inputs, *part.witnesses)))]
+                    rows = max(table.record.n_rows for table in tables)
+                    jobs[keys[-1]] = (
+                        large,
+                        Job(rows, prove_part, part, tables, large, choices, self._proving(part)),
+                    )
+            pending = [*jobs]
+            for index, proven in self.runner.as_finished("prove", [job for _, job in jobs.values()]):
+                key, note = pending[index], self._kept(proven).model_dump_json()
+                self._vault.put_note(key, jobs[key][0], note)
+                if key == keys[0]:
+                    _check_size(note, prepared.proof.sides[0], self.records)
+            parts += [PartProof.model_validate_json(self._vault.note(key) or "") for key in keys]
+        return parts
+
     def _type_key(self, dataset: str) -> str:
         return sha256_hex(json.dumps(["type proofs", self._workspace.ledger.id, dataset]).encode())
 
@@ -378,11 +335,11 @@ class PartitionedProof:
         proofs: list[str] = json.loads(self._vault.note(self._type_key(dataset)) or "[]")
         return proofs
 
-    def _proving(self, statement: Statement, progress: Progress | None) -> Proving:
+    def _proving(self, statement: Statement) -> Proving:
         named = (*statement.inputs, *statement.outputs)
         known = [TypeProof.model_validate_json(it) for each in named for it in self._type_proofs(each)]
         is_dry = self._workspace.recorder.is_dry
-        return Proving(self._prover, self._workspace.ledger.id, None if is_dry else known, progress)
+        return Proving(self._workspace.ledger.id, None if is_dry else known)
 
     def _kept(self, part: PartProof) -> PartProof:
         """Keeps the type proofs of a part for later claims."""
@@ -391,12 +348,6 @@ class PartitionedProof:
             proofs = [*dict.fromkeys([*self._type_proofs(dataset), proof.model_dump_json()])]
             self._vault.put_note(self._type_key(dataset), dataset, json.dumps(proofs))
         return part
-
-
-def _totals_name(outline: Outline) -> str:
-    """Tables of one name and content are one dataset, which would show that two aggregates have equal totals."""
-    aggregate = outline.each.model_dump_json() + "".join(each.id for each in outline.tables.values())
-    return f"totals {sha256_hex(aggregate.encode())[:8]}"
 
 
 def _trial(subject: BoundTable) -> BoundTable:

@@ -179,6 +179,7 @@ class Streams:
         """Proves claims of which the frame, a parent or a table of a query is partitioned."""
         from zkp_nb.circuits.conjunctions import MAX_CLAIMS
         from zkp_nb.circuits.partitions.facts import unsupported_claim
+        from zkp_nb.proving.project.partitions.facts import add_fact
         from zkp_nb.proving.project.partitions.proofs import PartitionedProof
 
         if not 1 <= len(claims) <= MAX_CLAIMS:
@@ -220,7 +221,7 @@ class Streams:
             if claim.sql or claim.predicate is not None:
                 proof.add_plan(*_plan(claim, sources, [named[id(it)] for it in claim.others], output), output)
             else:
-                proof.add_fact(claim, output)
+                add_fact(proof, claim, output)
         return proof.receipt()
 
     def _output(

@@ -11,8 +11,9 @@ import numpy as np
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable
+from zkp_nb.proving.project.committing import committed
+from zkp_nb.proving.runner import Site
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import Column, ColumnType, Table, from_frame
 from zkp_nb.table.natural import cast, empty
@@ -37,7 +38,7 @@ def release(rows: int) -> None:
         gc.collect()
 
 
-def survey(rows: Slice, proposed: Mapping[str, Sequence[ColumnType]]) -> Survey:
+def survey(_: Site, rows: Slice, proposed: Mapping[str, Sequence[ColumnType]]) -> Survey:
     """Reads a partition, and tries some types for its columns."""
     omitted: list[str] = []
     frame = rows.read(omitted)
@@ -50,7 +51,7 @@ def survey(rows: Slice, proposed: Mapping[str, Sequence[ColumnType]]) -> Survey:
 
 
 def read_as(rows: Slice, digest: bytes, schema: Schema) -> Table:
-    """A partition in the types of its dataset. A column that its files lack is null.
+    """A partition in the types of its dataset.
 
     Raises:
         TableError: it is not the table with that digest, or a type cannot hold it.
@@ -62,6 +63,11 @@ def read_as(rows: Slice, digest: bytes, schema: Schema) -> Table:
             f"{rows.file.name!r} has changed since it was committed.",
             todo="Restore it, or commit it again: only the partitions that differ are committed anew.",
         )
+    return in_schema(table, schema)
+
+
+def in_schema(table: Table, schema: Schema) -> Table:
+    """Rows in the types of their dataset. A column that they lack is null."""
 
     def column(name: str, type_: ColumnType, nullable: bool) -> Column:
         if name not in table.names:
@@ -82,6 +88,12 @@ class Partition:
     seed: bytes = field(repr=False)
 
 
+def commit_partition(site: Site, name: str, rows: Slice, digest: bytes, schema: Schema) -> Partition:
+    """Reads a partition, and commits it with a fresh seed. Raises as `read_as`."""
+    held = committed(read_as(rows, digest, schema), name, site.prover, site.progress)
+    return Partition(held.record, rows, digest, held.seed)
+
+
 def schema_of(record: DatasetRecord) -> Schema:
     """The columns of a record."""
     return {each.name: (ColumnType.from_json(each.type), each.nullable) for each in record.columns}
@@ -98,10 +110,3 @@ def loaded(table: Partition | CommittedTable) -> CommittedTable:
     return CommittedTable(
         table.record, read_as(table.rows, table.digest, schema_of(table.record)), table.seed
     )
-
-
-def numbered(progress: Progress | None, at: int, count: int) -> Progress | None:
-    """Shows which of several parts the stages belong to."""
-    if progress is None:
-        return None
-    return lambda stage, done, total: progress(f"{stage}, part {at + 1} of {count}", done, total)

@@ -1,6 +1,6 @@
 """The work on one partition: measuring it, and proving its checksum.
 
-Both functions depend only on their arguments, which can be pickled apart from the prover and the progress callback.
+Both functions are run as jobs, and so depend only on their arguments.
 """
 
 from __future__ import annotations
@@ -27,14 +27,15 @@ from zkp_nb.circuits.plans.values import Value
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.type_safety import type_statement
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.records import DatasetRecord, PartProof, TypeProof
-from zkp_nb.progress import Progress
-from zkp_nb.proving import CommittedTable, Prover, Task
+from zkp_nb.proving import CommittedTable, Task
 from zkp_nb.proving.project.committing import committed
 from zkp_nb.proving.project.partitions.tables import Partition, loaded, release
 from zkp_nb.proving.project.partitions.totals import Extreme, Totals, added, groups_of
+from zkp_nb.proving.runner import Site
 from zkp_nb.proving.statements.partitions.checksums import Cells, checksum
 from zkp_nb.proving.statements.partitions.columns import least_factor, totals_types
 from zkp_nb.proving.statements.witness_tables import witness_tables_of
@@ -58,6 +59,11 @@ class Choices(NamedTuple):
     all_matched: bool = True
     sizes: tuple[int, ...] = ()
     ranges: tuple[tuple[int, int, int], ...] = ()
+
+    @property
+    def shape(self) -> tuple[bool, tuple[int, ...]]:
+        """Those that decide which constraints a circuit has."""
+        return self.all_matched, self.sizes
 
     @classmethod
     def covering(cls, some: Sequence[Choices]) -> Choices:
@@ -177,6 +183,7 @@ class Measured(NamedTuple):
 
 
 def measure(
+    _: Site,
     plan: op.Plan,
     tables: Tables,
     large: str,
@@ -271,29 +278,32 @@ class Proving(NamedTuple):
         known: type proofs that can be reused; None in a dry run, which makes none.
     """
 
-    prover: Prover
     context: str
     known: Sequence[TypeProof] | None
-    progress: Progress | None = None
 
     def prove(
-        self, statement: Statement, tables: Sequence[CommittedTable], own: Sequence[DatasetRecord]
+        self, site: Site, statement: Statement, tables: Sequence[CommittedTable], own: Sequence[DatasetRecord]
     ) -> PartProof:
         """Proves one statement with the type proofs that it needs; `own` are the witness tables that it carries."""
         task = Task(statement, self.context, {each.record.id: each for each in tables})
-        types = TypeProver(self.prover, lambda dataset: ())
-        for proof in self.known or ():
-            types.remember(proof, task.records)
+        types = TypeProver(site.prover, lambda dataset: ())
+        for proof in (*(self.known or ()), *site.type_proofs):
+            if type_statement(proof).inputs[0] in task.tables:
+                types.remember(proof, task.records)
+        type_proofs = () if self.known is None else types.proofs_for(task, site.progress)
+        site.type_proofs.extend(proof for proof in type_proofs if proof not in site.type_proofs)
         return PartProof(
             statement=statement.document(),
-            type_proofs=() if self.known is None else types.proofs_for(task, self.progress),
-            proofs=tuple(base64.b64encode(each).decode() for each in self.prover.prove(task, self.progress)),
+            type_proofs=type_proofs,
+            proofs=tuple(base64.b64encode(each).decode() for each in site.prover.prove(task, site.progress)),
             layouts=statement.layouts(task.records),
             records=tuple(own),
         )
 
 
-def prove_part(part: Part, tables: Tables, large: str, least: Choices, proving: Proving) -> PartProof:
+def prove_part(
+    site: Site, part: Part, tables: Tables, large: str, least: Choices, proving: Proving
+) -> PartProof:
     """Proves one checksum.
 
     Args:
@@ -305,7 +315,7 @@ def prove_part(part: Part, tables: Tables, large: str, least: Choices, proving: 
     circuit = _lowered(least, held, large, part.lower)[0]
     chosen = {"width": circuit.width, "choices": tuple(circuit.choices)}
     witnesses = [
-        committed(each, "witness", proving.prover, proving.progress, is_witness=True)
+        committed(each, "witness", site.prover, site.progress, is_witness=True)
         for each in witness_tables_of(circuit)
     ]
     del circuit
@@ -317,4 +327,4 @@ def prove_part(part: Part, tables: Tables, large: str, least: Choices, proving: 
     statement = part.model_copy(
         update={**chosen, "witnesses": (*part.witnesses, *(each.id for each in records))}
     )
-    return proving.prove(statement, [*held, *witnesses], records)
+    return proving.prove(site, statement, [*held, *witnesses], records)
