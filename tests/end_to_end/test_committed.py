@@ -132,10 +132,10 @@ def test_a_known_frame_is_asked_for_once(tmp_path: Path) -> None:
         again = Project.connect(url, token(), folder=tmp_path / "project")
         asked.clear()
         assert again.prove(FRAME, [claims.sum("age")]).index == proven.index
-        # Once for the frame, and once for what is proven about it.
-        assert len([path for path in asked if dataset.id in path]) == 2
+        # Once each for the frame, for what is proven about it, and for the step that made it.
+        assert len([path for path in asked if dataset.id in path]) == 3
         again.dataset(FRAME)
-        assert len([path for path in asked if dataset.id in path]) == 2
+        assert len([path for path in asked if dataset.id in path]) == 3
         again.close()
 
 

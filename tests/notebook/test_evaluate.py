@@ -130,6 +130,7 @@ def test_unproven_predictions_are_named_before_the_numbers(notebook):
     shown = text_of(bundle["text/html"])
     assert shown.index(f"{UNPROVEN} guess of older came from") < shown.index("% accuracy")
     assert UNPROVEN in bundle[NOTES_TYPE]["notes"][0]
+    assert "guess of" in notebook.run("older.zkp.prove(zkp.sum('guess'))").notes.unproven[0]
     for frame in ("older", "visits"):
         assert notebook.run(f"{frame}.zkp.prove(zkp.mean('age'))").notes.unproven == ()
 

@@ -27,7 +27,7 @@ def unproven_origin(
     Args:
         is_derived: code made the table from others.
     """
-    named = {text for fact in facts for text in strings_in(fact.document()["parameters"])}
+    named = {*strings_in([fact.document() for fact in facts])}  # `sum` names its columns in its results
     columns = [column.name for column in record.columns if column.name in named]
     if not columns:
         return ()  # On a server, each ancestor costs a request.
