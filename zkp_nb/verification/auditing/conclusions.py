@@ -195,11 +195,11 @@ def _tables(audit: Audit) -> Iterator[Risk]:
 
 def _leakage(audit: Audit) -> Iterator[Risk]:
     """Whether a model whose training is proven saw the test rows. Its inputs do not tell: a plan may filter them."""
-    passed = [finding.detail for finding in audit.findings if finding.rule == "split" and finding.ok]
+    apart = {found.table: found.detail for found in audit.findings if found.rule == "split" and found.ok}
     for model in filter(_is_trained, audit.trace.models):
         name = name_of(audit.trace.names, model.id)
-        if apart := [detail for detail in passed if detail.startswith(f"{name} and ")]:
-            yield Risk("Leakage", False, f"{name} was not trained on the test rows: {apart[0]}")
+        if model.id in apart:
+            yield Risk("Leakage", False, f"{name} was not trained on the test rows: {apart[model.id]}")
         else:
             yield Risk("Leakage", True, f"No check shows that {name} was trained without the test rows.")
 

@@ -49,6 +49,7 @@ class Finding:
         detail: what was found, in plain English.
         waived: the check failed, and passes only because the policy allows that.
         steps: the steps that it is about, the earliest first. A plan has a line of actions, then one with its query.
+        table: for a check that a table has no test rows, its id.
     """
 
     rule: Rule
@@ -56,6 +57,7 @@ class Finding:
     detail: str
     waived: bool = False
     steps: tuple[str, ...] = ()
+    table: str | None = None
 
     def __str__(self) -> str:
         mark = "!" if self.waived else "✓" if self.ok else "✗"

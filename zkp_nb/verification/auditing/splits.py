@@ -72,7 +72,7 @@ def check_split(
         detail = f"{name_of(names, table)} and {tested} have no row of {origin} in common."
         if others:
             detail += f" It also depends on {listed(name_of(names, other) for other in others)}, which may have them."
-        yield Finding("split", ok, detail if ok else f"The steps do not show that {detail}")
+        yield Finding("split", ok, detail if ok else f"The steps do not show that {detail}", table=table)
     if columns := rule.unchanged_columns:
         changed = [name for name, original in columns.items() if view.copies.get(name) != original]
         detail = (
