@@ -392,6 +392,7 @@ def _operators() -> Iterator[tuple[str, Case]]:
         "sort": select(sort(T, "g", "x"), "g x"),
         "sort descending": select(op.Sort(input=T, keys=descending), "id"),
         "sort reals": select(sort(T, "(sqrt pos)"), "id"),
+        "sort tied reals": select(sort(T, "(sqrt (abs f))"), "id"),
         "sort quotients": select(sort(T, "(/ x y)"), "id"),
         "sort wide": select(sort(T, "wide"), "id"),
         "limit": select(sort(T, "x", "id", limit=3), "id x"),
