@@ -27,8 +27,9 @@ if TYPE_CHECKING:
     from zkp_nb.notebook import load_ipython_extension
     from zkp_nb.notebook.accessors import of
     from zkp_nb.notebook.evaluating import Evaluation, evaluate
+    from zkp_nb.notebook.models import commit_model
     from zkp_nb.notebook.reporting import report
-    from zkp_nb.notebook.session import commit_model, connect, reveal, set_disclosure, set_prover
+    from zkp_nb.notebook.session import connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
     from zkp_nb.proving.claims import *  # noqa: F403
     from zkp_nb.proving.disclosure.source import RevealedSource
@@ -58,7 +59,7 @@ _HOMES = {
     "ZkpError": "zkp_nb.errors",
     "audit": "zkp_nb.verification.auditing",
     "col": "zkp_nb.circuits.arguments",
-    "commit_model": "zkp_nb.notebook.session",
+    "commit_model": "zkp_nb.notebook.models",
     "connect": "zkp_nb.notebook.session",
     "evaluate": "zkp_nb.notebook.evaluating",
     "load_ipython_extension": "zkp_nb.notebook",

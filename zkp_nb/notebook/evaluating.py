@@ -18,6 +18,7 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.frontends.sklearn.fitted import ModelUnclear
 from zkp_nb.notebook import session
 from zkp_nb.notebook.arguments import Arguments
+from zkp_nb.notebook.models import find_or_commit_model
 from zkp_nb.notebook.reporting import lineage_receipts
 from zkp_nb.notebook.views.model_card import ModelCard
 from zkp_nb.progress import Progress
@@ -155,7 +156,7 @@ def evaluate(
 
         committed: Dataset | None = None
         with suppress(ModelUnclear):  # The card says that its predictions are not proven.
-            committed = session.committed_model(model, None, progress)
+            committed = find_or_commit_model(model, None, progress)
         variable = session.variable_of(model)
         name = name or f"{committed.name if committed else variable or 'model'} predictions"
         # The code that built the model is needed only for steps of the user's own, and is wrong in some loops.

@@ -25,12 +25,13 @@ from zkp_nb.circuits.rows.subsets import MAX_SPLIT
 from zkp_nb.errors import ParentMissing, StatementError, TableError, interrupted
 from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.notebook.code.ancestry import Ancestry
+from zkp_nb.notebook.code.headers import has_own_header
 from zkp_nb.notebook.code.lineage import (
     globals_read,
     loop_variables,
     written_by,
 )
-from zkp_nb.notebook.code.literals import all_literals, has_own_header, query_literals, read_written
+from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
 from zkp_nb.notebook.derivations import forget_layouts, from_code, remember_layout
 from zkp_nb.notebook.shell import cells, current_shell, is_cell, running_line, script_arguments, variables
 from zkp_nb.notebook.sql.calls import with_tables
@@ -231,45 +232,6 @@ def commit(
         return project().commit(frame, name, scales=scales, widths=widths, progress=progress)
 
 
-def commit_model(model: object, name: str | None = None, *, quiet: bool = False) -> Dataset:
-    """Commits a fitted model as a hidden table, and returns the dataset, whose `id` an audit policy can pin.
-
-    Later predictions of the model use this dataset. The training of a linear model is proven too, if the code fitted it
-    to committed tables. See docs/models.md.
-
-    Args:
-        model: a linear model or a tree ensemble, alone or at the end of a `Pipeline`.
-        name: the public name; by default the variable that holds the model.
-        quiet: show no progress bar.
-
-    Raises:
-        StatementError: the model is not fitted, or is of a kind that is not supported.
-
-    Examples:
-        >>> from sklearn.linear_model import Ridge
-        >>> zkp.commit_model(Ridge().fit([[1], [2], [4]], [2, 3, 7]), "model").columns
-        ('coef_0', 'intercept_0')
-    """
-    if tracking is not None:
-        tracking.wait()  # for the training tables
-    with watched(quiet) as progress:
-        return committed_model(model, name, progress)
-
-
-def committed_model(model: object, name: str | None, progress: Progress | None) -> Dataset:
-    """As `commit_model`, for a caller that holds the lock. Without a name, an earlier commitment is reused."""
-    from zkp_nb.frontends.sklearn.tables import table_of  # It needs pandas.
-
-    variable, derivation, written = variable_of(model), None, None
-    if variable is not None:
-        made_from = project().parentage.nearest(at_this_moment(variable))
-        derivation = from_code(variable, at_this_moment(variable), made_from, None)
-        written = written_for(variable, made_from)
-    if name is None and project().dataset(table_of(model)) is None:
-        name = variable
-    return project().commit_model(model, name, written=written, derivation=derivation, progress=progress)
-
-
 def prove(
     frame: object,
     wanted: Sequence[Claim],
@@ -468,8 +430,10 @@ def _watch(changed: Callable[[], None]) -> Callable[[], None]:
 def written_for(variable: str | None, parents: Collection[VariableAt] = ()) -> Written:
     """The literals in the code that derived a variable from its parents; for None, those in the running cell."""
     if current_shell() is None:
+        if variable is None:
+            return Written()
         source = "".join(linecache.getlines(variables().get("__file__") or ""))
-        return Written(header=variable is not None and has_own_header(variable, source))
+        return Written(header=has_own_header(variable, source))
     earlier = [each for each in parents if each.name != variable or each < at_this_moment(each.name)]
     return read_written(variable, cells(), variables(), earlier, script_arguments())
 
