@@ -190,6 +190,7 @@ services:
       S3_REGION: null
       S3_ACCESS_KEY: null
       S3_SECRET_KEY: null
+      BACKUP_PASSPHRASE: null
     volumes:
     - secrets-postgres:/opt/zkp-ledger/certs:ro
     - postgres-primary:/opt/zkp-ledger/data
@@ -237,6 +238,7 @@ services:
       S3_REGION: null
       S3_ACCESS_KEY: null
       S3_SECRET_KEY: null
+      BACKUP_PASSPHRASE: null
     volumes:
     - secrets-postgres:/opt/zkp-ledger/certs:ro
     - postgres-standby:/opt/zkp-ledger/data
@@ -284,6 +286,7 @@ services:
       S3_REGION: null
       S3_ACCESS_KEY: null
       S3_SECRET_KEY: null
+      BACKUP_PASSPHRASE: null
     volumes:
     - secrets-postgres:/opt/zkp-ledger/certs:ro
     - postgres-standby-2:/opt/zkp-ledger/data

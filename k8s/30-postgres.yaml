@@ -111,6 +111,12 @@ spec:
               name: zkp-ledger-options
               key: S3_SECRET_KEY
               optional: true
+        - name: BACKUP_PASSPHRASE
+          valueFrom:
+            secretKeyRef:
+              name: zkp-ledger-options
+              key: BACKUP_PASSPHRASE
+              optional: true
         ports:
         - name: sql
           containerPort: 5432

@@ -101,6 +101,8 @@ def run(container: Container, arguments: Sequence[str]) -> int:
             provisioning.import_certificate(volumes, sys.stdin.read())
         case ["forget", name]:
             nodes.announcement(container, name).unlink(missing_ok=True)
+        case ["check-backup", *options]:
+            database.check_backup(container, options)
         case ["restore", *options]:
             database.restore(container, options)
         case ["set-aside"]:
@@ -118,4 +120,4 @@ if __name__ == "__main__":
         sys.exit(run(Container(dict(os.environ)), sys.argv[1:]))
     except ZkpError as error:
         log("error", str(error))
-        sys.exit(1)
+        sys.exit(3 if isinstance(error, database.RestoreUnfinished) else 1)  # deploy.sh tells them apart

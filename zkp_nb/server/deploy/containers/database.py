@@ -4,10 +4,15 @@ from __future__ import annotations
 
 import base64
 import datetime
+import json
 import ssl
 import subprocess
+import sys
+import time
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
+from typing import Any, Final
 
 import httpx
 import psycopg
@@ -21,6 +26,8 @@ from zkp_nb.server.deploy.containers import layout
 from zkp_nb.server.deploy.containers.context import Container, Start, log
 from zkp_nb.server.deploy.containers.nodes import variables_for
 from zkp_nb.server.settings import DatabaseSection
+
+_ETCD_WAIT_SECONDS: Final = 120
 
 
 def _configure(container: Container) -> Configuration:
@@ -93,34 +100,81 @@ def _set_password(container: Container, sockets: str, port: int) -> bool:
     return True
 
 
-def restore(container: Container, options: Sequence[str]) -> None:
-    """Restores this server from a backup, and makes Patroni forget the old cluster. No Patroni may be running.
+class RestoreUnfinished(ZkpError):
+    """The data was replaced, so the other servers must not start with theirs."""
+
+
+def check_backup(container: Container, options: Sequence[str]) -> None:
+    """Tries a restore beside the data, and deletes it. The servers may be running.
 
     Raises:
-        ZkpError: the restore failed, or etcd does not answer.
+        ZkpError: a restore with these options would fail.
+    """
+    _run_backups(container, "check", *options, "--scratch", str(container.path(layout.DATA)))
+
+
+def restore(container: Container, options: Sequence[str]) -> None:
+    """Restores this server from a backup, and makes it the only one that Patroni accepts as the primary.
+
+    Raises:
+        ZkpError: nothing was changed, because the database runs, etcd does not answer or the restore failed.
+        RestoreUnfinished: etcd failed after the restore.
     """
     configuration = _configure(container)
-    data = _data(configuration)
+    data, scope = _data(configuration), yaml.safe_load(configuration.render("patroni.yml"))["scope"]
+    prefix = f"/service/{scope}/"
+    _wait_until_stopped(container, configuration, f"{prefix}leader")
     data.parent.mkdir(parents=True, exist_ok=True)
-    command = ["zkp", "backups", "restore", *options, "--into", str(data), "--replace"]
+    _run_backups(container, "restore", *options, "--into", str(data), "--replace")
+    # Only Patroni's keys: etcd also holds the newest signed checkpoint, which prevents a fork of the log.
+    forgotten = _ask_etcd(container, configuration, "deleterange", key=prefix, range_end=f"/service/{scope}0")
+    # With this key, an empty server waits for the restored one instead of creating a new database.
+    system = int.from_bytes((data / "global" / "pg_control").read_bytes()[:8], sys.byteorder)
+    if not (
+        forgotten and _ask_etcd(container, configuration, "put", key=f"{prefix}initialize", value=str(system))
+    ):
+        raise RestoreUnfinished(
+            "The data is restored, but etcd does not answer.", todo="Start etcd, and restore again."
+        )
+
+
+def _run_backups(container: Container, *arguments: str) -> None:
+    command = ["zkp", "backups", *arguments]
     if subprocess.run(command, env=_backup_environment(container), check=False).returncode:
         raise ZkpError(
-            "The restore failed, and the database is unchanged.", todo="Start it again: ./deploy.sh"
+            "The backup cannot be restored, and the database is unchanged.",
+            why="The message above has the cause.",
         )
-    # Only Patroni's keys: etcd also holds the newest signed checkpoint, which prevents a fork of the log.
-    scope = yaml.safe_load(configuration.render("patroni.yml"))["scope"]
-    keys = {"key": f"/service/{scope}/", "range_end": f"/service/{scope}0"}
-    body = {name: base64.b64encode(key.encode()).decode() for name, key in keys.items()}
+
+
+def _wait_until_stopped(container: Container, configuration: Configuration, leader_key: str) -> None:
+    """The lock of a killed primary takes 20 seconds to expire, and on a new cluster etcd is just starting."""
+    deadline = time.monotonic() + _ETCD_WAIT_SECONDS
+    while not (answer := _ask_etcd(container, configuration, "range", key=leader_key)) or answer.get("kvs"):
+        if time.monotonic() > deadline:
+            cause = "PostgreSQL still has a primary" if answer else "etcd does not answer"
+            raise ZkpError(
+                f"Nothing was restored, because {cause}.",
+                todo="Use scripts/disaster-recovery.sh, which stops PostgreSQL. etcd must be running.",
+            )
+        time.sleep(2)
+
+
+def _ask_etcd(
+    container: Container, configuration: Configuration, call: str, **fields: str
+) -> dict[str, Any] | None:
+    """Returns the answer of the first member that gives one. An answer is never empty."""
+    urls = [f"https://{member['address']}" for member in configuration["endpoints"]["etcd"]]
+    if override := container.environment.get("ZKP_LEDGER_CLUSTER__ETCD_ENDPOINTS"):
+        urls = json.loads(override)
+    body = {name: base64.b64encode(value.encode()).decode() for name, value in fields.items()}
     tls = ssl.create_default_context(cafile=container.etc / "authority.pem")
     tls.load_cert_chain(container.etc / "patroni.pem")
-    with httpx.Client(verify=tls, trust_env=False, timeout=30) as client:
-        for etcd in configuration["endpoints"]["etcd"]:
-            try:
-                client.post(f"https://{etcd['address']}/v3/kv/deleterange", json=body).raise_for_status()
-            except httpx.HTTPError:
-                continue
-            return
-    raise ZkpError("The data is restored, but etcd does not answer.", todo="Start etcd, and restore again.")
+    with httpx.Client(verify=tls, trust_env=False, timeout=10) as client:
+        for url in urls:
+            with suppress(httpx.HTTPError):
+                return dict(client.post(f"{url}/v3/kv/{call}", json=body).raise_for_status().json())
+    return None
 
 
 def set_aside(container: Container) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import PurePosixPath
 from typing import Any, Final
 
 from zkp_nb.server.deploy.containers import layout
@@ -28,7 +29,7 @@ _CONFINED: Final = {
 
 
 def files() -> dict[str, list[Manifest]]:
-    """The manifests by file name. kubectl applies the files in alphabetical order, and skips the folder dask."""
+    """The manifests by file name. kubectl applies the files in alphabetical order, and skips the folders."""
     levels = {f"pod-security.kubernetes.io/{mode}": "restricted" for mode in ("enforce", "warn")}
     namespace = {
         "apiVersion": "v1",
@@ -43,7 +44,7 @@ def files() -> dict[str, list[Manifest]]:
     for service in layout.SERVICES:
         if not service.is_dask:
             found[f"30-{service.name}.yaml"] = [_service(service), _workload(service), *_budget(service)]
-    found |= _dask()
+    found |= _dask() | _restore()
     nodes = {"matchLabels": {_COMPONENT: "node"}}
     metrics = [{"name": "metrics", "port": layout.PRIMARY.ports["metrics"]}]
     every_node = {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": nodes["matchLabels"]}
@@ -85,6 +86,61 @@ def _dask() -> dict[str, list[Manifest]]:
             *_budget(worker),
             _object("autoscaling/v2", "HorizontalPodAutoscaler", worker.name, spec=scaling),
         ],
+    }
+
+
+def _restore() -> dict[str, list[Manifest]]:
+    """One object a file where deploy.sh patches it: with the operator's options, and the claims to use."""
+    source, etcd = "--restore-from=s3://$(S3_BUCKET)", layout.ETCD
+    claim = _claim(layout.DATA, layout.POSTGRES.volumes[layout.DATA])
+    name = f"{layout.DATA.name}-{layout.POSTGRES.name}-0"
+    data = {"persistentVolumeClaim": {"claimName": name}}
+    client = _ports(etcd.ports["client"])
+    egress = [{"to": [{"podSelector": _select(etcd.name)}], **client}, _ports(*layout.POSTGRES.internet)]
+    ingress = [{"from": [{"podSelector": _select("restore")}], **client}]
+    return {
+        "restore/network-policies.yaml": [
+            _policy("restore", _select("restore"), egress=egress),
+            _policy("etcd-restore", _select(etcd.name), ingress=ingress),
+        ],
+        # On a new cluster, the stateful set later takes over the claim of this name.
+        "restore/claim.yaml": [_object("v1", "PersistentVolumeClaim", name, spec=claim["spec"])],
+        "restore/check-backup.yaml": [_database_job(("check-backup", source), {"emptyDir": {}})],
+        "restore/restore.yaml": [_database_job(("restore", source), data)],
+        "restore/set-aside.yaml": [_database_job(("set-aside",), data)],
+    }
+
+
+def _database_job(command: tuple[str, ...], data: Manifest) -> Manifest:
+    """A job with the settings and secrets of a database server, and `data` as its data volume."""
+    service = layout.POSTGRES
+    volumes = _volumes(service) | {str(layout.DATA): {"name": layout.DATA.name, **data}}
+    member = {"name": "ZKP_MEMBER", "value": f"{service.name}-0"}
+    # Small requests, so that it fits beside a running server.
+    resources = ("256Mi", service.resources[1], "100m", service.resources[3])
+    container = _container("restore", service.image, command, resources) | {
+        "env": [member if entry["name"] == member["name"] else entry for entry in _environment(service)],
+        "volumeMounts": _mounts(volumes),
+    }
+    pod = _pod(service.uid) | {
+        "automountServiceAccountToken": False,
+        "restartPolicy": "Never",
+        "containers": [container],
+        "volumes": list(volumes.values()),
+    }
+    # Suspended, so that applying the folder by mistake moves no data of a running server.
+    spec = {
+        "suspend": True,
+        "backoffLimit": 0,
+        "template": {"metadata": {"labels": {_NAME: "restore"}}, "spec": pod},
+    }
+    return _object("batch/v1", "Job", command[0], spec=spec)
+
+
+def _claim(folder: PurePosixPath, size: str) -> Manifest:
+    return {
+        "metadata": {"name": folder.name},
+        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}},
     }
 
 
@@ -139,13 +195,7 @@ def _workload(service: Service) -> Manifest:
     if not service.volumes:
         spec["strategy"] = {"rollingUpdate": {"maxUnavailable": 0, "maxSurge": 1}}
         return _object("apps/v1", "Deployment", service.name, spec=spec)
-    claims = [
-        {
-            "metadata": {"name": folder.name},
-            "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}},
-        }
-        for folder, size in service.volumes.items()
-    ]
+    claims = [_claim(folder, size) for folder, size in service.volumes.items()]
     spec |= {"serviceName": service.name, "podManagementPolicy": "Parallel", "volumeClaimTemplates": claims}
     return _object("apps/v1", "StatefulSet", service.name, spec=spec)
 
@@ -177,12 +227,17 @@ def _container(name: str, image: str, command: tuple[str, ...], resources: tuple
     }
 
 
-def _service_pod(service: Service) -> Manifest:
-    volumes = _volumes(service)
-    mounts = [
-        {"name": volume["name"], "mountPath": path, **({} if "emptyDir" in volume else {"readOnly": True})}
+def _mounts(volumes: dict[str, Manifest]) -> list[Manifest]:
+    return [
+        {"name": volume["name"], "mountPath": path}
+        | ({} if volume.keys() & {"emptyDir", "persistentVolumeClaim"} else {"readOnly": True})
         for path, volume in volumes.items()
     ]
+
+
+def _service_pod(service: Service) -> Manifest:
+    volumes = _volumes(service)
+    mounts = _mounts(volumes)
     mounts += [{"name": folder.name, "mountPath": str(folder)} for folder in service.volumes]
     container = _container(service.name, service.image, service.command, service.resources) | {
         "env": _environment(service),
