@@ -27,6 +27,7 @@ services:
     environment:
       ZKP_PLATFORM: compose
       ZKP_PUBLIC_NAME: null
+      BACKUP_PASSPHRASE: null
     volumes:
     - secrets-authority:/opt/zkp-ledger/secrets/authority
     - secrets-tls:/opt/zkp-ledger/secrets/tls
@@ -38,6 +39,31 @@ services:
     - secrets-nginx:/opt/zkp-ledger/secrets/nginx
     - secrets-prometheus:/opt/zkp-ledger/secrets/prometheus
     - grafana-provisioning:/opt/zkp-ledger/grafana
+  backup-folder:
+    image: zkp-dataset-ledger-services:latest
+    pull_policy: never
+    user: 0:0
+    read_only: true
+    cap_drop:
+    - ALL
+    security_opt:
+    - no-new-privileges:true
+    tmpfs:
+    - /tmp:mode=1777
+    logging:
+      driver: local
+    cap_add:
+    - CHOWN
+    - SETGID
+    - SETUID
+    command:
+    - backup-folder
+    network_mode: none
+    environment:
+      ZKP_PLATFORM: compose
+    volumes:
+    - ${ZKP_BACKUP_FOLDER:-./backups}:/opt/zkp-ledger/backups:z
+    - backups:/opt/zkp-ledger/backup-volume:ro
   etcd-1:
     image: zkp-dataset-ledger-services:latest
     pull_policy: never
@@ -194,11 +220,13 @@ services:
     volumes:
     - secrets-postgres:/opt/zkp-ledger/certs:ro
     - postgres-primary:/opt/zkp-ledger/data
-    - backups:/opt/zkp-ledger/backups
+    - ${ZKP_BACKUP_FOLDER:-./backups}:/opt/zkp-ledger/backups:z
     - ./config:/opt/zkp-ledger/config:ro,z
     shm_size: 256m
     depends_on:
       setup:
+        condition: service_completed_successfully
+      backup-folder:
         condition: service_completed_successfully
     healthcheck:
       test:
@@ -242,11 +270,13 @@ services:
     volumes:
     - secrets-postgres:/opt/zkp-ledger/certs:ro
     - postgres-standby:/opt/zkp-ledger/data
-    - backups:/opt/zkp-ledger/backups
+    - ${ZKP_BACKUP_FOLDER:-./backups}:/opt/zkp-ledger/backups:z
     - ./config:/opt/zkp-ledger/config:ro,z
     shm_size: 256m
     depends_on:
       setup:
+        condition: service_completed_successfully
+      backup-folder:
         condition: service_completed_successfully
     healthcheck:
       test:
@@ -290,11 +320,13 @@ services:
     volumes:
     - secrets-postgres:/opt/zkp-ledger/certs:ro
     - postgres-standby-2:/opt/zkp-ledger/data
-    - backups:/opt/zkp-ledger/backups
+    - ${ZKP_BACKUP_FOLDER:-./backups}:/opt/zkp-ledger/backups:z
     - ./config:/opt/zkp-ledger/config:ro,z
     shm_size: 256m
     depends_on:
       setup:
+        condition: service_completed_successfully
+      backup-folder:
         condition: service_completed_successfully
     healthcheck:
       test:
@@ -380,7 +412,7 @@ services:
       - python
       - -S
       - -c
-      - import urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:8787/health', timeout=4)
+      - import os, urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:8787/health', timeout=4)
       interval: 10s
       timeout: 5s
       retries: 3
@@ -428,7 +460,7 @@ services:
       - python
       - -S
       - -c
-      - import urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:8787/health', timeout=4)
+      - import os, urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:8787/health', timeout=4)
       interval: 10s
       timeout: 5s
       retries: 3
@@ -452,7 +484,6 @@ services:
     - node
     environment:
       ZKP_LEDGER_NODE_ROLE: secondary
-      ZKP_LEDGER_PERFORMANCE__MAX_MEMORY_USAGE_MB: '3840'
       ZKP_LEDGER_MONITORING__TRACING_ENABLED: 'true'
       OTEL_EXPORTER_OTLP_ENDPOINT: http://jaeger:4318
       ZKP_PLATFORM: compose
@@ -460,6 +491,7 @@ services:
       ZKP_LEDGER_NODE_ID: zkp-ledger-secondary-1
       ZKP_LEDGER_BIND_ADDRESS: 0.0.0.0:8081
       ZKP_LEDGER_DASK_SCHEDULER: ${ZKP_LEDGER_DASK_SCHEDULER:-}
+      ZKP_LEDGER_PROMETHEUS_PORT: null
       DB_PASSWORD: ${DB_PASSWORD:?export DB_PASSWORD first}
       JWT_SECRET: ${JWT_SECRET:?export JWT_SECRET first}
       JWT_SECRET_PREVIOUS: null
@@ -471,7 +503,7 @@ services:
     - members:/opt/zkp-ledger/members
     - secrets-dask:/opt/zkp-ledger/dask:ro
     - ./config:/opt/zkp-ledger/config:ro,z
-    mem_limit: 4096m
+    mem_limit: ${ZKP_NODE_MEMORY:-4096m}
     networks:
     - default
     - dask
@@ -488,7 +520,8 @@ services:
       - python
       - -S
       - -c
-      - import urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:9090/health/ready', timeout=4)
+      - import os, urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:' + (os.getenv('ZKP_LEDGER_PROMETHEUS_PORT')
+        or '9090') + '/health/ready', timeout=4)
       interval: 10s
       timeout: 5s
       retries: 3
@@ -512,7 +545,6 @@ services:
     - node
     environment:
       ZKP_LEDGER_NODE_ROLE: secondary
-      ZKP_LEDGER_PERFORMANCE__MAX_MEMORY_USAGE_MB: '3840'
       ZKP_LEDGER_MONITORING__TRACING_ENABLED: 'true'
       OTEL_EXPORTER_OTLP_ENDPOINT: http://jaeger:4318
       ZKP_PLATFORM: compose
@@ -520,6 +552,7 @@ services:
       ZKP_LEDGER_NODE_ID: zkp-ledger-secondary-2
       ZKP_LEDGER_BIND_ADDRESS: 0.0.0.0:8082
       ZKP_LEDGER_DASK_SCHEDULER: ${ZKP_LEDGER_DASK_SCHEDULER:-}
+      ZKP_LEDGER_PROMETHEUS_PORT: null
       DB_PASSWORD: ${DB_PASSWORD:?export DB_PASSWORD first}
       JWT_SECRET: ${JWT_SECRET:?export JWT_SECRET first}
       JWT_SECRET_PREVIOUS: null
@@ -531,7 +564,7 @@ services:
     - members:/opt/zkp-ledger/members
     - secrets-dask:/opt/zkp-ledger/dask:ro
     - ./config:/opt/zkp-ledger/config:ro,z
-    mem_limit: 4096m
+    mem_limit: ${ZKP_NODE_MEMORY:-4096m}
     networks:
     - default
     - dask
@@ -548,7 +581,8 @@ services:
       - python
       - -S
       - -c
-      - import urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:9090/health/ready', timeout=4)
+      - import os, urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:' + (os.getenv('ZKP_LEDGER_PROMETHEUS_PORT')
+        or '9090') + '/health/ready', timeout=4)
       interval: 10s
       timeout: 5s
       retries: 3
@@ -579,7 +613,6 @@ services:
     - node
     environment:
       ZKP_LEDGER_NODE_ROLE: primary
-      ZKP_LEDGER_PERFORMANCE__MAX_MEMORY_USAGE_MB: '3840'
       ZKP_LEDGER_MONITORING__TRACING_ENABLED: 'true'
       OTEL_EXPORTER_OTLP_ENDPOINT: http://jaeger:4318
       ZKP_PLATFORM: compose
@@ -587,6 +620,7 @@ services:
       ZKP_LEDGER_NODE_ID: zkp-ledger-primary
       ZKP_LEDGER_BIND_ADDRESS: 0.0.0.0:8080
       ZKP_LEDGER_DASK_SCHEDULER: ${ZKP_LEDGER_DASK_SCHEDULER:-}
+      ZKP_LEDGER_PROMETHEUS_PORT: null
       DB_PASSWORD: ${DB_PASSWORD:?export DB_PASSWORD first}
       JWT_SECRET: ${JWT_SECRET:?export JWT_SECRET first}
       JWT_SECRET_PREVIOUS: null
@@ -598,12 +632,12 @@ services:
     - members:/opt/zkp-ledger/members
     - secrets-dask:/opt/zkp-ledger/dask:ro
     - ./config:/opt/zkp-ledger/config:ro,z
-    mem_limit: 4096m
+    mem_limit: ${ZKP_NODE_MEMORY:-4096m}
     networks:
     - default
     - dask
     ports:
-    - 127.0.0.1:9090:9090
+    - 127.0.0.1:${ZKP_LEDGER_PROMETHEUS_PORT:-9090}:${ZKP_LEDGER_PROMETHEUS_PORT:-9090}
     depends_on:
       setup:
         condition: service_completed_successfully
@@ -617,7 +651,8 @@ services:
       - python
       - -S
       - -c
-      - import urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:9090/health/ready', timeout=4)
+      - import os, urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:' + (os.getenv('ZKP_LEDGER_PROMETHEUS_PORT')
+        or '9090') + '/health/ready', timeout=4)
       interval: 10s
       timeout: 5s
       retries: 3
@@ -649,6 +684,7 @@ services:
     - ./config:/opt/zkp-ledger/config:ro,z
     ports:
     - ${ZKP_HTTPS_PORT:-443}:8443
+    - 127.0.0.1:${ZKP_STATUS_PORT:-8080}:8080
     depends_on:
       setup:
         condition: service_completed_successfully
@@ -698,7 +734,7 @@ services:
       - python
       - -S
       - -c
-      - import urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:9091/-/ready', timeout=4)
+      - import os, urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:9091/-/ready', timeout=4)
       interval: 10s
       timeout: 5s
       retries: 3
@@ -739,7 +775,7 @@ services:
       - python
       - -S
       - -c
-      - import urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:9093/-/ready', timeout=4)
+      - import os, urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:9093/-/ready', timeout=4)
       interval: 10s
       timeout: 5s
       retries: 3

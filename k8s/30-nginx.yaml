@@ -72,6 +72,8 @@ spec:
         ports:
         - name: https
           containerPort: 8443
+        - name: status
+          containerPort: 8080
         volumeMounts:
         - name: tmp
           mountPath: /tmp

@@ -70,8 +70,6 @@ spec:
         env:
         - name: ZKP_LEDGER_NODE_ROLE
           value: secondary
-        - name: ZKP_LEDGER_PERFORMANCE__MAX_MEMORY_USAGE_MB
-          value: '3840'
         - name: ZKP_LEDGER_MONITORING__TRACING_ENABLED
           value: 'true'
         - name: OTEL_EXPORTER_OTLP_ENDPOINT

@@ -1,5 +1,6 @@
 """The manifests agree with their source and with the node's settings. Nothing here needs an engine."""
 
+import http.server
 import json
 import os
 import re
@@ -43,12 +44,12 @@ def test_the_files_are_what_the_generator_writes():
 
 
 def test_every_container_is_confined():
-    for service in COMPOSE.values():
+    for name, service in COMPOSE.items():
         assert (service["read_only"], service["cap_drop"]) == (True, ["ALL"])
-        assert not service["user"].startswith("0")
-        assert all(
-            port.startswith("127.0.0.1:") or service is COMPOSE["nginx"] for port in service.get("ports", ())
-        )
+        assert (service["user"].startswith("0") or "cap_add" in service) == (name == "backup-folder")
+    assert COMPOSE["backup-folder"]["network_mode"] == "none"
+    ports = [port for service in COMPOSE.values() for port in service.get("ports", ())]
+    assert [port for port in ports if not port.startswith("127.0.0.1:")] == ["${ZKP_HTTPS_PORT:-443}:8443"]
     for (kind, _), manifest in KUBERNETES.items():
         if kind in ("Deployment", "StatefulSet"):
             (container,) = manifest["spec"]["template"]["spec"]["containers"]
@@ -119,7 +120,7 @@ def test_a_node_on_compose_accepts_its_settings(name, tmp_path, monkeypatch):
     assert settings.database.hosts[:2] == ("postgres-primary:5432", "postgres-standby:5433")
     assert settings.security.client_authority.is_file()
     assert not settings.crypto.dask_scheduler
-    assert f":{settings.monitoring.prometheus_port}/health/ready" in COMPOSE[name]["healthcheck"]["test"][-1]
+    assert f"'{settings.monitoring.prometheus_port}'" in COMPOSE[name]["healthcheck"]["test"][-1]
 
 
 @pytest.mark.parametrize("name", ["zkp-ledger-primary", "zkp-ledger-secondary"])
@@ -140,7 +141,6 @@ def test_a_node_on_kubernetes_accepts_its_settings(name, tmp_path, monkeypatch):
         "requests": {"memory": "2Gi", "cpu": "1000m"},
         "limits": {"memory": "4Gi", "cpu": "2000m"},
     }
-    assert settings.performance.max_memory_usage_mb < 4096
     allowed = {
         port["port"] for rule in KUBERNETES["NetworkPolicy", name]["spec"]["egress"] for port in rule["ports"]
     }
@@ -156,6 +156,59 @@ def test_a_node_on_kubernetes_accepts_its_settings(name, tmp_path, monkeypatch):
             KUBERNETES["Service", host.partition(".")[2] or host]["spec"].get("clusterIP") == "None"
             or "." not in host
         )
+
+
+def test_the_metrics_port_follows_its_variable(tmp_path, monkeypatch):
+    service, asked = COMPOSE["zkp-ledger-primary"], []
+
+    class Ready(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            asked.append(self.path)
+            self.send_response(200)
+            self.end_headers()
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Ready) as server:
+        port, server.timeout = server.server_port, 30
+        given = SECRETS | {layout.DASK_SETTING: "", layout.METRICS_SETTING: str(port)}
+        variables = {name: given.get(name, value) or "" for name, value in service["environment"].items()}
+        with subprocess.Popen([sys.executable, *service["healthcheck"]["test"][2:]], env=variables) as check:
+            server.handle_request()
+    assert (check.returncode, asked) == (0, ["/health/ready"])
+    container = container_of(tmp_path, "compose", "node", variables)
+    assert settings_of(container, monkeypatch).monitoring.prometheus_port == port
+    nodes.announce(container, "192.0.2.1")
+    assert f"192.0.2.1:{port}" in nodes.announcement(container, "zkp-ledger-primary").read_text()
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        ("", "memory.max", "memory.current", "max"),
+        ("memory", "memory.limit_in_bytes", "memory.usage_in_bytes", 2**63 - 4096),
+    ],
+    ids=["v2", "v1"],
+)
+@pytest.mark.parametrize(
+    ("gigabytes", "has_settings", "expected"),
+    [(1, True, 768), (4, True, 3840), (16, True, 8192), (16, False, 16128), (None, False, 8192)],
+)
+def test_memory_follows_the_containers_limit(files, gigabytes, has_settings, expected, tmp_path, monkeypatch):
+    controller, limit, usage, unlimited = files
+    container = container_of(tmp_path, "compose", "node", {"JWT_SECRET": "j" * 32})
+    if not has_settings:
+        container.path(layout.CONFIG).unlink()
+    group = container.path("/sys/fs/cgroup") / controller
+    group.mkdir(parents=True)
+    for name, value in {
+        limit: gigabytes * 2**30 if gigabytes else unlimited,
+        usage: 0,
+        "memory.stat": "",
+    }.items():
+        (group / name).write_text(str(value))
+    for name, value in nodes.environment(container).items():
+        monkeypatch.setenv(name, value)
+    settings = Settings.load(container.settings_file if has_settings else None)
+    assert settings.performance.max_memory_usage_mb == expected
 
 
 def test_the_image_alone_is_a_single_node(tmp_path, monkeypatch):

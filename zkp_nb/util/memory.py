@@ -42,6 +42,11 @@ def container_memory(root: Path = CGROUP, group: Path = Path()) -> tuple[int, in
 
 def left_by_cgroups(root: Path = CGROUP, memberships: Path = _MEMBERSHIPS) -> Iterator[int]:
     """Bytes left in the process's cgroup and in each one above it, for those with a limit."""
+    return (limit - used for used, limit in cgroup_memory(root, memberships))
+
+
+def cgroup_memory(root: Path, memberships: Path) -> Iterator[tuple[int, int]]:
+    """The `container_memory` of the process's cgroup and of each one above it, for those with a limit."""
     groups = {Path()}
     with suppress(OSError):
         for line in memberships.read_text().splitlines():
@@ -51,8 +56,7 @@ def left_by_cgroups(root: Path = CGROUP, memberships: Path = _MEMBERSHIPS) -> It
                 groups |= {own, *own.parents}
     for group in groups:
         if (memory := container_memory(root, group)) is not None:
-            used, limit = memory
-            yield limit - used
+            yield memory
 
 
 def _left_by_rlimits() -> Iterator[int]:

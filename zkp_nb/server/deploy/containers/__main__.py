@@ -14,7 +14,15 @@ from collections.abc import Callable, Sequence
 from typing import Final
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.server.deploy.containers import dask_cluster, database, layout, nodes, provisioning, services
+from zkp_nb.server.deploy.containers import (
+    backup_folder,
+    dask_cluster,
+    database,
+    layout,
+    nodes,
+    provisioning,
+    services,
+)
 from zkp_nb.server.deploy.containers.context import Container, Start, log
 
 STARTS: Final[dict[str, Callable[[Container], Start]]] = {
@@ -72,6 +80,17 @@ def _authority(volumes: provisioning.Store) -> dict[str, str]:
     raise ZkpError("This server has no secrets yet.", todo="Run ./deploy.sh first.")
 
 
+def _import_secrets(volumes: provisioning.Store, text: str) -> str:
+    """Returns the passphrase of the backups, which deploy.sh keeps with the other settings."""
+    try:
+        exported = json.loads(text)
+    except ValueError:
+        exported = None
+    passphrase = exported.pop("backup_passphrase", "") if isinstance(exported, dict) else ""
+    provisioning.import_authority(volumes, exported)
+    return str(passphrase)
+
+
 def run(container: Container, arguments: Sequence[str]) -> int:
     """Starts a service or does one task of deploy.sh, and returns the exit code."""
     volumes = provisioning.Volumes(container.path(layout.SECRETS))
@@ -82,6 +101,8 @@ def run(container: Container, arguments: Sequence[str]) -> int:
             return supervise(Start([arguments], nodes.environment(container)))
         case ["setup"]:
             _setup(container, volumes)
+        case ["backup-folder"]:
+            backup_folder.prepare(container)
         case ["dashboards"]:
             services.write_dashboards(container)
         case ["authority"]:
@@ -90,13 +111,11 @@ def run(container: Container, arguments: Sequence[str]) -> int:
             certificates = [volumes.read(group).get("server.crt") for group in layout.GROUPS]
             print(hashlib.sha256(json.dumps(certificates).encode()).hexdigest())
         case ["export-secrets"]:
-            print(json.dumps(_authority(volumes), indent=2, sort_keys=True))
+            passphrase = container.environment.get("BACKUP_PASSPHRASE")
+            exported = _authority(volumes) | ({"backup_passphrase": passphrase} if passphrase else {})
+            print(json.dumps(exported, indent=2, sort_keys=True))
         case ["import-secrets"]:
-            try:
-                exported = json.load(sys.stdin)
-            except ValueError:
-                exported = None
-            provisioning.import_authority(volumes, exported)
+            print(_import_secrets(volumes, sys.stdin.read()), end="")
         case ["import-certificate"]:
             provisioning.import_certificate(volumes, sys.stdin.read())
         case ["forget", name]:

@@ -8,17 +8,18 @@ from zkp_nb.server.deploy.containers import layout
 from zkp_nb.server.deploy.containers.layout import Probe, Service
 
 _IMAGES: Final = {layout.NODE_IMAGE: "node", layout.SERVICES_IMAGE: "services"}
+_BACKUP_FOLDER: Final = f"${{ZKP_BACKUP_FOLDER:-./backups}}:{layout.BACKUPS}:z"
 _SETTINGS: Final = f"./config:{layout.CONFIG}:ro,z"
 
 
 def document() -> dict[str, Any]:
     """The whole Compose file."""
-    services = {"setup": _setup()}
+    services = {"setup": _setup(), "backup-folder": _backup_folder()}
     for service in layout.SERVICES:
         for index, (name, port) in enumerate(service.addresses("compose").items()):
             services[name] = _member(service, name, port, first=index == 0)
     mounted = {mount.partition(":")[0] for each in services.values() for mount in each.get("volumes", ())}
-    volumes: dict[str, Any] = {name: {} for name in sorted(mounted) if not name.startswith(".")}
+    volumes: dict[str, Any] = {name: {} for name in sorted(mounted) if not name.startswith((".", "$"))}
     networks = {"dask": {"internal": True}}
     return {"name": layout.NAMESPACE, "services": services, "networks": networks, "volumes": volumes}
 
@@ -53,9 +54,27 @@ def _setup() -> dict[str, Any]:
         **_built(layout.SERVICES_IMAGE),
         "command": ["setup"],
         "network_mode": "none",
-        "environment": {"ZKP_PLATFORM": "compose", "ZKP_PUBLIC_NAME": None},
+        "environment": {"ZKP_PLATFORM": "compose", "ZKP_PUBLIC_NAME": None, "BACKUP_PASSPHRASE": None},
         "volumes": [*secrets, f"grafana-provisioning:{layout.PROVISIONING}"],
     }
+
+
+def _backup_folder() -> dict[str, Any]:
+    """Starts as root, which alone can hand over a folder that Docker has created, and then drops that user."""
+    return {
+        **_confined(layout.SERVICES_IMAGE, 0),
+        "cap_add": ["CHOWN", "SETGID", "SETUID"],
+        "command": ["backup-folder"],
+        "network_mode": "none",
+        "environment": {"ZKP_PLATFORM": "compose"},
+        "volumes": [_BACKUP_FOLDER, f"backups:{layout.BACKUP_VOLUME}:ro"],
+    }
+
+
+def _port(service: Service, number: int) -> str:
+    """A port of the container, as Compose resolves it."""
+    is_metrics = service.is_node and number == service.ports["metrics"]
+    return f"${{{layout.METRICS_SETTING}:-{number}}}" if is_metrics else str(number)
 
 
 def _member(service: Service, name: str, port: int, *, first: bool) -> dict[str, Any]:
@@ -68,16 +87,23 @@ def _member(service: Service, name: str, port: int, *, first: bool) -> dict[str,
     if mounts := _mounts(service, name):
         member["volumes"] = mounts
     if service.is_node:
-        member |= {"mem_limit": f"{layout.MEMORY_LIMIT_MB}m", "networks": ["default", "dask"]}
+        member |= {
+            "mem_limit": f"${{ZKP_NODE_MEMORY:-{layout.MEMORY_LIMIT_MB}m}}",
+            "networks": ["default", "dask"],
+        }
     if service.is_dask:
         member |= _dask(service)
     if service is layout.POSTGRES:
         member["shm_size"] = "256m"
     if first and service.published:
-        member["ports"] = [f"{host}:{service.ports[named]}" for named, host in service.published.items()]
+        member["ports"] = [
+            f"{host}:{_port(service, service.ports[named])}" for named, host in service.published.items()
+        ]
     after = {"setup": {"condition": "service_completed_successfully"}}
     if service.is_node:
         after |= {each: {"condition": "service_healthy"} for each in layout.POSTGRES.members[:2]}
+    if service is layout.POSTGRES:
+        after["backup-folder"] = {"condition": "service_completed_successfully"}
     if service is layout.DASK_WORKER:
         after[layout.DASK_SCHEDULER.name] = {"condition": "service_healthy"}
     check = {"interval": "10s", "timeout": "5s", "retries": 3, "start_period": "300s"}
@@ -111,6 +137,7 @@ def _environment(service: Service, name: str, port: int) -> dict[str, str | None
     if service.is_node:
         found |= {"ZKP_LEDGER_NODE_ID": name, "ZKP_LEDGER_BIND_ADDRESS": f"0.0.0.0:{port}"}
         found[layout.DASK_SETTING] = f"${{{layout.DASK_SETTING}:-}}"
+        found[layout.METRICS_SETTING] = None
     elif service.members:
         found["ZKP_MEMBER"] = name
     if service is layout.POSTGRES:
@@ -124,8 +151,7 @@ def _mounts(service: Service, name: str) -> list[str]:
     mounts = [f"secrets-{service.certs}:{layout.CERTS}:ro"] if service.certs else []
     for folder in service.volumes:
         # Whichever server is the primary continues the same backups.
-        volume = "backups" if folder == layout.BACKUPS else name
-        mounts.append(f"{volume}:{folder}")
+        mounts.append(_BACKUP_FOLDER if folder == layout.BACKUPS else f"{name}:{folder}")
     if service.is_node:
         mounts += [f"nodes:{layout.DATA}", f"members:{layout.MEMBERS}"]
     if service.uses_dask:
@@ -145,8 +171,13 @@ def _check(service: Service, probe: Probe) -> list[str]:
     url = f"http://127.0.0.1:{probe.port}{probe.path}"
     if probe.path and not service.is_ours:
         return ["wget", "-q", "-O", "/dev/null", url]
+    if service.is_node:  # read in the container, since one service may set a port of its own
+        port = f"' + (os.getenv('{layout.METRICS_SETTING}') or '{probe.port}') + '"
+        url = url.replace(str(probe.port), port)
     if probe.path:
         # No proxy handler: Docker may pass the host's proxy variables on.
-        fetch = f"import urllib.request as r; r.build_opener(r.ProxyHandler({{}})).open('{url}', timeout=4)"
+        fetch = (
+            f"import os, urllib.request as r; r.build_opener(r.ProxyHandler({{}})).open('{url}', timeout=4)"
+        )
         return ["python", "-S", "-c", fetch]
     return list(probe.command) or ["bash", "-c", f": </dev/tcp/127.0.0.1/{probe.port}"]

@@ -19,6 +19,8 @@ SERVICES_IMAGE: Final = "zkp-dataset-ledger-services:latest"
 HOME: Final = PurePosixPath("/opt/zkp-ledger")
 DATA: Final = HOME / "data"
 BACKUPS: Final = HOME / "backups"
+BACKUP_VOLUME: Final = HOME / "backup-volume"
+"""On Compose, the volume in which older releases keep their backups."""
 CERTS: Final = HOME / "certs"
 """The service's own certificate, key and passwords."""
 DASK_CERTS: Final = HOME / "dask"
@@ -33,6 +35,8 @@ PROVISIONING: Final = HOME / "grafana"
 
 HTTPS: Final = 8443
 """nginx inside its container, where it may not bind 443."""
+STATUS: Final = 8080
+"""nginx in plain HTTP, for the routes that need no token."""
 BACKUP_METRICS: Final = 9188
 GRAFANA: Final = 3000
 OTLP: Final = 4318
@@ -46,6 +50,8 @@ ALL_NODES: Final = "zkp-ledger-nodes"
 WEIGHTS: Final = {"primary": 3, "secondary": 2}
 MEMORY_LIMIT_MB: Final = 4096
 
+METRICS_SETTING: Final = "ZKP_LEDGER_PROMETHEUS_PORT"
+"""The variable that moves the nodes' metrics port on Compose."""
 DASK_SETTING: Final = "ZKP_LEDGER_DASK_SCHEDULER"
 """The variable with which the nodes use the Dask cluster."""
 DASK_WORKERS: Final = (2, 10)
@@ -147,8 +153,6 @@ def _node(role: str, port: int, members: tuple[str, ...], published: Mapping[str
         options=("JWT_SECRET_PREVIOUS", "ZKP_LEDGER_CLUSTER_ID", "ZKP_LEDGER_MAX_PROVING_THREADS"),
         environment={
             "ZKP_LEDGER_NODE_ROLE": role,
-            # Below the container's limit, so that a large job waits instead of getting the node killed.
-            "ZKP_LEDGER_PERFORMANCE__MAX_MEMORY_USAGE_MB": str(MEMORY_LIMIT_MB - 256),
             "ZKP_LEDGER_MONITORING__TRACING_ENABLED": "true",
             "OTEL_EXPORTER_OTLP_ENDPOINT": f"http://jaeger:{OTLP}",
         },
@@ -164,7 +168,9 @@ def _node(role: str, port: int, members: tuple[str, ...], published: Mapping[str
     )
 
 
-PRIMARY: Final = _node("primary", PORTS["node"], (), {"metrics": f"127.0.0.1:{PORTS['metrics']}"})
+PRIMARY: Final = _node(
+    "primary", PORTS["node"], (), {"metrics": f"127.0.0.1:${{{METRICS_SETTING}:-{PORTS['metrics']}}}"}
+)
 SECONDARY: Final = _node(
     "secondary", PORTS["node"] + 1, ("zkp-ledger-secondary-1", "zkp-ledger-secondary-2"), {}
 )
@@ -217,12 +223,12 @@ VALKEY: Final = Service(
 NGINX: Final = Service(
     "nginx",
     ("nginx",),
-    {"https": HTTPS},
+    {"https": HTTPS, "status": STATUS},
     ready=Probe(HTTPS),
     live=Probe(HTTPS),
     certs="nginx",
     calls={PRIMARY.name: ("api",), SECONDARY.name: ("api",)},
-    published={"https": "${ZKP_HTTPS_PORT:-443}"},
+    published={"https": "${ZKP_HTTPS_PORT:-443}", "status": f"127.0.0.1:${{ZKP_STATUS_PORT:-{STATUS}}}"},
 )
 
 PROMETHEUS: Final = Service(

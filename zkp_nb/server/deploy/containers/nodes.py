@@ -7,6 +7,7 @@ import socket
 import time
 import tomllib
 from pathlib import Path
+from typing import Final
 
 import psycopg
 
@@ -14,7 +15,11 @@ from zkp_nb.server.deploy.containers import dask_cluster, layout
 from zkp_nb.server.deploy.containers.context import Container, Start, log
 from zkp_nb.server.deploy.containers.provisioning import write_private
 from zkp_nb.server.deploy.topology import PORTS, Member
-from zkp_nb.server.settings import DatabaseSection
+from zkp_nb.server.settings import DatabaseSection, PerformanceSection
+from zkp_nb.util.memory import CGROUP, cgroup_memory
+
+_MEMORY_MARGIN_MB: Final = 256
+_LEAST_MEMORY_MB: Final = 512
 
 
 def environment(container: Container) -> dict[str, str]:
@@ -25,7 +30,27 @@ def environment(container: Container) -> dict[str, str]:
         found = _member(container)
     if container.settings_file.exists():
         found["ZKP_CONFIG"] = str(container.settings_file)
-    return found | {name: value for name, value in container.environment.items() if value}
+    return (
+        found | _memory(container) | {name: value for name, value in container.environment.items() if value}
+    )
+
+
+def _memory(container: Container) -> dict[str, str]:
+    """Stays below the container's limit, so that a large job waits instead of getting the node killed."""
+    groups = cgroup_memory(container.path(CGROUP.as_posix()), container.path("/proc/self/cgroup"))
+    # Without a limit, cgroup v1 reports a huge number.
+    limits = [limit for _, limit in groups if limit < 2**60]
+    if not limits:
+        return {}
+    chosen = container.settings("performance")
+    usable = max(min(limits) // 2**20 - _MEMORY_MARGIN_MB, _LEAST_MEMORY_MB)
+    total = chosen.get("max_memory_usage_mb", usable)
+    cache = chosen.get("proof_cache_size_mb", PerformanceSection().proof_cache_size_mb)
+    if not (isinstance(total, int) and isinstance(cache, int)) or total < usable:
+        return {}  # the node reads, or refuses, the operator's own values
+    return variables_for(
+        {"performance": {"max_memory_usage_mb": usable, "proof_cache_size_mb": min(cache, usable // 4)}}
+    )
 
 
 def _single(container: Container) -> dict[str, str]:
@@ -138,7 +163,8 @@ def announce(container: Container, host: str) -> None:
         "__api_port": container.variable("ZKP_LEDGER_BIND_ADDRESS").rpartition(":")[2],
         "__role": container.environment.get("ZKP_LEDGER_NODE_ROLE", ""),
     }
-    targets = [{"targets": [f"{host}:{PORTS['metrics']}"], "labels": labels}]
+    port = container.environment.get(layout.METRICS_SETTING) or PORTS["metrics"]
+    targets = [{"targets": [f"{host}:{port}"], "labels": labels}]
     write_private(announcement(container, name), json.dumps(targets))
 
 

@@ -44,7 +44,9 @@ def nginx(container: Container) -> Start:
         public = "\n".join((folder / name).read_text("utf-8") for name in ("tls.crt", "tls.key"))
         if written == (known, public):
             return False
-        configuration = container.configure(layout.NGINX, me, *known, public_listen=layout.HTTPS)
+        configuration = container.configure(
+            layout.NGINX, me, *known, public_listen=layout.HTTPS, status_listen=layout.STATUS
+        )
         container.write("nginx.conf", configuration.render("nginx.conf"))
         container.write("public.pem", public)
         written = known, public
