@@ -22,7 +22,7 @@ fi
 
 rm -rf "$work/context"
 mkdir -p "$work/context/dist"
-cp Dockerfile.production .dockerignore pyproject.toml "$work/context/"
+cp Dockerfile.production .dockerignore requirements.production.txt "$work/context/"
 "$python" tests/containers/pack_wheel.py "$work/context/dist"
 for target in node:zkp-dataset-ledger services:zkp-dataset-ledger-services; do
     "${buildah[@]}" build --layers --pull-never --file "$work/context/Dockerfile.production" --target "${target%:*}" \

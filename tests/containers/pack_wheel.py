@@ -6,7 +6,18 @@ import tomllib
 import zipfile
 from pathlib import Path
 
+from packaging.markers import Marker
+from packaging.requirements import Requirement
+
 ROOT = Path(__file__).parents[2]
+
+
+def of_extra(text, extra):
+    """The requirement for one extra. A marker of its own may contain `or`, so it goes in parentheses."""
+    requirement = Requirement(text)
+    own = f"({requirement.marker}) and " if requirement.marker else ""
+    requirement.marker = Marker(f"{own}extra == '{extra}'")
+    return str(requirement)
 
 
 def pack(folder):
@@ -16,7 +27,10 @@ def pack(folder):
     metadata = ["Metadata-Version: 2.1", "Name: zkp-nb", f"Version: {project['version']}"]
     metadata += [f"Requires-Dist: {each}" for each in project["dependencies"]]
     for extra, needs in project["optional-dependencies"].items():
-        metadata += [f"Provides-Extra: {extra}", *(f"Requires-Dist: {n}; extra == '{extra}'" for n in needs)]
+        metadata += [
+            f"Provides-Extra: {extra}",
+            *(f"Requires-Dist: {of_extra(need, extra)}" for need in needs),
+        ]
     with zipfile.ZipFile(folder / f"{name}-{tag}.whl", "w") as wheel:
         for path in sorted((ROOT / "zkp_nb").rglob("*")):
             if path.is_file() and "__pycache__" not in path.parts:
