@@ -12,7 +12,7 @@ On one server, with Docker Compose. Export DB_PASSWORD, JWT_SECRET and GRAFANA_A
   add-secondary       Start one more node
   remove-secondary    Remove the node that was added last
   workers NUMBER      Prove large jobs on this many Dask workers; 0 removes the Dask cluster
-  restore OPTIONS     Restore the database: --restore-from=LOCATION [--to-time TIME]
+  restore OPTIONS     Restore the database: --restore-from=FOLDER|s3://BUCKET [--to-time TIME] [--backup LABEL]
   status              List the services and their health
   token SUBJECT ...   Issue a JWT; takes the options of `zkp token`
   zkp ...             Run a `zkp` command with the settings of a node, such as `zkp keys list`
@@ -24,12 +24,24 @@ On one server, with Docker Compose. Export DB_PASSWORD, JWT_SECRET and GRAFANA_A
 On the Kubernetes cluster of the current kubectl context.
   kubernetes          Apply k8s/. ZKP_REGISTRY names the registry that holds the images.
                       ZKP_DASK_WORKERS=MIN-MAX adds Dask workers with an autoscaler; 0 removes them.
+  kubernetes restore --restore-from=s3://BUCKET|pvc://CLAIM [--to-time TIME] [--backup LABEL]
+  kubernetes export-secrets | import-secrets
+
+Optional variables, such as S3_BUCKET or SLACK_WEBHOOK_URL, are kept once they are given.
+To remove one, add --unset NAME to `up` or `kubernetes`.
 TEXT
 }
 
+readonly caller=$PWD
 cd "$(dirname "$0")"
 readonly stack=docker-compose.production.yml secondaries=docker-compose.secondaries.yml
 problems=()
+# shellcheck source=scripts/deploy/options.sh
+source scripts/deploy/options.sh
+# shellcheck source=scripts/deploy/kubernetes.sh
+source scripts/deploy/kubernetes.sh
+readonly -a stack_options=("${common_options[@]}" "${compose_options[@]}" COMPOSE_PROFILES ZKP_DASK_WORKERS ZKP_LEDGER_DASK_SCHEDULER)
+declare -A in_file=() # the variables that .env has
 
 fail() { echo "Error: $1" >&2; exit 1; }
 
@@ -46,20 +58,6 @@ check_secrets() {
     done
     if [ -n "${JWT_SECRET:-}" ] && [ "${#JWT_SECRET}" -lt 32 ]; then
         problems+=("JWT_SECRET has ${#JWT_SECRET} characters and needs at least 32. Make one with: openssl rand -hex 32")
-    fi
-}
-
-check_options() {
-    local name
-    if [ -n "${S3_ENDPOINT:-}${S3_BUCKET:-}" ]; then
-        for name in S3_ENDPOINT S3_BUCKET S3_ACCESS_KEY S3_SECRET_KEY; do
-            [ -n "${!name:-}" ] || problems+=("$name is not set, and backups to S3 need it.")
-        done
-    fi
-    if [ -e certs/server.crt ] || [ -e certs/server.key ]; then
-        for name in certs/server.crt certs/server.key; do
-            [ -r "$name" ] || problems+=("$name is missing or unreadable. Your own certificate needs both files.")
-        done
     fi
 }
 
@@ -85,18 +83,84 @@ compose() {
     "${program[@]}" "${files[@]}" "$@"
 }
 
+read_env_file() {
+    local line value
+    [ -e .env ] || return 0
+    [ -r .env ] || fail ".env holds this deployment's settings, and this user cannot read it."
+    while IFS= read -r line || [ -n "$line" ]; do
+        [[ $line =~ ^(export +)?([A-Z0-9_]+)=(.+)$ ]] || continue
+        value=${BASH_REMATCH[3]}
+        case $value in
+            \'*\') value=${value:1:-1} ;;
+            \"*\") value=${value:1:-1} && value=${value//'\"'/'"'} && value=${value//'$$'/'$'} && value=${value//\\\\/\\} ;;
+        esac
+        stored[${BASH_REMATCH[2]}]=$value in_file[${BASH_REMATCH[2]}]=yes
+    done <.env
+}
+
+# Containers that Compose alone, or an older deploy.sh, has started have settings that .env lacks.
+read_containers() {
+    local containers lines name value
+    mapfile -t containers < <(compose ps --all --quiet setup postgres-primary alertmanager zkp-ledger-primary 2>/dev/null)
+    [ "${#containers[@]}" -gt 0 ] || return 0
+    lines=$(docker inspect --format '{{range .Config.Env}}{{println .}}{{end}}' "${containers[@]}")
+    value=$(compose port nginx 8443 2>/dev/null | head -n 1) || true
+    value=${value#0.0.0.0:}
+    [[ ! $value =~ ^([0-9.]+:)?[1-9][0-9]*$ || $value == 443 ]] || lines+=$'\n'"ZKP_HTTPS_PORT=$value"
+    while IFS= read -r value; do
+        name=${value%%=*}
+        if [[ $value == ?*=?* ]] && is_among "$name" "${stack_options[@]}"; then stored[$name]=${stored[$name]:-${value#*=}}; fi
+    done <<<"$lines"
+}
+
 check() {
+    local name port
     check_secrets
-    check_options
     command -v docker >/dev/null || problems+=("Docker is not installed. See https://docs.docker.com/engine/install/")
     find_compose
+    read_env_file
+    [ "${#problems[@]}" -gt 0 ] || read_containers
+    merge_options "${stack_options[@]}"
+    for name in "${!change[@]}"; do # Compose reads the others from .env, in its own syntax
+        [[ ${change[$name]} == Kept && -n ${in_file[$name]:-} ]] || export "$name=${!name:-}"
+    done
+    check_options
+    for name in ZKP_STATUS_PORT ZKP_LEDGER_PROMETHEUS_PORT; do
+        port=${!name:-1}
+        [[ $port =~ ^[1-9][0-9]{0,4}$ && $port -lt 65536 ]] || problems+=("$name is not a port from 1 to 65535.")
+    done
+    if is_among "${ZKP_LEDGER_PROMETHEUS_PORT:-9090}" 3000 8080 8081 8082 9091 9093 16686 "${ZKP_STATUS_PORT:-8080}"; then
+        problems+=("ZKP_LEDGER_PROMETHEUS_PORT names a port that the stack uses for something else.")
+    fi
+    [[ ${ZKP_BACKUP_FOLDER:-/} =~ ^(/|\./|\.\./)[^:]*$ ]] || problems+=("ZKP_BACKUP_FOLDER must begin with / or ./, and have no colon.")
     report
     compose config --quiet || fail "The Compose files are not valid; the message above says why."
     docker info >/dev/null 2>&1 \
         || fail "The Docker engine does not answer. Start it (systemctl start docker), and check that this user may use it."
 }
 
-setup() { compose run --rm --no-deps -T setup "$@"; }
+remember() { # a variable, in the file that Compose reads by itself; one that is not set is removed
+    local others value=${!1:-}
+    others=$(grep -Ev "^(export +)?$1=" .env 2>/dev/null || true)
+    if [[ $value == *[![:alnum:]_./:@+-]* ]]; then
+        value=${value//\\/\\\\} && value=${value//'$'/'$$'} && value=\"${value//'"'/'\"'}\"
+    fi
+    (umask 077 && printf '%s\n' ${others:+"$others"} ${!1+"$1=$value"} >.env.new)
+    mv .env.new .env
+}
+
+save_options() {
+    local name
+    describe_options "${stack_options[@]}"
+    for name in "${!change[@]}"; do
+        [ "${change[$name]}" != Removed ] || unset "$name"
+        [[ ${change[$name]} == Kept && -n ${in_file[$name]:-} ]] || remember "$name"
+    done
+    [ "${change[ZKP_BACKUP_FOLDER]:-Kept}" = Kept ] || echo "Backups in another folder stay there, and do not expire."
+}
+
+once() { compose run --rm --no-deps -T "$@"; }
+setup() { once setup "$@"; }
 on_a_node() { compose exec -T zkp-ledger-primary zkp-container "$@"; }
 
 start() {
@@ -104,13 +168,17 @@ start() {
         || fail "A service did not become healthy. See: ./deploy.sh status, and ./deploy.sh compose logs SERVICE"
 }
 
-up() {
-    local service
+prepare() { # all that needs no service to stop
     compose build setup zkp-ledger-primary
     # The containers have their own user, and read only this folder of the checkout.
     chmod a+rx config && chmod a+r config/production.toml
     [ ! -e certs/server.crt ] || cat certs/server.crt <(echo) certs/server.key | setup import-certificate
     setup setup
+    once backup-folder
+}
+
+up() {
+    local service
     # Containers read their settings and certificates when they start, so a change must replace them.
     ZKP_REVISION=$({ cat config/production.toml; setup fingerprint; } | cksum | cut -d ' ' -f 1)
     export ZKP_REVISION
@@ -124,12 +192,6 @@ up() {
     echo "Get a token:           ./deploy.sh token alice --role reader --role submitter"
     echo "Save the signing key:  ./deploy.sh export-secrets > ledger-secrets.json"
     [ -n "${S3_BUCKET:-}" ] || echo "Backups stay on this server until you set S3_ENDPOINT and S3_BUCKET."
-}
-
-remember() { # a variable, in the file that Compose reads by itself
-    local others
-    others=$(grep -v "^$1=" .env 2>/dev/null || true)
-    printf '%s\n' ${others:+"$others"} "$1=${!1}" >.env
 }
 
 add_secondary() {
@@ -175,17 +237,45 @@ workers() {
     [ "$1" != 0 ] || compose --profile dask rm --stop --force dask-worker dask-scheduler
 }
 
+resume_stack() { # after a restore has failed
+    if [ "$restore_status" != 1 ]; then
+        echo "The database stays stopped, because its data may be half replaced. Run this restore again." >&2
+    elif [ "${#running[@]}" -gt 0 ]; then
+        echo "Starting the ledger again with its previous data." >&2
+        compose up --detach --no-deps --no-recreate "${running[@]}"
+    fi
+}
+
 restore() {
-    local service users
-    [[ " $*" == *" --restore-from"* ]] || fail "Name the backup: --restore-from=/opt/zkp-ledger/backups or --restore-from=s3://BUCKET"
-    compose build setup zkp-ledger-primary
+    local service services folder=$restore_from mount=() own=/opt/zkp-ledger/backups
+    if [[ $restore_from == s3://* ]]; then
+        [ -n "${S3_ENDPOINT:-}" ] || fail "Export S3_ENDPOINT, S3_BUCKET, S3_ACCESS_KEY and S3_SECRET_KEY to restore from S3."
+    elif [[ ${restore_from%/} != "$own" || -d $own/pgbackrest ]]; then # else it is the containers' name for their folder
+        [[ $folder == /* ]] || folder=$caller/$folder
+        [ -d "$folder" ] || fail "There is no folder $restore_from on this server. Name a backup folder, or s3://BUCKET."
+        [[ $folder != *:* ]] || fail "Docker cannot mount $folder, because its path has a colon."
+        restore_from=/opt/zkp-ledger/restore
+        mount=(--volume "$folder:$restore_from:ro,z")
+        echo "Reading $folder as $restore_from, with uid 1001."
+    fi
+    restore_options+=("--restore-from=$restore_from")
+    compose build setup
     setup authority >/dev/null || fail "The backup needs the secrets it was made with: ./deploy.sh import-secrets < ledger-secrets.json"
-    start etcd-1 etcd-2 etcd-3
-    mapfile -t users < <(compose config --services | grep -E '^(zkp-ledger|postgres)-')
-    compose stop "${users[@]}"
-    compose run --rm --no-deps -T postgres-primary restore "$@"
-    for service in postgres-standby postgres-standby-2; do compose run --rm --no-deps -T "$service" set-aside; done
-    # An empty standby would create a new database, unless the restored server leads already.
+    prepare
+    services=$(compose ps --services)
+    mapfile -t running < <(grep -E '^(zkp-ledger|postgres)-' <<<"$services")
+    if [ "${#running[@]}" -gt 0 ]; then
+        once "${mount[@]}" postgres-primary check-backup "${restore_options[@]}" || fail "The backup cannot be restored. Nothing was stopped."
+    fi
+    start --no-deps --no-recreate etcd-1 etcd-2 etcd-3
+    restore_status=1 # the exit code with which a restore says that it has changed nothing
+    trap resume_stack EXIT
+    [ "${#running[@]}" = 0 ] || compose stop "${running[@]}"
+    restore_status=unknown
+    once "${mount[@]}" postgres-primary restore "${restore_options[@]}" || { restore_status=$? && fail "The restore failed."; }
+    for service in postgres-standby postgres-standby-2; do once "$service" set-aside; done
+    trap - EXIT
+    save_options
     start postgres-primary
     for _ in {1..150}; do
         if compose exec -T postgres-primary patronictl -c /tmp/etc/patroni.yml dsn >/dev/null 2>&1; then
@@ -197,99 +287,41 @@ restore() {
     fail "The restored server did not become the primary. See: ./deploy.sh compose logs postgres-primary"
 }
 
-# Values go through a pipe, because other users can read a command line.
-put_secret() { # name, then pairs of key and value
-    {
-        printf '{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "%s"}, "type": "%s", "data": {' "$1" "${type:-Opaque}"
-        shift
-        while [ $# -gt 0 ]; do
-            printf '"%s": "%s"' "$1" "$(printf %s "$2" | base64 | tr -d '\n')"
-            shift 2
-            [ $# = 0 ] || printf ,
-        done
-        echo '}}'
-    } | apply
-}
-
-apply() { kubectl apply --namespace zkp-ledger --server-side --force-conflicts -f -; }
-
-kubernetes() {
-    local minor file password replicas scaling workers files=(k8s/*.yaml)
-    check_options
-    if ! [[ ${ZKP_DASK_WORKERS:-0} =~ ^(0|([1-9][0-9]*)(-([1-9][0-9]*))?)$ ]] ||
-        ((${BASH_REMATCH[2]:-0} > ${BASH_REMATCH[4]:-${BASH_REMATCH[2]:-0}})); then
-        problems+=("ZKP_DASK_WORKERS is not a number or a rising range, such as 4 or 2-10.")
-    fi
-    [ -z "${DB_PASSWORD:-}${JWT_SECRET:-}${GRAFANA_ADMIN_PASSWORD:-}" ] || check_secrets
-    command -v kubectl >/dev/null || problems+=("kubectl is not installed. See https://kubernetes.io/docs/tasks/tools/")
-    report
-    kubectl config current-context >/dev/null 2>&1 || fail "kubectl has no current context. Choose one: kubectl config use-context NAME"
-    minor=$(kubectl get --raw /version | sed -n 's/.*"minor": *"\([0-9]*\).*/\1/p') \
-        || fail "The Kubernetes cluster does not answer. Check: kubectl cluster-info"
-    [ "$minor" -ge 28 ] || fail "The cluster runs Kubernetes 1.$minor, and the ledger needs 1.28 or newer."
-
-    kubectl apply -f k8s/00-namespace.yaml
-    if [ -n "${DB_PASSWORD:-}" ]; then
-        password=$(printf %s "$DB_PASSWORD" | od -An -v -tx1 | tr -d ' \n' | sed 's/../%&/g')
-        put_secret zkp-ledger-secrets database-url "postgresql://zkp_ledger:$password@postgres/zkp_ledger" jwt-secret "$JWT_SECRET"
-        put_secret zkp-ledger-grafana admin-password "$GRAFANA_ADMIN_PASSWORD"
-    fi
-    if [ -e certs/server.crt ]; then
-        type=kubernetes.io/tls put_secret zkp-ledger-tls tls.crt "$(cat certs/server.crt)" tls.key "$(cat certs/server.key)"
-    fi
-    local name options=()
-    for name in ZKP_PUBLIC_NAME S3_ENDPOINT S3_BUCKET S3_REGION S3_ACCESS_KEY S3_SECRET_KEY SLACK_WEBHOOK_URL PAGERDUTY_ROUTING_KEY; do
-        [ -z "${!name:-}" ] || options+=("$name" "${!name}")
-    done
-    [ "${#options[@]}" = 0 ] || put_secret zkp-ledger-options "${options[@]}"
-    kubectl create configmap zkp-ledger-config --from-file config/production.toml --dry-run=client -o yaml | apply
-    # A job cannot be changed, and running this one again changes nothing that exists.
-    kubectl delete job setup --namespace zkp-ledger --ignore-not-found
-    replicas=$(kubectl get deployment zkp-ledger-secondary --namespace zkp-ledger --ignore-not-found -o 'jsonpath={.spec.replicas}')
-    # A Dask cluster that exists is always updated, because its workers must have the nodes' version.
-    scaling=$(kubectl get hpa dask-worker --namespace zkp-ledger --ignore-not-found -o 'jsonpath={.spec.minReplicas}-{.spec.maxReplicas}')
-    workers=${ZKP_DASK_WORKERS:-${scaling:-0}}
-    if [ "$workers" != 0 ]; then
-        files=(k8s/dask/*.yaml "${files[@]}") # first, so that new nodes find its address
-    elif [ -n "$scaling" ]; then
-        kubectl delete --ignore-not-found -f k8s/dask/
-    fi
-    for file in "${files[@]}"; do
-        echo ---
-        sed -e "s|image: zkp-dataset-ledger\(.*\):latest|image: ${ZKP_REGISTRY:+$ZKP_REGISTRY/}zkp-dataset-ledger\1:${ZKP_TAG:-latest}|" \
-            -e "s/^  minReplicas: .*/  minReplicas: ${workers%-*}/; s/^  maxReplicas: .*/  maxReplicas: ${workers#*-}/" "$file" |
-            if [[ -n $replicas && $file == *secondary.yaml ]]; then sed "s/^  replicas: .*/  replicas: $replicas/"; else cat; fi
-    done | kubectl apply -f -
-    # Nodes read their settings when they start, and the Dask cluster may have come or gone.
-    if [[ -n $replicas && (-z $scaling && $workers != 0 || -n $scaling && $workers == 0) ]]; then
-        kubectl rollout restart deployment zkp-ledger-primary zkp-ledger-secondary --namespace zkp-ledger
-    fi
-    echo "Applied. Watch it start with: kubectl get pods --namespace zkp-ledger --watch"
+import_secrets() {
+    local passphrase
+    compose build setup </dev/null
+    passphrase=$(setup import-secrets)
+    [ -n "$passphrase" ] || return 0
+    [ "${stored[BACKUP_PASSPHRASE]:-$passphrase}" = "$passphrase" ] || fail "This server has another BACKUP_PASSPHRASE, and keeps it."
+    BACKUP_PASSPHRASE=$passphrase remember BACKUP_PASSPHRASE
+    echo "Stored BACKUP_PASSPHRASE in .env."
 }
 
 command=${1:-up}
-[ $# = 0 ] || shift
+if [[ $command == --unset* ]]; then command=up; elif [ $# -gt 0 ]; then shift; fi
 case $command in
-    up | check | add-secondary | remove-secondary | status | export-secrets | import-secrets | down | kubernetes)
+    check | add-secondary | remove-secondary | status | export-secrets | import-secrets | down)
         [ $# = 0 ] || fail "$command takes no arguments." ;;
-    token | zkp | compose | restore | workers) ;;
+    up) read_arguments no "$@" ;;
+    restore) read_arguments yes "$@" ;;
+    token | zkp | compose | workers | kubernetes) ;;
     help | -h | --help) usage; exit ;;
     *) usage >&2; exit 2 ;;
 esac
-[ "$command" = kubernetes ] || check
+[ "$command" = kubernetes ] || check </dev/null
 case $command in
-    up) up ;;
-    check) echo "All prerequisites are met." ;;
-    add-secondary) add_secondary ;;
+    up) save_options; prepare; up ;;
+    check) describe_options "${stack_options[@]}"; echo "All prerequisites are met." ;;
+    add-secondary) save_options; add_secondary ;;
     remove-secondary) remove_secondary ;;
-    workers) workers "$@" ;;
-    restore) restore "$@" ;;
+    workers) save_options; workers "$@" ;;
+    restore) restore ;;
     status) compose ps --all ;;
     token) on_a_node zkp token "$@" ;;
     zkp) on_a_node zkp "$@" ;;
     export-secrets) setup export-secrets ;;
-    import-secrets) compose build setup </dev/null; setup import-secrets ;;
+    import-secrets) import_secrets ;;
     compose) compose "$@" ;;
-    down) compose down ;;
-    kubernetes) kubernetes ;;
+    down) save_options; compose down ;; # the containers may be all that has the settings
+    kubernetes) kubernetes "$@" ;;
 esac

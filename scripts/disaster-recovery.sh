@@ -6,13 +6,15 @@ read -ra zkp <<<"${ZKP:-zkp}"
 
 usage() {
     cat <<'END'
-Usage: disaster-recovery.sh --restore-from=LOCATION [--to-time TIME] [WHERE]
+Usage: disaster-recovery.sh --restore-from=LOCATION [--to-time TIME] [--backup LABEL] [WHERE]
        disaster-recovery.sh --drill
 
 LOCATION is s3://BUCKET or a backup folder. TIME is like 2027-01-31T14:05:00Z; without it, everything is restored.
+LABEL names the backup to begin from, as `zkp backups list` prints it; without it, the newest that is whole.
 
 WHERE is one of:
   (nothing)                      the Compose stack of deploy.sh
+  --kubernetes                   the cluster of the current kubectl context; LOCATION is s3://BUCKET or pvc://CLAIM
   --inventory FILE [-- ARGS...]  the Ansible cluster; ARGS go to ansible-playbook
   --into FOLDER [-- ARGS...]     one data folder, of PostgreSQL or a single node; ARGS go to `zkp backups restore`
 
@@ -23,14 +25,15 @@ END
 fail() { echo "disaster-recovery.sh: $1" >&2; exit 2; }
 need() { command -v "$1" >/dev/null || fail "$1 is missing. $2"; }
 
-location='' time='' inventory='' into='' drill=''
+location='' time='' inventory='' into='' drill='' backup='' kubernetes=''
 while [ $# -gt 0 ]; do
     option=${1%%=*}
     case $option in
         --) shift; break ;;
         -h | --help) usage; exit ;;
         --drill) drill=1; shift; continue ;;
-        --restore-from | --to-time | --inventory | --into) ;;
+        --kubernetes) kubernetes=kubernetes; shift; continue ;;
+        --restore-from | --to-time | --backup | --inventory | --into) ;;
         *) fail "$1 is not an option. See --help." ;;
     esac
     if [ "$option" = "$1" ]; then shift; value=${1:-}; else value=${1#*=}; fi
@@ -39,27 +42,30 @@ while [ $# -gt 0 ]; do
     case $option in
         --restore-from) location=$value ;;
         --to-time) time=$value ;;
+        --backup) backup=$value ;;
         --inventory) inventory=$value ;;
         --into) into=$value ;;
     esac
 done
 
 if [ -n "$drill" ]; then
-    [ -z "$location$time$inventory$into" ] || fail "--drill takes no other option."
+    [ -z "$location$time$backup$inventory$into$kubernetes" ] || fail "--drill takes no other option."
     need "${zkp[0]}" "Run: pip install 'zkp-nb[cluster]'"
     exec "${zkp[@]}" cluster drill "$@"
 fi
 [ -n "$location" ] || fail "--restore-from is missing. See --help."
 [ -z "$inventory" ] || [ -z "$into" ] || fail "Give --inventory or --into, not both."
+[ -z "$kubernetes" ] || [ -z "$inventory$into" ] || fail "--kubernetes goes with neither --inventory nor --into."
 what=("--restore-from=$location")
 [ -z "$time" ] || what+=(--to-time "$time")
+[ -z "$backup" ] || what+=(--backup "$backup")
 
 if [ -n "$into" ]; then
     need "${zkp[0]}" "Run: pip install 'zkp-nb[cluster]'"
     exec "${zkp[@]}" backups restore "${what[@]}" --into "$into" --replace "$@"
 elif [ -n "$inventory" ]; then
     need ansible-playbook "Run: pip install ansible-core"
-    RESTORE_FROM=$location RESTORE_TO_TIME=$time exec ansible-playbook -i "$inventory" "$@" "$root/deploy/restore.yml"
+    RESTORE_FROM=$location RESTORE_TO_TIME=$time RESTORE_BACKUP=$backup exec ansible-playbook -i "$inventory" "$@" "$root/deploy/restore.yml"
 else
-    exec "$root/deploy.sh" restore "${what[@]}" "$@"
+    exec "$root/deploy.sh" ${kubernetes:+"$kubernetes"} restore "${what[@]}" "$@"
 fi

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import datetime
 import json
+import os
 import ssl
 import subprocess
 import sys
@@ -21,6 +22,7 @@ from psycopg import sql
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.backups.pgbackrest import archive_parameters
+from zkp_nb.server.backups.single import holds_snapshots
 from zkp_nb.server.deploy.configuration import Configuration
 from zkp_nb.server.deploy.containers import layout
 from zkp_nb.server.deploy.containers.context import Container, Start, log
@@ -118,7 +120,7 @@ def restore(container: Container, options: Sequence[str]) -> None:
 
     Raises:
         ZkpError: nothing was changed, because the database runs, etcd does not answer or the restore failed.
-        RestoreUnfinished: etcd failed after the restore.
+        RestoreUnfinished: the data is replaced, but cannot be started.
     """
     configuration = _configure(container)
     data, scope = _data(configuration), yaml.safe_load(configuration.render("patroni.yml"))["scope"]
@@ -126,10 +128,15 @@ def restore(container: Container, options: Sequence[str]) -> None:
     _wait_until_stopped(container, configuration, f"{prefix}leader")
     data.parent.mkdir(parents=True, exist_ok=True)
     _run_backups(container, "restore", *options, "--into", str(data), "--replace")
+    control = data / "global" / "pg_control"
+    if not control.exists():
+        raise RestoreUnfinished(
+            "The restored backup is not one of PostgreSQL.", todo="Restore that of a cluster."
+        )
     # Only Patroni's keys: etcd also holds the newest signed checkpoint, which prevents a fork of the log.
     forgotten = _ask_etcd(container, configuration, "deleterange", key=prefix, range_end=f"/service/{scope}0")
     # With this key, an empty server waits for the restored one instead of creating a new database.
-    system = int.from_bytes((data / "global" / "pg_control").read_bytes()[:8], sys.byteorder)
+    system = int.from_bytes(control.read_bytes()[:8], sys.byteorder)
     if not (
         forgotten and _ask_etcd(container, configuration, "put", key=f"{prefix}initialize", value=str(system))
     ):
@@ -139,11 +146,28 @@ def restore(container: Container, options: Sequence[str]) -> None:
 
 
 def _run_backups(container: Container, *arguments: str) -> None:
+    for folder in (argument.partition("--restore-from=")[2] for argument in arguments):
+        if folder.startswith("/"):
+            _check_folder(Path(folder))
     command = ["zkp", "backups", *arguments]
     if subprocess.run(command, env=_backup_environment(container), check=False).returncode:
         raise ZkpError(
             "The backup cannot be restored, and the database is unchanged.",
             why="The message above has the cause.",
+        )
+
+
+def _check_folder(folder: Path) -> None:
+    if any(
+        path.exists() and not os.access(path, os.R_OK | os.X_OK) for path in (folder, folder / "pgbackrest")
+    ):
+        raise ZkpError(
+            f"The backup folder is not readable for uid {layout.UID}.",
+            todo=f"Run: sudo chown -R {layout.UID}:{layout.UID} FOLDER",
+        )
+    if folder.is_dir() and holds_snapshots(folder):
+        raise ZkpError(
+            "These are backups of a single node, not of a cluster.", todo="Restore them with --into FOLDER."
         )
 
 

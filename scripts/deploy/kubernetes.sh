@@ -1,0 +1,244 @@
+# shellcheck shell=bash disable=SC2154 # the arrays of options.sh
+# Part of deploy.sh: its commands for Kubernetes.
+
+readonly -a kubernetes_options=("${common_options[@]}" ZKP_REGISTRY ZKP_TAG)
+
+kube() { kubectl --namespace zkp-ledger "$@"; }
+field() { kube get "$1" --ignore-not-found -o "jsonpath={$2}"; } # of an object; empty if that does not exist
+apply() { kube apply --server-side --force-conflicts -f -; }
+encoded() { printf %s "$1" | base64 | tr -d '\n'; }
+image() { echo "${ZKP_REGISTRY:+$ZKP_REGISTRY/}$1:${ZKP_TAG:-latest}"; }
+
+# Values go through a pipe, because other users can read a command line.
+put_secret() { # name, then pairs of key and value
+    {
+        printf '{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "%s"}, "type": "%s", "data": {' "$1" "${type:-Opaque}"
+        shift
+        while [ $# -gt 0 ]; do
+            printf '"%s": "%s"' "$1" "$(encoded "$2")"
+            shift 2
+            [ $# = 0 ] || printf ,
+        done
+        echo '}}'
+    } | apply
+}
+
+check_cluster() {
+    local minor
+    if ! [[ ${ZKP_DASK_WORKERS:-0} =~ ^(0|([1-9][0-9]*)(-([1-9][0-9]*))?)$ ]] ||
+        ((${BASH_REMATCH[2]:-0} > ${BASH_REMATCH[4]:-${BASH_REMATCH[2]:-0}})); then
+        problems+=("ZKP_DASK_WORKERS is not a number or a rising range, such as 4 or 2-10.")
+    fi
+    [ -z "${DB_PASSWORD:-}${JWT_SECRET:-}${GRAFANA_ADMIN_PASSWORD:-}" ] || check_secrets
+    command -v kubectl >/dev/null || problems+=("kubectl is not installed. See https://kubernetes.io/docs/tasks/tools/")
+    report
+    kubectl config current-context >/dev/null 2>&1 || fail "kubectl has no current context. Choose one: kubectl config use-context NAME"
+    minor=$(kubectl get --raw /version | sed -n 's/.*"minor": *"\([0-9]*\).*/\1/p') \
+        || fail "The Kubernetes cluster does not answer. Check: kubectl cluster-info"
+    [ "$minor" -ge 28 ] || fail "The cluster runs Kubernetes 1.$minor, and the ledger needs 1.28 or newer."
+}
+
+load_cluster_options() {
+    local name value lines running
+    # shellcheck disable=SC2016 # a Go template
+    lines=$(kube get secret zkp-ledger-options --ignore-not-found -o 'go-template={{range $k, $v := .data}}{{$k}} {{$v}}{{"\n"}}{{end}}')
+    while read -r name value; do [ -z "$name" ] || stored["$name"]=$(base64 -d <<<"$value"); done <<<"$lines"
+    running=$(field deployment/zkp-ledger-primary '.spec.template.spec.containers[0].image')
+    if [[ $running =~ ^((.+)/)?zkp-dataset-ledger:(.+)$ ]]; then
+        stored[ZKP_REGISTRY]=${BASH_REMATCH[2]}
+        [ "${BASH_REMATCH[3]}" = latest ] || stored[ZKP_TAG]=${BASH_REMATCH[3]}
+    fi
+    merge_options "${kubernetes_options[@]}"
+    check_options
+    report
+}
+
+save_cluster_options() {
+    local name data=''
+    describe_options "${kubernetes_options[@]}"
+    for name in "${common_options[@]}"; do
+        case ${change[$name]:-} in
+            Added | Changed) data+=", \"$name\": \"$(encoded "${!name}")\"" ;;
+            Removed) data+=", \"$name\": null" ;;
+        esac
+    done
+    [ -n "$data" ] || return 0
+    [ -n "$(field secret/zkp-ledger-options .kind)" ] || kube create secret generic zkp-ledger-options
+    # A patch, because applying would drop every key that it does not name.
+    echo "{\"data\": {${data#, }}}" | kube patch secret zkp-ledger-options --type merge --patch-file /dev/stdin
+    echo "Running pods get these settings after: kubectl --namespace zkp-ledger rollout restart deployment,statefulset"
+}
+
+apply_cluster() { # with "stopped", no database server and no node starts
+    local file password count replicas scaling workers files=(k8s/*.yaml)
+    kubectl apply -f k8s/00-namespace.yaml
+    if [ -n "${DB_PASSWORD:-}" ]; then
+        password=$(printf %s "$DB_PASSWORD" | od -An -v -tx1 | tr -d ' \n' | sed 's/../%&/g')
+        put_secret zkp-ledger-secrets database-url "postgresql://zkp_ledger:$password@postgres/zkp_ledger" jwt-secret "$JWT_SECRET"
+        put_secret zkp-ledger-grafana admin-password "$GRAFANA_ADMIN_PASSWORD"
+    fi
+    if [ -e certs/server.crt ]; then
+        type=kubernetes.io/tls put_secret zkp-ledger-tls tls.crt "$(cat certs/server.crt)" tls.key "$(cat certs/server.key)"
+    fi
+    save_cluster_options
+    kubectl create configmap zkp-ledger-config --from-file config/production.toml --dry-run=client -o yaml | apply
+    # A job cannot be changed, and running this one again changes nothing that exists.
+    kube delete job setup --ignore-not-found
+    replicas=$(field deployment/zkp-ledger-secondary .spec.replicas)
+    # A Dask cluster that exists is always updated, because its workers must have the nodes' version.
+    scaling=$(field hpa/dask-worker '.spec.minReplicas}-{.spec.maxReplicas')
+    workers=${ZKP_DASK_WORKERS:-${scaling:-0}}
+    if [ "$workers" != 0 ]; then
+        files=(k8s/dask/*.yaml "${files[@]}") # first, so that new nodes find its address
+    elif [ -n "$scaling" ]; then
+        kubectl delete --ignore-not-found -f k8s/dask/
+    fi
+    for file in "${files[@]}"; do
+        count=
+        [[ $file != *secondary.yaml ]] || count=$replicas
+        [[ ${1:-} != stopped || ! $file =~ (postgres|primary|secondary)\.yaml$ ]] || count=0
+        echo ---
+        sed -e "s|image: \(zkp-dataset-ledger.*\):latest|image: $(image '\1')|" -e "${count:+s/^  replicas: .*/  replicas: $count/}" \
+            -e "s/^  minReplicas: .*/  minReplicas: ${workers%-*}/; s/^  maxReplicas: .*/  maxReplicas: ${workers#*-}/" "$file"
+    done | kubectl apply -f -
+    # Nodes read their settings when they start, and the Dask cluster may have come or gone.
+    if [[ -n $replicas && (-z $scaling && $workers != 0 || -n $scaling && $workers == 0) ]]; then
+        kube rollout restart deployment zkp-ledger-primary zkp-ledger-secondary
+    fi
+}
+
+# Runs a job of k8s/restore, prints its log, and sets job_status to its exit code; to 1 if it never started.
+run_job() { # name; JSON members to add to its pod, and to its container; the container's arguments
+    local name=$1 pod=$2 container=$3 arguments state started='' deadline=$((SECONDS + 600))
+    shift 3
+    arguments=$(printf ', "%s"' "$name" "$@")
+    container="{\"name\": \"restore\", \"image\": \"$(image zkp-dataset-ledger-services)\", \"args\": [${arguments#, }]$container}"
+    kube delete job "$name" --ignore-not-found --cascade=foreground
+    kube patch --local -f "k8s/restore/$name.yaml" -o yaml \
+        --patch "{\"spec\": {\"suspend\": false, \"template\": {\"spec\": {\"containers\": [$container]$pod}}}}" | kube create -f -
+    job_status=unknown
+    while true; do
+        state=$(kube get pods --selector "job-name=$name" \
+            -o 'jsonpath={.items[*].status.phase}:{.items[*].status.containerStatuses[0].state.terminated.exitCode}') || state=Unknown
+        case $state in
+            Succeeded:* | Failed:*) break ;;
+            Pending:* | :) [ "$SECONDS" -lt "$deadline" ] || break ;;
+            *) deadline=$((SECONDS + 60)) started=yes ;;
+        esac
+        sleep 1
+    done
+    if [[ $state == Pending:* || $state == : ]]; then
+        kube describe pods --selector "job-name=$name" >&2
+        kube delete job "$name" --cascade=foreground
+        [ -n "$started" ] || job_status=1
+    else
+        kube logs "job/$name" || true
+        job_status=${state#*:}
+    fi
+}
+
+claim_volume() { echo "{\"name\": \"$1\", \"persistentVolumeClaim\": {\"claimName\": \"$2\"}}"; }
+
+scale() { # the numbers of database servers, primary nodes and secondary nodes
+    kube scale statefulset postgres --replicas="$1"
+    kube scale deployment zkp-ledger-primary --replicas="$2"
+    kube scale deployment zkp-ledger-secondary --replicas="$3"
+}
+
+resume_cluster() { # after a restore has failed
+    if [ "$job_status" != 1 ]; then
+        scale 0 "${counts[@]:1}"
+        echo "PostgreSQL stays stopped, because its data may be half replaced. Run this restore again." >&2
+    elif [ "${counts[0]}" = 0 ]; then
+        scale "${counts[@]}"
+        echo "PostgreSQL was not running, and stays stopped. Correct the cause, and run this restore again." >&2
+    else
+        scale "${counts[@]}"
+        echo "The ledger starts again with its previous data." >&2
+    fi
+}
+
+restore_cluster() {
+    local name number claim='' server=0 source=$restore_from volume='' mount='' machine=''
+    [[ "$restore_from ${restore_options[*]}" =~ ^[[:alnum:]\ _./:=+-]+$ ]] || fail "An option of the restore has a character that no location, time or label has."
+    [ -n "$(field secret/zkp-ledger-authority .kind)" ] \
+        || fail "The backup needs the secrets it was made with: ./deploy.sh kubernetes import-secrets < ledger-secrets.yaml"
+    case $restore_from in
+        s3://?*) [ -n "${S3_ENDPOINT:-}" ] || fail "Export S3_ENDPOINT, S3_BUCKET, S3_ACCESS_KEY and S3_SECRET_KEY to restore from S3." ;;
+        pvc://?*) claim=${restore_from#pvc://} source=/opt/zkp-ledger/backups ;;
+        *) fail "On Kubernetes, LOCATION is s3://BUCKET or a volume claim, such as pvc://backups-postgres-0." ;;
+    esac
+    if [ -n "$claim" ]; then
+        [ -n "$(field "pvc/$claim" .kind)" ] || fail "There is no volume claim $claim. See: kubectl --namespace zkp-ledger get pvc"
+        volume=$(claim_volume backups "$claim")
+        mount=", \"volumeMounts\": [{\"name\": \"backups\", \"mountPath\": \"$source\", \"readOnly\": true}]"
+        if [[ $claim =~ ^backups-postgres-([0-2])$ ]]; then
+            # A volume belongs to one zone, and is attached to one machine: those of its server.
+            server=${BASH_REMATCH[1]}
+            machine=$(field "pod/postgres-$server" .spec.nodeName)
+        fi
+    fi
+    restore_options+=("--restore-from=$source")
+    counts=()
+    for name in statefulset/postgres deployment/zkp-ledger-{primary,secondary}; do
+        number=$(field "$name" .spec.replicas)
+        counts+=("${number:-0}")
+    done
+    # An empty database would sign with the same key, so on a new cluster none starts.
+    if [ "${counts[0]}" = 0 ]; then apply_cluster stopped; else save_cluster_options; fi
+    kube apply -f k8s/restore/network-policies.yaml
+
+    if [ "${counts[0]}" != 0 ]; then
+        run_job check-backup "${volume:+, \"volumes\": [$volume]}${machine:+, \"nodeName\": \"$machine\"}" "$mount" "${restore_options[@]}"
+        [ "$job_status" = 0 ] || fail "The backup cannot be restored. Nothing was stopped."
+    fi
+    job_status=1
+    trap resume_cluster EXIT
+    scale 0 0 0
+    kube wait pods --for=delete --timeout=300s --selector 'app.kubernetes.io/name in (postgres, zkp-ledger-primary, zkp-ledger-secondary)'
+    [ -n "$(field "pvc/data-postgres-$server" .kind)" ] || sed "s/postgres-0/postgres-$server/" k8s/restore/claim.yaml | kube create -f -
+    run_job restore ", \"volumes\": [$(claim_volume data "data-postgres-$server")${volume:+, $volume}]" "$mount" "${restore_options[@]}"
+    [ "$job_status" = 0 ] || fail "The restore failed."
+    trap 'job_status=unknown; resume_cluster' EXIT
+    for number in 0 1 2; do
+        claim=$(field "pvc/data-postgres-$number" .metadata.name)
+        [[ $number != "$server" && -n $claim ]] || continue
+        run_job set-aside ", \"volumes\": [$(claim_volume data "$claim")]" ''
+        [ "$job_status" = 0 ] || fail "The previous data of postgres-$number cannot be set aside."
+    done
+    trap - EXIT
+    scale 3 "$((counts[1] ? counts[1] : 1))" "$((counts[2] ? counts[2] : 2))"
+    kube rollout status statefulset/postgres --timeout=1800s \
+        || fail "The data is restored, but PostgreSQL is not ready yet. See: kubectl --namespace zkp-ledger logs postgres-$server"
+    echo "Restored. If etcd was lost too, the log signs again only after \`zkp backups resume\`; see docs/deployment.md."
+}
+
+kubernetes() {
+    case ${1:-} in
+        export-secrets)
+            check_cluster
+            [ -n "$(field secret/zkp-ledger-authority .kind)" ] || fail "This cluster has no secrets yet. Wait for the job setup."
+            kube get secret zkp-ledger-{authority,secrets,options} --ignore-not-found -o yaml
+            ;;
+        import-secrets)
+            check_cluster
+            [ -z "$(field secret/zkp-ledger-authority .kind)" ] \
+                || fail "This cluster already has secrets, and replacing them would lose the key that signs its log. Import on a new cluster."
+            kubectl apply -f k8s/00-namespace.yaml </dev/null
+            kube create -f -
+            ;;
+        restore)
+            read_arguments yes "${@:2}"
+            check_cluster
+            load_cluster_options
+            restore_cluster
+            ;;
+        *)
+            read_arguments no "$@"
+            check_cluster
+            load_cluster_options
+            apply_cluster
+            echo "Applied. Watch it start with: kubectl get pods --namespace zkp-ledger --watch"
+            ;;
+    esac
+}

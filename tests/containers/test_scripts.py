@@ -1,0 +1,224 @@
+"""deploy.sh and disaster-recovery.sh, with stand-ins that record the calls of docker and kubectl."""
+
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from zkp_nb.server.deploy.containers import manifests
+
+ROOT = Path(__file__).parents[2]
+SECRETS = {"DB_PASSWORD": "p", "JWT_SECRET": "j" * 32, "GRAFANA_ADMIN_PASSWORD": "g"}
+S3 = {"S3_ENDPOINT": "https://127.0.0.1:1", "S3_BUCKET": "b", "S3_ACCESS_KEY": "a", "S3_SECRET_KEY": "s3cret"}
+AWKWARD = 'it\'s a "$ecret" #1 \\ $$ \\" & ${HOME}\\'
+RUNNING = "postgres-primary postgres-standby zkp-ledger-primary"
+
+DOCKER = r"""#!/usr/bin/env bash
+call=${*#-f}
+echo "${call#compose  docker-compose.production.yml }" >>"$HOME/calls"
+case "$*" in
+    *${FAILS:-nothing fails}*) exit "${CODE:-1}" ;;
+    "compose version --short") echo 2.30.0 ;;
+    *"ps --services"*) printf '%s\n' $RUNNING ;;
+    *"ps --all --quiet"*) [ -z "$CONTAINERS" ] || echo 1d ;;
+    *"port nginx 8443") echo 0.0.0.0:4443 ;;
+    inspect*) echo "$CONTAINERS" ;;
+    *"setup import-secrets") cat ;;
+esac
+"""
+
+KUBECTL = r"""#!/usr/bin/env bash
+call=$*
+echo "${call#--namespace zkp-ledger }" >>"$HOME/calls"
+case "$*" in
+    *"-f -") cat >/dev/null ;;
+    "get --raw /version") echo '"minor": "34"' ;;
+    *zkp-ledger-options*go-template*) echo "S3_ENDPOINT eA==" && printf '%s eA==\n' S3_{BUCKET,ACCESS_KEY,SECRET_KEY} ;;
+    *"get statefulset/postgres"*) echo 3 ;;
+    *"get deployment/zkp-ledger-primary"*replicas*) echo 1 ;;
+    *"get deployment/zkp-ledger-secondary"*) echo 5 ;;
+    *"get pvc/absent"*) ;;
+    *"{.kind}" | *"{.metadata.name}") echo present ;;
+    *"job-name=$FAILS "*) echo "Failed:${CODE:-1}" ;;
+    *job-name=*) echo Succeeded:0 ;;
+esac
+"""
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the scripts run on Linux")
+
+
+class Server:
+    """A checkout, and the operator's shell in the folder above it."""
+
+    def __init__(self, folder):
+        self.folder, self.checkout = folder, folder / "checkout"
+        for name in ("scripts", "config", "k8s"):
+            shutil.copytree(ROOT / name, self.checkout / name)
+        shutil.copy(ROOT / "deploy.sh", self.checkout)
+        for name in ("bin", "old backups"):
+            (folder / name).mkdir()
+        for name, text in {"docker": DOCKER, "kubectl": KUBECTL}.items():
+            (folder / "bin" / name).write_text(text)
+            (folder / "bin" / name).chmod(0o755)
+
+    def run(self, script, *arguments, text="", **variables):
+        calls = self.folder / "calls"
+        calls.write_text("")
+        own = {"PATH": f"{self.folder}/bin:/usr/bin:/bin", "HOME": str(self.folder), "RUNNING": RUNNING}
+        options = {"cwd": self.folder, "env": SECRETS | own | variables, "input": text, "timeout": 60}
+        done = subprocess.run([self.checkout / script, *arguments], capture_output=True, text=True, **options)
+        self.calls, self.output = calls.read_text().splitlines(), done.stdout + done.stderr
+        return done.returncode
+
+    def deploy(self, *arguments, **variables):
+        return self.run("deploy.sh", *arguments, **variables)
+
+    def recover(self, *arguments, **variables):
+        return self.run("scripts/disaster-recovery.sh", *arguments, **variables)
+
+    def called(self, pattern):
+        return [call for call in self.calls if re.search(pattern, call)]
+
+    def saved(self):
+        lines = (self.checkout / ".env").read_text().splitlines()
+        return dict(line.split("=", 1) for line in lines if not line.startswith(("ZKP_REVISION", "#")))
+
+
+@pytest.fixture
+def server(tmp_path):
+    return Server(tmp_path)
+
+
+def test_deploy_sh_keeps_every_variable_that_the_manifests_read(server):
+    assert server.deploy("--unset", "NOTHING") == 1
+    kept = set(re.search(r"They are: (.*)", server.output)[1].split())
+    files = manifests.generated()
+    read = re.findall(r"\$\{(\w+):-|(\w+): null$", files.pop("docker-compose.production.yml"), re.MULTILINE)
+    assert {"".join(names) for names in read} - kept == {"ZKP_REVISION"}
+    assert server.deploy("kubernetes", "--unset", "NOTHING") == 1
+    kept = set(re.search(r"They are: (.*)", server.output)[1].split())
+    assert set(re.findall(r"name: zkp-ledger-options\s+key: (\w+)", "".join(files.values()))) == kept - {
+        "ZKP_REGISTRY",
+        "ZKP_TAG",
+    }
+
+
+def test_settings_stay_until_they_are_unset(server):
+    given = S3 | {"SLACK_WEBHOOK_URL": AWKWARD, "PAGERDUTY_ROUTING_KEY": "key"}
+    assert server.deploy(**given) == 0
+    saved = server.saved()
+    assert saved.keys() == given.keys()
+    assert (server.checkout / ".env").stat().st_mode & 0o077 == 0
+    assert "s3cret" not in server.output + "".join(server.calls)
+    for variables in ({}, given, {"S3_BUCKET": ""}):
+        assert (server.deploy(**variables), server.saved()) == (0, saved)
+        assert re.findall(r"^(\w+): S3_ENDPOINT S3_BUCKET .* SLACK", server.output, re.MULTILINE) == ["Kept"]
+    assert server.deploy("--unset", "SLACK_WEBHOOK_URL", S3_BUCKET="c") == 0
+    assert "Changed: S3_BUCKET\nRemoved: SLACK_WEBHOOK_URL\n" in server.output
+    assert server.saved() == S3 | {"S3_BUCKET": "c", "PAGERDUTY_ROUTING_KEY": "key"}
+
+
+@pytest.mark.parametrize(
+    ("arguments", "variables", "message"),
+    [
+        (["--unset=S3_SECRET_KEY"], {}, "S3_SECRET_KEY is not set"),
+        (["--unset=S3_BUCKET"], S3, "S3_BUCKET is still exported"),
+        (["up", "--unset"], {}, "needs a value"),
+        ([], {"BACKUP_PASSPHRASE": "q" * 16}, "differs from the stored one"),
+        (["--unset=BACKUP_PASSPHRASE"], {"BACKUP_PASSPHRASE": "short"}, "at least 16"),
+        ([], {"ZKP_LEDGER_PROMETHEUS_PORT": "9091"}, "uses for something else"),
+        ([], {"ZKP_LEDGER_PROMETHEUS_PORT": "0"}, "not a port"),
+        ([], {"ZKP_BACKUP_FOLDER": "backups"}, "must begin with"),
+    ],
+)
+def test_a_refused_setting_changes_nothing(server, arguments, variables, message):
+    saved = S3 | {"BACKUP_PASSPHRASE": "p" * 16}
+    (server.checkout / ".env").write_text("".join(f"{name}={value}\n" for name, value in saved.items()))
+    assert server.deploy(*arguments, **variables) == 1
+    assert message in server.output
+    assert (server.saved(), server.called("^(up|run) ")) == (saved, [])
+
+
+@pytest.mark.parametrize("command", ["up", "down"])
+def test_settings_that_only_the_containers_have_are_taken_over(server, command):
+    environment = "\n".join(f"{name}={value}" for name, value in (S3 | SECRETS | {"S3_REGION": ""}).items())
+    assert server.deploy(command, CONTAINERS=environment) == 0
+    assert server.saved() == S3 | {"ZKP_HTTPS_PORT": "4443"}
+
+
+def test_an_imported_passphrase_is_kept(server):
+    assert server.deploy("import-secrets", text="p" * 16) == 0
+    assert server.saved() == {"BACKUP_PASSPHRASE": "p" * 16}
+
+
+def test_backups_are_carried_over_before_and_after_the_servers_are_replaced(server):
+    assert server.deploy() == 0
+    steps = [call.split()[-1] for call in server.called("backup-folder|^up ")]
+    assert steps == ["backup-folder", *RUNNING.split(), "600"]  # the last starts all services
+
+
+def test_a_host_folder_is_mounted_and_checked_before_anything_stops(server):
+    time = "2027-01-31T14:05:00Z"
+    assert server.recover("--restore-from=old backups", "--to-time", time, "--backup=LABEL") == 0
+    run = f"run --rm --no-deps -T --volume {server.folder}/old backups:/opt/zkp-ledger/restore:ro,z postgres-primary"
+    options = f"--to-time={time} --backup=LABEL --restore-from=/opt/zkp-ledger/restore"
+    assert server.called("restore-from|^stop|set-aside") == [
+        f"{run} check-backup {options}",
+        f"stop {RUNNING}",
+        f"{run} restore {options}",
+        "run --rm --no-deps -T postgres-standby set-aside",
+        "run --rm --no-deps -T postgres-standby-2 set-aside",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("location", "fails", "message"),
+    [
+        ("absent", "", "There is no folder absent"),
+        ("s3://b", "", "Export S3_ENDPOINT"),
+        ("old backups", "setup authority", "import-secrets"),
+        ("old backups", "check-backup", "Nothing was stopped"),
+    ],
+)
+def test_a_bad_location_stops_nothing(server, location, fails, message):
+    assert server.recover(f"--restore-from={location}", FAILS=fails, BACKUP_PASSPHRASE="w" * 16) == 1
+    assert message in server.output
+    assert server.called("^(stop|up) ") == []
+    assert not (server.checkout / ".env").exists()
+
+
+@pytest.mark.parametrize(
+    ("fails", "code", "starts"),
+    [
+        (" stop ", "1", True),
+        ("primary restore", "1", True),
+        ("primary restore", "3", False),
+        ("set-aside", "1", False),
+    ],
+)
+def test_the_stack_starts_again_unless_its_data_was_replaced(server, fails, code, starts):
+    assert server.recover("--restore-from=/opt/zkp-ledger/backups", FAILS=fails, CODE=code) != 0
+    assert (server.calls[-1] == f"up --detach --no-deps --no-recreate {RUNNING}") == starts
+    assert ("Run this restore again" in server.output) != starts
+
+
+@pytest.mark.parametrize(
+    ("location", "fails", "code", "replicas"),
+    [
+        ("s3://b", "", "", "000315"),
+        ("/a/folder", "", "", ""),
+        ("pvc://absent", "", "", ""),
+        ('s3://b"', "", "", ""),
+        ("s3://b", "check-backup", "1", ""),
+        ("s3://b", "restore", "1", "000315"),
+        ("s3://b", "restore", "3", "000015"),
+        ("pvc://backups-postgres-1", "set-aside", "1", "000015"),
+    ],
+)
+def test_kubernetes_starts_again_unless_its_data_was_replaced(server, location, fails, code, replicas):
+    status = server.recover("--kubernetes", f"--restore-from={location}", FAILS=fails, CODE=code)
+    assert (status == 0) == (location == "s3://b" and not fails), server.output
+    assert "".join(call[-1] for call in server.called("^scale ")) == replicas
