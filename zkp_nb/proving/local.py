@@ -31,9 +31,13 @@ class LocalProver:
 
     The engine keeps a vector of cells, and its commitment before blinding, as long as any table has that vector. A
     column that a step leaves unchanged is therefore neither converted nor committed again.
+
+    Args:
+        alone: commit and prove on one thread, and not on one for each core.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, *, alone: bool = False) -> None:
+        self._alone = alone
         self._srs: _core.Srs | None = None
         # By id(), as arrays cannot be keys of a weak dictionary.
         self._native: dict[int, _core.Column] = {}
@@ -62,6 +66,7 @@ class LocalProver:
                 [column_label(number, label) for number, label in parts],
                 seed,
                 stage(progress, "commit"),
+                threads=1 if self._alone else 0,
             )
         commitments: list[dict[str, bytes]] = [{} for _ in table.columns]
         for (number, label), point in zip(parts, points, strict=True):
@@ -90,7 +95,7 @@ class LocalProver:
                 [column_label(number, label) for _, number, label in program.commitments],
                 [task.tables[name].seed for name, _, _ in program.commitments],
                 [_core.Column(np.ascontiguousarray(cells)) for cells in aux],
-                alone=together,
+                alone=together or self._alone,
                 progress=None if together else share_of(progress, part, len(programs)),
             )
 

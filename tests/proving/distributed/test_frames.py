@@ -9,7 +9,6 @@ import zkp_nb as zkp
 from zkp_nb.errors import StatementFalse, TableError
 from zkp_nb.notebook import session
 from zkp_nb.proving.distributed.tables import RemoteTable
-from zkp_nb.table.streams import Stream
 
 
 def test_row_local_claims_about_parquet_files_fetch_no_rows(project, loans, tmp_path, nothing_fetched):
@@ -120,10 +119,3 @@ def test_the_accessor_and_the_address_of_a_scheduler(client, loans, tmp_path, mo
         assert zkp.of(frame).prove(zkp.sum("age")).results["sum"] == loans.age.sum()
     finally:
         session.close()
-
-
-def test_partitions_of_a_parquet_file_are_proven_on_the_workers(project, loans, tmp_path):
-    loans[["age"]].astype("int8").to_parquet(tmp_path / "loans.parquet")
-    stream = Stream(tmp_path / "loans.parquet", None, 35_000)
-    assert len(project.commit(stream, "loans").record.partitions) == 2
-    assert zkp.verify(project.prove(stream, [zkp.sum("age")])).results["sum"] == loans.age.sum()

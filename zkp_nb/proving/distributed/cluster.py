@@ -24,7 +24,10 @@ POLL_S: Final = 0.25
 WAIT_FOR_WORKERS_S: Final = 60.0
 """How long a cluster may be without workers, and a worker may be paused."""
 
-_PACKAGE: Final = "zkp-nb"
+_STARTING_FACTOR: Final = 15
+"""That much longer it may wait for workers that it has requested, since machines take minutes to start."""
+
+PACKAGE: Final = "zkp-nb"
 
 
 class WorkerLost(Exception):
@@ -51,6 +54,32 @@ class Cluster:
     def on(self, worker: str, function: Callable[..., object], *arguments: object) -> Future:
         """Starts a task on that worker. Dask never shares its result with another call."""
         return self.client.submit(function, *arguments, workers=[worker], pure=False)
+
+    def call(self, worker: str, function: Callable[..., Any], *arguments: object) -> Any:
+        """Calls a quick function on a worker, even if tasks occupy all its threads.
+
+        Raises:
+            WorkerLost: it has left.
+            WorkersError: the function cannot use the worker's disk.
+        """
+        try:
+            return self.client.run(function, *arguments, workers=[worker])[worker]
+        except (OSError, CancelledError) as error:
+            time.sleep(POLL_S)  # The scheduler may not have noticed yet.
+            if worker not in self._known():
+                raise WorkerLost from error
+            raise WorkersError(
+                f"The Dask worker {worker} cannot be given what it needs.",
+                why=str(error),
+                todo="See that the scheduler reaches it, and that its ZKP_NB_CACHE can be written and has room.",
+            ) from None
+
+    def wait_unless_busy(self, progress: Progress | None) -> None:
+        """Waits until a worker takes tasks, unless one is still running a task. Raises as `workers`."""
+        if not any(
+            each["metrics"].get("task_counts", {}).get("executing") for each in self._known().values()
+        ):
+            self._some_threads(progress)
 
     def send(self, worker: str, value: object) -> Future:
         """Puts a value into that worker's memory."""
@@ -126,7 +155,7 @@ class Cluster:
 
         def look() -> None:
             nonlocal shown
-            found = self._broadcast(workers, on_worker.progress_of, name)
+            found = self.broadcast(workers, on_worker.progress_of, name)
             shown = max(shown, int(1000 * sum(found.values()) / len(workers)))
             assert report is not None
             report(shown, 1000)
@@ -135,12 +164,13 @@ class Cluster:
             yield name, look if report else None
         finally:
             with suppress(WorkersError):
-                self._broadcast(workers, on_worker.end, name)
+                self.broadcast(workers, on_worker.end, name)
         if report:
             report(1000, 1000)
 
-    def _broadcast(self, workers: Collection[str], function: Callable[..., Any], name: str) -> dict[str, Any]:
-        alive = [*self._threads().keys() & workers]
+    def broadcast(self, workers: Collection[str], function: Callable[..., Any], name: str) -> dict[str, Any]:
+        """Calls a quick function on those of some workers that are left."""
+        alive = workers and [*self._known().keys() & workers]
         return self.client.run(function, name, workers=alive, on_error="ignore") if alive else {}
 
     def _finished(self, futures: Sequence[Future]) -> bool:
@@ -151,11 +181,16 @@ class Cluster:
         return done
 
     def _some_threads(self, progress: Progress | None = None) -> dict[str, int]:
-        deadline = time.monotonic() + WAIT_FOR_WORKERS_S
+        started, demand = time.monotonic(), None
         while not (threads := self._threads()):
-            if time.monotonic() > deadline:
+            # An adaptive cluster starts workers only for tasks that wait.
+            if demand is None or demand.done():
+                demand = self.client.submit(int, pure=False)
+            is_starting = len(getattr(self.client.cluster, "requested", ())) > len(self._known())
+            limit = WAIT_FOR_WORKERS_S * (_STARTING_FACTOR if is_starting else 1)
+            if time.monotonic() - started > limit:
                 raise WorkersError(
-                    f"The Dask cluster has had no worker that takes tasks for {WAIT_FOR_WORKERS_S:.0f} s.",
+                    f"The Dask cluster has had no worker that takes tasks for {limit:.0f} s.",
                     todo="Start one with `dask worker SCHEDULER`, or raise the memory limit of paused ones.",
                 )
             if progress:
@@ -181,12 +216,17 @@ class Cluster:
     def _check_versions(self, workers: Collection[str]) -> None:
         for worker in workers:
             try:
-                (theirs,) = self.results({worker: self.on(worker, version, _PACKAGE)})
+                (theirs,) = self.results({worker: self.on(worker, version, PACKAGE)})
             except PackageNotFoundError:
                 theirs = "not installed"
-            if theirs != version(_PACKAGE):
-                raise WorkersError(
-                    f"On the Dask worker {worker}, {_PACKAGE} is {theirs}.",
-                    todo=f"Install {_PACKAGE}[distributed]=={version(_PACKAGE)} on every worker.",
-                )
+            if theirs != version(PACKAGE):
+                raise wrong_version(worker, theirs, version(PACKAGE))
             self._checked.add(worker)
+
+
+def wrong_version(worker: str, theirs: str, ours: str) -> WorkersError:
+    """The error for a worker that has another version of this package than the client."""
+    return WorkersError(
+        f"On the Dask worker {worker}, {PACKAGE} is {theirs}.",
+        todo=f"Install {PACKAGE}[distributed]=={ours} on every worker.",
+    )

@@ -1,9 +1,9 @@
-"""The prover that splits the lanes of a grid among Dask workers."""
+"""The prover that gives Dask workers whole partitions, or the lanes of a single grid."""
 
 from __future__ import annotations
 
 import weakref
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any, Final, TypeVar
 
@@ -20,12 +20,14 @@ from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.distributed import worker as on_worker
 from zkp_nb.proving.distributed.cluster import Cluster, Future, WorkerLost
 from zkp_nb.proving.distributed.frames import Natural, read_frame
+from zkp_nb.proving.distributed.jobs import Batch
 from zkp_nb.proving.distributed.placement import Lanes, holders_in, lanes_with_rows, placed, rows_in
 from zkp_nb.proving.distributed.setup_files import provide_setup
 from zkp_nb.proving.distributed.tables import RemoteTable
 from zkp_nb.proving.local import LocalProver, share_of, translated
 from zkp_nb.proving.protocol import CommittedTable, Task
 from zkp_nb.proving.row_local import has_row_local_witness
+from zkp_nb.proving.runner import Job, Site
 from zkp_nb.srs import MAX_DEPTH, check_grid, table_depth
 from zkp_nb.table import Table
 
@@ -40,8 +42,9 @@ _CONNECT_S: Final = 10
 class Distributed:
     """A prover that commits and proves on the workers of a Dask cluster.
 
-    Its proofs are ordinary ones. Tables of up to 31,231 rows are handled in this process, which is faster. The workers
-    and the scheduler see rows and seeds, so connect them by TLS unless they are on this machine.
+    Its proofs are ordinary ones. The workers read, commit and prove the partitions of a dataset side by side, and
+    divide any other table of more than 31,231 rows among them. They and the scheduler see rows and seeds, so connect
+    them by TLS unless they are on this machine.
 
     Args:
         client: a `dask.distributed.Client`, or the address of a scheduler.
@@ -96,6 +99,13 @@ class Distributed:
             self._retried(partial(self._prove, task, part, aux, progress))
             for part, aux in enumerate(witnesses)
         )
+
+    def run(
+        self, stage: str, jobs: Sequence[Job[T]], progress: Progress | None
+    ) -> Generator[tuple[int, T], None, None]:
+        """See `RunsJobs.run`."""
+        with translated():
+            yield from Batch(self._cluster, self._local.srs(), stage, jobs, Site(self, progress)).results()
 
     def open(self, held: CommittedTable, progress: Progress | None = None) -> bytes:
         """See `Prover.open`. An opening is made in this process."""

@@ -150,6 +150,16 @@ class RemoteTable(Table):
         """See `digest_of`."""
         return digest_of(self.outlines)
 
+    def fetched(self) -> Table:
+        """An ordinary table with all its cells and strings."""
+        columns = []
+        for column in self.columns:
+            parts = tuple(Part(part.label, part.cells) for part in column.parts)
+            strings = column.strings(np.unique(parts[0].cells)) if column.type.kind == "text" else {}
+            texts = tuple(text.decode() for text in strings.values())
+            columns.append(Column(column.name, column.type, column.nullable, parts, texts))
+        return Table(self.n_rows, tuple(columns))
+
     def workers(self) -> list[str | None]:
         """For each partition, a worker that has it."""
         where = self.cluster.client.who_has(self.partitions)
