@@ -11,6 +11,7 @@ ledger:
     package: dist/zkp_nb-0.2.0-cp311-abi3-linux_x86_64.whl   # of the nodes: a wheel here, or what pip is to install
     # s3_endpoint: https://s3.example.org   # backups; s3_access_key and s3_secret_key belong into the vault
     # s3_bucket: ledger                     # must be there
+    # backup_passphrase, also in the vault, encrypts them
     # Everything in ledger/defaults/main.yml can be set here, and every setting of a node:
     # node_settings: {ZKP_LEDGER_SECURITY__PUBLIC_READS: "true"}
 

@@ -8,6 +8,7 @@
     first: "{{ restore_on | default(groups.ledger[0]) }}"   # a local LOCATION is a folder of this machine
     location: "{{ lookup('ansible.builtin.env', 'RESTORE_FROM') }}"
     time: "{{ lookup('ansible.builtin.env', 'RESTORE_TO_TIME') }}"
+    label: "{{ lookup('ansible.builtin.env', 'RESTORE_BACKUP') }}"
     data: "{{ state }}/patroni/data"
   tasks:
     - name: Know the role's defaults
@@ -18,6 +19,7 @@
         set -a && . {{ etc }}/backup.env && cd / && runuser -u {{ users.postgres }} --
         /opt/zkp-ledger/bin/zkp backups restore --config {{ etc }}/backup.toml --into {{ data }}.restored --replace
         --restore-from {{ location | quote }} {{ '--to-time ' ~ time | quote if time else '' }}
+        {{ '--backup ' ~ label | quote if label else '' }}
         {{ '--wal-from ' ~ wal_from | quote if wal_from is defined else '' }}
       when: inventory_hostname == first
       register: restored
@@ -54,5 +56,5 @@
       ansible.builtin.systemd_service: {name: "{{ item }}", state: started}
       loop: [patroni, zkp-backup, zkp-ledger]
     - name: Result
-      ansible.builtin.debug: {msg: "{{ restored.stdout_lines }}"}
+      ansible.builtin.debug: {msg: "{{ restored.stderr_lines + restored.stdout_lines }}"}
       when: inventory_hostname == first

@@ -195,6 +195,7 @@ def test_schedules_verification_and_a_local_restore(folder, bucket, monkeypatch)
     monkeypatch.delenv("S3_ENDPOINT")
     monkeypatch.delenv("S3_BUCKET")
     parameters, plan = pgbackrest(folder)
+    plan = plan.repositories["local"]
     assert plan.due(datetime.now(UTC)) is None  # the server is down
     with running(folder / "data", parameters) as database:
         database.append("one")
@@ -207,6 +208,15 @@ def test_schedules_verification_and_a_local_restore(folder, bucket, monkeypatch)
         assert set(plan.take("incr").values()) == {2}
         restored = restore(folder / "local", folder / "again", Target())
         assert (restored.backup.kind, set(restored.sizes.values())) == ("incr", {2})
+
+        with monkeypatch.context() as patch:
+            patch.setenv("BACKUP_PASSPHRASE", "a passphrase that came too late")
+            with pytest.raises(BackupError, match="began unencrypted"):
+                pgbackrest(folder)[1].take("full")
+            warnings = []
+            assert restore(folder / "local", folder / "plain", Target(), warn=warnings.append).sizes
+            assert "are not encrypted" in warnings[0]
+        pgbackrest(folder)
 
         verified = plan.verified
         database.ask("UPDATE ns_team.leaves SET leaf = 'changed' WHERE idx = 0")
@@ -240,7 +250,7 @@ def test_a_restore_does_not_hide_what_it_left_out(folder, bucket, monkeypatch):
 
     assert sizes(Target(times[0])) == {1}
     with running(folder / "data", parameters):
-        assert plan.due(plan.verified) == "full"  # a new timeline
+        assert plan.repositories["local"].due(datetime.now(UTC)) == "full"  # a new timeline
         plan.take("full")
     assert sizes(Target(times[1])) == {2}
     assert sizes(Target(timeline=1)) == {3}

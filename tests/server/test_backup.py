@@ -7,6 +7,7 @@ import os
 import shutil
 import sqlite3
 import subprocess
+import time
 from collections.abc import Callable
 from contextlib import closing
 from datetime import UTC, datetime, timedelta
@@ -24,6 +25,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.ledger import DatasetEntry, Ledger
 from zkp_nb.server import Settings, create_app
 from zkp_nb.server.backups import config
+from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.backups.pgbackrest import archive_parameters, configure
 from zkp_nb.server.backups.scheduler import Scheduler
 from zkp_nb.server.backups.single import SinglePlan, snapshots
@@ -122,13 +124,15 @@ def data(settings, tmp_path):
 
 
 def metrics(scheduler):
-    return {each.name: each.samples[0].value for each in scheduler.collect()}
+    samples = (sample for family in scheduler.collect() for sample in family.samples)
+    return {(sample.name, sample.labels["repository"]): sample.value for sample in samples}
 
 
 async def test_a_node_with_backups_enabled_takes_one(settings, tmp_path):
     app = create_app(settings(backup={"enabled": True}), verify=check_proof)
     async with client_of(app), asyncio.timeout(300):
-        while app.state.node.metrics.registry.get_sample_value("zkp_backup_time_seconds") is None:
+        registry = app.state.node.metrics.registry
+        while registry.get_sample_value("zkp_backup_time_seconds", {"repository": "local"}) is None:
             await asyncio.sleep(0.05)
     assert len(list(tmp_path.glob("node/backups/*/ledger.sqlite"))) == 1
 
@@ -136,10 +140,11 @@ async def test_a_node_with_backups_enabled_takes_one(settings, tmp_path):
 def test_the_schedule_and_the_retention_period_are_followed(data):
     plan, now = SinglePlan(BackupSection(schedule="0 2 1 1 *", retention_days=7), data), datetime.now(UTC)
     times = [(now - timedelta(days)).replace(microsecond=0) for days in (20, 8, 6)]
-    for time in times:
-        (data / f"backups/{time:%Y%m%dT%H%M%SZ}").mkdir(parents=True)
-        (data / f"backups/{time:%Y%m%dT%H%M%SZ}/node.sqlite").touch()
+    for made in times:
+        (data / f"backups/{made:%Y%m%dT%H%M%SZ}").mkdir(parents=True)
+        (data / f"backups/{made:%Y%m%dT%H%M%SZ}/node.sqlite").touch()
     assert list(plan.take("full").values()) == [1, 1]
+    plan = plan.repositories["local"]
     assert snapshots(data / "backups") == [*times[1:], plan.verified]
     due = datetime(plan.verified.year + 1, 1, 1, 2, tzinfo=UTC)
     assert (plan.due(plan.verified), plan.due(due)) == (None, "full")
@@ -150,12 +155,15 @@ def test_a_backup_with_a_damaged_log_counts_as_failed(data):
         connection.execute("DELETE FROM mentions")
     scheduler = Scheduler(SinglePlan(BackupSection(), data))
     scheduler.look(datetime.now(UTC))
-    assert metrics(scheduler) == {"zkp_backup_failed": 1}
+    assert metrics(scheduler) == {
+        ("zkp_backup_failed", "local"): 1,
+        ("zkp_backup_failures_total", "local"): 1,
+    }
     assert not list((data / "backups").iterdir())
 
     shutil.rmtree(data / "namespaces")
     scheduler.look(datetime.now(UTC) + timedelta(hours=1))
-    assert metrics(scheduler)["zkp_backup_failed"] == 0
+    assert metrics(scheduler)["zkp_backup_failed", "local"] == 0
 
 
 def test_a_node_restored_on_a_new_machine_starts_only_once_it_is_known_to_be_complete(
@@ -207,6 +215,117 @@ def test_s3_gets_the_logs_but_no_signing_key(data, tmp_path, monkeypatch, capsys
         assert "--signing-keys" in capsys.readouterr().err
         assert run([*words, f"--signing-keys={data}"]) == 0
     assert add(tmp_path / "new/namespaces/team", "two")
+
+
+PASSPHRASE = "correct horse battery staple"
+
+
+def two_snapshots(data):
+    """The home log has one entry in the older, and two in the newer."""
+    plan = SinglePlan(BackupSection(), data)
+    plan.take("full")
+    add(data, "two")
+    time.sleep(1)  # snapshots are named by the second
+    plan.take("full")
+    return sorted((data / "backups").iterdir())
+
+
+def contents(folder):
+    return {file: file.read_bytes() for file in folder.rglob("*") if file.is_file()}
+
+
+@pytest.mark.parametrize("passphrase", ["", PASSPHRASE], ids=["plain", "encrypted"])
+def test_a_restore_falls_back_from_a_damaged_snapshot(data, tmp_path, monkeypatch, capsys, passphrase):
+    monkeypatch.setenv("BACKUP_PASSPHRASE", passphrase)
+    older, newer = two_snapshots(data)
+    check = ["backups", "check", f"--restore-from={data / 'backups'}", f"--scratch={tmp_path}"]
+    before = contents(tmp_path)
+    assert run(check) == 0
+    assert "2 entries" in capsys.readouterr().out
+    assert run([*check, f"--backup={older.name}"]) == 0
+    assert "2 entries" not in capsys.readouterr().out
+    assert run([*check, "--backup=20200101T000000Z"]) == 1
+    assert "There is no snapshot 20200101T000000Z" in capsys.readouterr().err
+    assert contents(tmp_path) == before
+
+    for file, whole in contents(newer).items():
+        for damaged in (
+            b"",
+            whole[: len(whole) // 2],
+            bytes(len(whole)),
+            whole[:30] + b"\xff" * 99 + whole[129:],
+        ):
+            file.write_bytes(damaged)
+            assert run([*check, f"--backup={newer.name}"]) == 1, file
+            assert f"The snapshot {newer.name} is damaged" in capsys.readouterr().err, file
+        file.write_bytes(whole)
+
+    (newer / "namespaces/team/ledger.sqlite").unlink()
+    assert run(["backups", "restore", check[2], f"--into={tmp_path / 'new'}"]) == 0
+    output = capsys.readouterr()
+    assert f"Falling back to the older backup {older.name}" in output.err
+    assert output.out.count(": 1 entries") == 2
+
+
+def test_encrypted_snapshots_need_their_passphrase(data, tmp_path, monkeypatch, capsys):
+    monkeypatch.setenv("BACKUP_PASSPHRASE", PASSPHRASE)
+    _, newer = two_snapshots(data)
+    [key] = data.glob("ledger.*.key")
+    stored = b"".join(contents(data / "backups").values())
+    assert not any(text in stored for text in (b"SQLite", key.read_bytes(), PASSPHRASE.encode()))
+    check = ["backups", "check", f"--restore-from={data / 'backups'}"]
+    for given, message in (
+        ("", "is not set"),
+        (PASSPHRASE.upper(), "does not decrypt"),
+        ("brief", "at least 16"),
+    ):
+        monkeypatch.setenv("BACKUP_PASSPHRASE", given)
+        assert run(check) == 1
+        error = capsys.readouterr().err
+        assert message in error
+        assert "Falling back" not in error
+        assert not given or given not in error
+        with pytest.raises(ZkpError, match=message):
+            SinglePlan(BackupSection(), data).take("full")
+
+    monkeypatch.setenv("BACKUP_PASSPHRASE", PASSPHRASE)
+    shutil.copy(newer / "ledger.sqlite", newer / "namespaces/team")
+    assert run([*check, f"--backup={newer.name}"]) == 1
+    assert "namespaces/team/ledger.sqlite was changed" in capsys.readouterr().err
+
+    monkeypatch.setenv("JWT_SECRET", JWT_SECRET)
+    monkeypatch.setenv("ZKP_LEDGER_SERVER__DATA_FOLDER", str(data))
+    assert run(["backups", "snapshot", str(tmp_path / "by hand")]) == 0
+    assert b"SQLite" not in b"".join(contents(tmp_path / "by hand").values())
+    assert run(["backups", "check", f"--restore-from={tmp_path / 'by hand'}"]) == 0
+
+
+def test_snapshots_that_began_unencrypted_restore_but_are_not_continued(data, monkeypatch, capsys):
+    SinglePlan(BackupSection(), data).take("full")
+    monkeypatch.setenv("BACKUP_PASSPHRASE", PASSPHRASE)
+    with pytest.raises(BackupError, match="began unencrypted"):
+        SinglePlan(BackupSection(), data).take("full")
+    assert run(["backups", "check", f"--restore-from={data / 'backups'}"]) == 0
+    assert "is not encrypted" in capsys.readouterr().err
+
+
+def test_the_folder_and_the_bucket_fail_by_themselves(data, tmp_path, monkeypatch):
+    services.program("rclone")
+    monkeypatch.setenv("BACKUP_PASSPHRASE", PASSPHRASE)
+    monkeypatch.setenv("ZKP_LEDGER_BACKUP__S3_TIMEOUT_SECONDS", "2")
+    (data / "backups").touch()  # no folder can be made there
+    with s3_server(tmp_path / "s3") as bucket:
+        for name, value in variables_of(bucket).items():
+            monkeypatch.setenv(name, value)
+        scheduler = Scheduler(SinglePlan(config.load(None), data))
+        scheduler.look(datetime.now(UTC))
+        assert [metrics(scheduler)["zkp_backup_failed", name] for name in ("local", "s3")] == [1, 0]
+        assert b"SQLite" not in b"".join(contents(tmp_path / "s3/objects").values())
+        assert run(["backups", "check", "--restore-from=s3://ledger", f"--signing-keys={data}"]) == 0
+    (data / "backups").unlink()
+    scheduler.look(datetime.now(UTC) + timedelta(days=2))
+    assert [metrics(scheduler)["zkp_backup_failed", name] for name in ("local", "s3")] == [0, 1]
+    assert len(snapshots(data / "backups")) == 1
 
 
 @pytest.mark.parametrize(

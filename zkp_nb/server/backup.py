@@ -12,6 +12,7 @@ from typing import Final
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger import Ledger
+from zkp_nb.server.backups.encryption import encrypt
 from zkp_nb.storage.sqlite import make_private_file, make_private_folder
 
 _DATABASES: Final = ("node.sqlite", "ledger.sqlite")
@@ -27,12 +28,13 @@ def log_folders(data: Path) -> list[Path]:
     return [data, *sorted(each.parent for each in data.glob("namespaces/*/ledger.sqlite"))]
 
 
-def backup(data: Path, target: Path) -> int:
+def backup(data: Path, target: Path, passphrase: str | None = None) -> int:
     """Copy logs, signing keys and node state, each as of one moment, and see that the copy can be read.
 
     Args:
         data: folder of the node.
         target: folder that is made for the copy, readable by its owner alone.
+        passphrase: with which its files are encrypted.
 
     Returns:
         The number of entries in it.
@@ -51,9 +53,14 @@ def backup(data: Path, target: Path) -> int:
             make_private_folder(target.parent)
         partial = Path(tempfile.mkdtemp(prefix=f".{target.name}.", dir=target.parent))
         try:
-            size = sum(_copy(each, partial / each.relative_to(data)) for each in log_folders(data))
-            for each in (*partial.glob("namespaces"), partial):
-                _flush(each)
+            if passphrase is None:
+                size = _copy_all(data, partial)
+            else:  # the plain copy stays on the node's own disk
+                with tempfile.TemporaryDirectory(prefix=".encrypting-", dir=data) as plain:
+                    size = _copy_all(data, Path(plain))
+                    encrypt(Path(plain), partial, passphrase)
+            for path in (*partial.rglob("*"), partial):
+                _flush(path)
             partial.rename(target)
         finally:
             shutil.rmtree(partial, ignore_errors=True)
@@ -62,6 +69,10 @@ def backup(data: Path, target: Path) -> int:
         why = f"The system says: {getattr(error, 'strerror', None) or error}."
         raise LedgerError(f"The backup cannot be written to {target}.", why=why) from None
     return size
+
+
+def _copy_all(data: Path, target: Path) -> int:
+    return sum(_copy(folder, target / folder.relative_to(data)) for folder in log_folders(data))
 
 
 def _copy(data: Path, folder: Path) -> int:
@@ -76,7 +87,6 @@ def _copy(data: Path, folder: Path) -> int:
     for key in data.glob("ledger.*.key"):
         make_private_file(folder / key.name)
         shutil.copyfile(key, folder / key.name)
-        _flush(folder / key.name)
     with Ledger.open(folder / "ledger.sqlite") as ledger:
         ledger.checkpoint()  # raises where it is not what was signed
         size = ledger.size
@@ -84,7 +94,6 @@ def _copy(data: Path, folder: Path) -> int:
     with closing(sqlite3.connect(folder / "ledger.sqlite")) as copy:
         copy.execute("PRAGMA locking_mode = EXCLUSIVE")  # needs no shared memory
         copy.execute("PRAGMA journal_mode = WAL")
-    _flush(folder)
     return size
 
 

@@ -38,11 +38,13 @@ def snapshot(folder: Path, config: Path | None) -> None:
     """Back up a single node to a new FOLDER.
 
     This copies the log, the signing key, the API keys and the audit log. The node may keep running.
+    With BACKUP_PASSPHRASE, the copy is encrypted.
     """
     from zkp_nb import server
 
     settings = server.Settings.load(config)
     from zkp_nb.server.backup import backup
+    from zkp_nb.server.backups.encryption import passphrase
     from zkp_nb.server.storage import data_folder
 
     if settings.cluster.node_role == "member":
@@ -50,7 +52,7 @@ def snapshot(folder: Path, config: Path | None) -> None:
             "The log of a cluster is in PostgreSQL, which has its own backups.",
             todo="See `zkp backups take --help`.",
         )
-    size = backup(data_folder(settings), folder.absolute())
+    size = backup(data_folder(settings), folder.absolute(), passphrase())
     click.echo(f"{size:,} entries and their signing key are in {folder}")
 
 

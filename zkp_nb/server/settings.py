@@ -222,6 +222,7 @@ class BackupSection(_Section):
     s3_region: str = "us-east-1"
     s3_authority: Path | None = None
     s3_retention_days: Count = 90
+    s3_timeout_seconds: Count = 30
 
 
 class MonitoringSection(_Section):

@@ -7,10 +7,10 @@
     status_code: [200, 503]
   register: is_primary
   when: backups
-- name: Wait for a verified backup, so that a wrong key shows; if none comes, read journalctl -u zkp-backup on the primary
-  ansible.builtin.command: {cmd: "grep -q '^zkp_backup_time_seconds' {{ backup_metrics }}"}
+- name: Wait for a verified backup in each repository, so that a wrong key shows; if none comes, read journalctl -u zkp-backup on the primary
+  ansible.builtin.command: {cmd: "grep -c '^zkp_backup_time_seconds{' {{ backup_metrics }}"}
   register: backed_up
-  until: backed_up.rc == 0
+  until: backed_up.stdout == ('2' if s3_bucket else '1')
   retries: 360
   delay: 10
   changed_when: false

@@ -5,6 +5,11 @@
     that: s3_endpoint == '' or s3_endpoint is match('https://')
     fail_msg: s3_endpoint must begin with https://. Name a certificate authority of your own with s3_authority.
     quiet: true
+- name: The passphrase is long, and needs no quotes in backup.env
+  ansible.builtin.assert:
+    that: backup_passphrase == '' or backup_passphrase | string is regex('^[A-Za-z0-9+/=_.-]{16,}\\Z')
+    fail_msg: backup_passphrase needs at least 16 letters, digits or characters of +/=_.- as from `openssl rand -hex 32`.
+    quiet: true
 - name: Settings
   ansible.builtin.include_tasks: settings.yml
   vars: {files: "{{ backup_files }}", services: []}

@@ -3,11 +3,16 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from itertools import pairwise
 from pathlib import Path
-from typing import Protocol
+from typing import Protocol, TypeVar
+
+from zkp_nb.server.backups.config import Damaged
+
+_Result = TypeVar("_Result")
 
 
 @dataclass(frozen=True)
@@ -18,6 +23,7 @@ class Backup:
     kind: str
     finished: datetime
     timeline: int = 0
+    first_segment: str = ""
 
 
 class Archive(Protocol):
@@ -38,6 +44,18 @@ class Archive(Protocol):
 
     def newest_segment(self, timeline: int | None) -> str:
         """The name of the last WAL segment of a timeline, or of the newest; "" where there is none."""
+
+
+def first_whole(
+    backups: Sequence[Backup], attempt: Callable[[Backup], _Result], warn: Callable[[str], object]
+) -> _Result:
+    """The result for the newest of `backups`, given oldest first, for which `attempt` does not raise `Damaged`."""
+    for backup, older in pairwise(reversed(backups)):
+        try:
+            return attempt(backup)
+        except Damaged as error:
+            warn(f"{error} Falling back to the older backup {older.label}.")
+    return attempt(backups[0])
 
 
 def quote(word: str | Path) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import signal
+import tempfile
 import threading
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -41,6 +42,32 @@ def _server(command: Callable[..., None]) -> Callable[..., None]:
     return command
 
 
+def _source(command: Callable[..., None]) -> Callable[..., None]:
+    """The options that say what to restore."""
+    for option in (
+        _config,
+        _database,
+        click.option(
+            "--signing-keys", type=_PATH, help="For a single node from S3: a folder with its key files."
+        ),
+        click.option(
+            "--wal-from", type=_PATH, help="The pg_wal of a lost server, for WAL that it had not archived."
+        ),
+        click.option(
+            "--timeline", type=click.IntRange(1), help="PostgreSQL's timeline. Default: the newest."
+        ),
+        click.option("--to-time", metavar="TIME", help="Such as 2027-01-31T14:05:00Z. Default: everything."),
+        click.option(
+            "--backup", "label", metavar="LABEL", help="As `list` shows it. Default: the newest whole one."
+        ),
+        click.option(
+            "--restore-from", "location", metavar="LOCATION", required=True, help="A folder, or s3://BUCKET."
+        ),
+    ):
+        command = option(command)
+    return command
+
+
 @click.group()
 def backups() -> None:
     """Take, schedule, list, verify and restore backups."""
@@ -61,7 +88,8 @@ def run(metrics_port: int | None, metrics_file: Path | None, **server: Any) -> N
     from zkp_nb.server.backups.scheduler import Scheduler
     from zkp_nb.server.logs import LOGGER, JsonLines
 
-    scheduler, registry, ending = Scheduler(_plan(**server)), CollectorRegistry(), threading.Event()
+    plan = _plan(**server)
+    scheduler, registry, ending = Scheduler(plan), CollectorRegistry(), threading.Event()
     handler = logging.StreamHandler()
     handler.setFormatter(JsonLines())
     LOGGER.addHandler(handler)
@@ -70,11 +98,12 @@ def run(metrics_port: int | None, metrics_file: Path | None, **server: Any) -> N
     if metrics_port is not None:
         start_http_server(metrics_port, registry=registry)
     signal.signal(signal.SIGTERM, lambda *_: ending.set())
-    scheduler.start()
-    while not ending.wait(5):
-        if metrics_file is not None:
-            write_to_textfile(str(metrics_file), registry)
-            metrics_file.chmod(0o644)
+    with plan.owning_configuration():
+        scheduler.start()
+        while not ending.wait(5):
+            if metrics_file is not None:
+                write_to_textfile(str(metrics_file), registry)
+                metrics_file.chmod(0o644)
     scheduler.stop()
 
 
@@ -82,14 +111,17 @@ def run(metrics_port: int | None, metrics_file: Path | None, **server: Any) -> N
 @_server
 @click.option("--incremental", is_flag=True, help="Only what changed since the last backup.")
 def take(incremental: bool, **server: Any) -> None:
-    """Take and verify one backup of a cluster now. Run it on the primary, as PostgreSQL's user."""
+    """Take and verify one backup of a cluster now. Run it on the primary, as PostgreSQL's user.
+
+    A repository that fails does not keep the other from its backup, but the exit code is then 1.
+    """
     plan = _plan(**server)
     import psycopg
 
     from zkp_nb.server.backups.config import BackupError
 
     try:
-        _report(plan.take("incr" if incremental else "full"))
+        _report(plan.take("incr" if incremental else "full", click.echo))
     except psycopg.OperationalError as error:
         why, todo = " ".join(str(error).split()), "Check --socket-folder, --port and PGPASSWORD."
         raise BackupError("PostgreSQL cannot be reached.", why=why, todo=todo) from None
@@ -104,11 +136,11 @@ def list_(location: str, config: Path | None) -> None:
     from zkp_nb.server.backups.config import load, parse_location
 
     place = parse_location(location, load(config))
-    if times := single.snapshots(place):
-        for time in times:
-            click.echo(f"{time:%FT%TZ}  snapshot")
+    if snapshots := single.backups(place):
+        for snapshot in snapshots:
+            click.echo(f"{snapshot.finished:%FT%TZ}  snapshot  {snapshot.label}")
         return
-    with optional_part("backups.restore", "a cluster", "cluster").open_archives(place) as archives:
+    with optional_part("backups.restore", "a cluster", "cluster").open_archives(place, _warn) as archives:
         found = [each for archive in archives for each in archive.backups()]
     for each in sorted(found, key=lambda each: each.finished):
         click.echo(
@@ -119,40 +151,58 @@ def list_(location: str, config: Path | None) -> None:
 
 
 @backups.command()
-@click.option(
-    "--restore-from", "location", metavar="LOCATION", required=True, help="A folder, or s3://BUCKET."
-)
+@_source
 @click.option("--into", type=_PATH, required=True, help="The data folder of PostgreSQL or of a single node.")
-@click.option("--to-time", metavar="TIME", help="Such as 2027-01-31T14:05:00Z. Default: everything.")
-@click.option("--timeline", type=click.IntRange(1), help="PostgreSQL's timeline. Default: the newest.")
 @click.option("--replace", is_flag=True, help="Move aside what the folder holds, once the restore succeeded.")
-@click.option("--wal-from", type=_PATH, help="The pg_wal of a lost server, for WAL that it had not archived.")
-@click.option("--signing-keys", type=_PATH, help="For a single node from S3: a folder with its key files.")
-@_database
-@_config
-def restore(
-    location: str,
+def restore(into: Path, replace: bool, **source: Any) -> None:
+    """Restore a cluster's database or a single node, and check every log.
+
+    Stop the server first. After any failure, its folder is as it was. Encrypted backups need BACKUP_PASSPHRASE.
+    """
+    from zkp_nb.server.backups.config import BackupError
+
+    if not replace and into.exists() and any(into.iterdir()):
+        raise BackupError(f"{into} is not empty.", todo="Add --replace to have its content moved aside.")
+    outlook = _restore(into, **source)
+    click.echo(f"Restored into {into}\n{outlook}")
+
+
+@backups.command()
+@_source
+@click.option(
+    "--scratch",
+    type=click.Path(path_type=Path, exists=True, file_okay=False, writable=True, resolve_path=True),
+    help="A folder with room for one copy of the data. Default: the system's temporary folder.",
+)
+def check(scratch: Path | None, **source: Any) -> None:
+    """Check that `restore` would succeed, by restoring into a temporary folder.
+
+    It changes nothing and needs no running server, so run it before you stop one.
+    """
+    with tempfile.TemporaryDirectory(prefix=".checking-", dir=scratch) as folder:
+        outlook = _restore(Path(folder) / "data", **source)
+    click.echo(f"{source['location']} can be restored from. After a restore:\n{outlook}")
+
+
+def _restore(
     into: Path,
+    location: str,
+    label: str | None,
     to_time: str | None,
     timeline: int | None,
-    replace: bool,
     wal_from: Path | None,
     signing_keys: Path | None,
     database: str,
     config: Path | None,
-) -> None:
-    """Restore a cluster's database or a single node, and check every log.
-
-    Stop the server first. After any failure, its folder is as it was.
-    """
-    from zkp_nb.server.backups import single
-    from zkp_nb.server.backups.config import BackupError, load, parse_location, parse_time
+) -> str:
+    """Restore and report. Returns a sentence on whether the logs sign again."""
+    from zkp_nb.server.backups import encryption, single
+    from zkp_nb.server.backups.config import load, parse_location, parse_time
 
     place, time = parse_location(location, load(config)), None if to_time is None else parse_time(to_time)
-    if not replace and into.exists() and any(into.iterdir()):
-        raise BackupError(f"{into} is not empty.", todo="Add --replace to have its content moved aside.")
+    encryption.passphrase()  # an unusable one is no sign of damage
     if single.holds_snapshots(place):
-        sizes, previous = single.restore(place, into, time, signing_keys)
+        sizes, previous = single.restore(place, into, time, signing_keys, label, _warn)
         last = (
             "The node starts only after `zkp backups resume`."
             if single.is_fenced(into)
@@ -160,7 +210,8 @@ def restore(
         )
     else:
         module = optional_part("backups.restore", "a cluster", "cluster")
-        restored = module.restore(place, into, module.Target(time, wal_from, timeline), database, click.echo)
+        target = module.Target(time, wal_from, timeline, label)
+        restored = module.restore(place, into, target, database, click.echo, _warn)
         sizes, previous = restored.sizes, restored.previous
         last = (
             " ".join([*restored.missing, "This database can be read, but never signs again."])
@@ -171,7 +222,7 @@ def restore(
     _report(sizes)
     if previous is not None:
         click.echo(f"The former data is in {previous}")
-    click.echo(f"Restored into {into}\n{last}")
+    return last
 
 
 @backups.command()
@@ -201,6 +252,10 @@ def _plan(
     from zkp_nb.server.backups.pgbackrest import Server
 
     return ClusterPlan(load(config), Server(pgdata, socket_folder, port, database), pgbackrest_config)
+
+
+def _warn(text: str) -> None:
+    click.echo(f"Warning: {text}", err=True)
 
 
 def _report(sizes: dict[str, int]) -> None:

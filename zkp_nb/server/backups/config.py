@@ -21,6 +21,10 @@ class BackupError(ZkpError):
     """A backup cannot be made, verified or restored."""
 
 
+class Damaged(BackupError):
+    """One backup cannot be used, but an older one may be whole."""
+
+
 @dataclass(frozen=True)
 class Bucket:
     """A folder in an S3 bucket. Endpoint and keys are always explicit, so no client searches for credentials."""
@@ -32,6 +36,7 @@ class Bucket:
     authority: Path | None
     access_key: str = field(repr=False)
     secret_key: str = field(repr=False)
+    timeout: int = 30
 
     def __str__(self) -> str:
         return f"s3://{self.name}/{self.prefix}".removesuffix("/")
@@ -128,4 +133,5 @@ def _bucket(path: str, backup: BackupSection) -> Bucket:
             todo="Set the environment variables S3_ACCESS_KEY and S3_SECRET_KEY.",
         )
     authority = None if backup.s3_authority is None else backup.s3_authority.absolute()
-    return Bucket(backup.s3_endpoint.rstrip("/"), name, prefix, backup.s3_region, authority, *keys)
+    endpoint, timeout = backup.s3_endpoint.rstrip("/"), backup.s3_timeout_seconds
+    return Bucket(endpoint, name, prefix, backup.s3_region, authority, keys[0], keys[1], timeout)

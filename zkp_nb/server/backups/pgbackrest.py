@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 
 from zkp_nb.server.backups.archive import Backup, quote
 from zkp_nb.server.backups.config import BackupError, Bucket, Location
+from zkp_nb.server.backups.encryption import NotEncrypted, wrong_passphrase
 from zkp_nb.server.backups.programs import find, run
 
 STANZA: Final = "ledger"
@@ -24,12 +25,19 @@ _NO_STANZA: Final = 1
 _NO_BACKUP: Final = 2
 
 
+class AnotherDatabase(BackupError):
+    """A repository holds the backups of another database."""
+
+
 def archive_parameters(config: Path) -> dict[str, str | int]:
-    """PostgreSQL's parameters for continuous archiving with the configuration file `config`."""
+    """PostgreSQL's parameters for continuous archiving with the configuration file `config`.
+
+    The script is that of `archiving`. pgBackRest makes no backup unless the command contains its name.
+    """
     return {
         "archive_mode": "on",
         "archive_timeout": 60,
-        "archive_command": f"pgbackrest --config={quote(config)} --stanza={STANZA} archive-push %p",
+        "archive_command": f"sh {quote(f'{config}.archive')} pgbackrest %p",
     }
 
 
@@ -44,17 +52,21 @@ class Server:
 
 
 def configure(
-    config: Path, locations: Sequence[tuple[Location, int]], server: Server | None = None
-) -> list[Repository]:
+    config: Path,
+    locations: Sequence[tuple[Location, int]],
+    server: Server | None = None,
+    passphrase: str | None = None,
+) -> None:
     """Write pgBackRest's configuration, readable by its owner alone.
 
     Args:
         config: the file. Locks go beside it.
         locations: where backups are kept, and for how many days.
         server: what is backed up.
+        passphrase: with which the backups and the WAL are encrypted.
     """
     options: dict[str, object] = {
-        "lock-path": config.parent / "pgbackrest-locks",
+        "lock-path": f"{config}.locks",
         "spool-path": config.parent / "pgbackrest-spool",
         "log-level-file": "off",
         "log-level-console": "off",
@@ -62,9 +74,13 @@ def configure(
         "log-timestamp": "n",
         "compress-type": "zst",
         "start-fast": "y",
+        "job-retry-interval": 1,  # else each damaged file costs half a minute
     }
+    cipher = {} if passphrase is None else {"cipher-type": "aes-256-cbc", "cipher-pass": passphrase}
     for number, (location, days) in enumerate(locations, 1):
-        kept = {"bundle": "y", "retention-full-type": "time", "retention-full": days}
+        kept = {"bundle": "y", "retention-full-type": "time", "retention-full": days} | cipher
+        if isinstance(location, Bucket):
+            options["io-timeout"] = location.timeout
         options |= {f"repo{number}-{key}": value for key, value in (_storage(location) | kept).items()}
     stanza: dict[str, object] = {}
     if server is not None:
@@ -79,12 +95,16 @@ def configure(
         lines += [f"[{section}]", *(f"{key}={value}" for key, value in its.items())]
     if broken := [line.partition("=")[0] for line in lines if not line.isprintable()]:
         raise BackupError(f"The value for pgBackRest's {broken[0]} has a line break or control character.")
-    partial = config.with_name(f"{config.name}.new")
+    write_private(config, "\n".join(lines) + "\n")
+
+
+def write_private(path: Path, text: str) -> None:
+    """Replace a file at once by one that only its owner can read."""
+    partial = path.with_name(f"{path.name}.new")
     partial.unlink(missing_ok=True)
     with open(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8") as file:
-        file.write("\n".join(lines) + "\n")
-    partial.replace(config)
-    return [Repository(config, number, location) for number, (location, _) in enumerate(locations, 1)]
+        file.write(text)
+    partial.replace(path)
 
 
 def _storage(location: Location) -> dict[str, object]:
@@ -113,11 +133,11 @@ def _storage(location: Location) -> dict[str, object]:
 
 @dataclass(frozen=True)
 class Repository:
-    """One repository of a configuration file; an `Archive`."""
+    """The only repository of a configuration file; an `Archive`."""
 
     config: Path
-    number: int
     location: Location
+    encrypted: bool = False
 
     @property
     def variables(self) -> Mapping[str, str]:
@@ -125,21 +145,27 @@ class Repository:
         return {}
 
     def create(self) -> None:
-        """Prepare all repositories of the file for the server. Does nothing where that was done."""
-        run(*self._words(), "stanza-create")
+        """Prepare it for the server."""
+        self._run("stanza-create")
 
     def take(self, kind: str) -> Backup:
         """Make a "full" or "incr" backup, then delete what the retention period no longer needs."""
         self._run("backup", f"--type={kind}")
         return self.backups()[-1]
 
-    def check_owner(self, system: int) -> None:
-        """Raise a `BackupError` if it holds backups of a database with another system identifier."""
-        if any(each["system-id"] != system % 2**64 for each in self._info()["db"][-1:]):
-            raise BackupError(
+    def check_owner(self, system: int) -> bool:
+        """Whether it is prepared for the database with this system identifier.
+
+        Raises:
+            AnotherDatabase: it is prepared for another.
+        """
+        owners = [database["system-id"] for database in self._info()["db"][-1:]]
+        if owners and owners != [system % 2**64]:
+            raise AnotherDatabase(
                 f"{self.location} holds the backups of another database.",
                 todo="Restore that one with scripts/disaster-recovery.sh, or name another folder or bucket.",
             )
+        return bool(owners)
 
     def exists(self) -> bool:
         """Whether a server has ever archived to it."""
@@ -153,6 +179,7 @@ class Repository:
                 each["type"],
                 datetime.fromtimestamp(each["timestamp"]["stop"] + 1, UTC),  # it is rounded down
                 int(each["archive"]["stop"][:8], 16),
+                each["archive"]["start"],
             )
             for each in self._info()["backup"]
         ]
@@ -164,25 +191,45 @@ class Repository:
     def restore_command(self) -> str:
         """A shell command that copies the WAL file %f to %p. It exits with 1 only if there is no such file."""
         words = " ".join(map(quote, self._words()))
-        return f'{words} --repo={self.number} --pg1-path="$(pwd -P)" archive-get %f "%p"'
+        return f'{words} --pg1-path="$(pwd -P)" archive-get %f "%p"'
 
     def newest_segment(self, timeline: int | None) -> str:
         """The name of the last WAL segment of a timeline, or of the newest; "" where there is none."""
         archives = self._info()["archive"]
         if not archives or timeline is None:
             return (archives[-1]["max"] or "") if archives else ""
-        files = self._run("repo-ls", "--recurse", f"archive/{STANZA}/{archives[-1]['id']}")
-        return max(re.findall(rf"/({timeline:08X}[0-9A-F]{{16}})-", files), default="")
+        return max((name for name in self.wal_files() if re.match(rf"{timeline:08X}\w", name)), default="")
+
+    def wal_files(self) -> set[str]:
+        """The names of all WAL segments and timeline histories."""
+        files = self._run("repo-ls", "--recurse", f"archive/{STANZA}")
+        names = re.findall(r"/(?:([0-9A-F]{24})-[0-9a-f]{40}(?:\.\w+)?|([0-9A-F]{8}\.history))$", files, re.M)
+        return {segment or history for segment, history in names}
+
+    def get_wal(self, file: Path) -> None:
+        """Fetch the WAL file with the name of `file`."""
+        self._run("archive-get", file.name, str(file))
+
+    def push_wal(self, file: Path) -> None:
+        """Archive a WAL file."""
+        self._run("archive-push", str(file))
 
     def _info(self) -> dict[str, Any]:
-        found: dict[str, Any] = json.loads(self._run("info", "--output=json"))[0]
-        if found["status"]["code"] not in (_OK, _NO_STANZA, _NO_BACKUP):  # `info` itself exits with 0
-            said = " ".join(found["repo"][0]["status"]["message"].split())[:500]
-            raise BackupError(f"The backups in {self.location} cannot be read.", why=f"pgBackRest: {said}")
-        return found
+        found: dict[str, Any] = json.loads(self._run("info", "--output=json"), strict=False)[0]
+        if found["status"]["code"] in (_OK, _NO_STANZA, _NO_BACKUP):  # `info` itself exits with 0
+            return found
+        message = " ".join(found["repo"][0]["status"]["message"].split())
+        if self.encrypted and "cipher header invalid" in message:
+            raise NotEncrypted(self.location)
+        # A wrong key gives noise, which fails to unpad or to parse. "Salted__" begins an encrypted file.
+        if re.search("CryptoError|FormatError" if self.encrypted else "Salted__", message):
+            raise wrong_passphrase(self.location, given=self.encrypted)
+        raise BackupError(
+            f"The backups in {self.location} cannot be read.", why=f"pgBackRest: {message[:500]}"
+        )
 
     def _run(self, *words: str) -> str:
-        return run(*self._words(), f"--repo={self.number}", *words)
+        return run(*self._words(), *words)
 
     def _words(self) -> list[str]:
         return [find("pgbackrest"), f"--config={self.config}", f"--stanza={STANZA}"]

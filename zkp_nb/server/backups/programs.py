@@ -11,6 +11,10 @@ from pathlib import Path
 from zkp_nb.server.backups.config import BackupError, Bucket, Location
 
 
+class ProgramFailed(BackupError):
+    """A program ran, and reported an error."""
+
+
 def find(name: str, version: str = "") -> str:
     """The path of a program. For one of PostgreSQL, Debian's folder of that major `version` comes first."""
     folders = [f"/usr/lib/postgresql/{version}/bin"] if version else []
@@ -34,7 +38,7 @@ def run(
     """Run a program and return its output.
 
     Raises:
-        BackupError: its exit code is not one of `accept`.
+        ProgramFailed: its exit code is not one of `accept`.
     """
     ended = subprocess.run(
         words,
@@ -47,7 +51,7 @@ def run(
     )
     if ended.returncode not in accept:
         said = " ".join((ended.stderr or ended.stdout).split())[-800:]
-        raise BackupError(f"{Path(words[0]).name} failed with exit code {ended.returncode}.", why=said)
+        raise ProgramFailed(f"{Path(words[0]).name} failed with exit code {ended.returncode}.", why=said)
     return ended.stdout
 
 
@@ -70,12 +74,13 @@ class Rclone:
                 "ACCESS_KEY_ID": location.access_key, "SECRET_ACCESS_KEY": location.secret_key,
             }  # fmt: skip
             self.variables |= {f"RCLONE_CONFIG_BACKUP_{name}": value for name, value in remote.items()}
+            self.variables |= dict.fromkeys(("RCLONE_CONTIMEOUT", "RCLONE_TIMEOUT"), f"{location.timeout}s")
             if location.authority is not None:
                 self.variables["RCLONE_CA_CERT"] = str(location.authority)
 
-    def run(self, *words: str | Path) -> None:
-        """Run one of rclone's commands."""
-        run(find("rclone"), *words, variables=self.variables)
+    def run(self, *words: str | Path) -> str:
+        """Run one of rclone's commands, and return its output."""
+        return run(find("rclone"), *words, variables=self.variables)
 
     def files(self, folder: str) -> list[str]:
         """The paths of all files below a folder, sorted; none where it does not exist (exit code 3)."""

@@ -19,9 +19,9 @@ from pathlib import Path
 import psycopg
 
 from zkp_nb.server.backups.archive import Archive, Backup, quote
-from zkp_nb.server.backups.config import BackupError
+from zkp_nb.server.backups.config import BackupError, Damaged
 from zkp_nb.server.backups.database import Session
-from zkp_nb.server.backups.programs import environment, find
+from zkp_nb.server.backups.programs import ProgramFailed, environment, find
 
 
 @dataclass(frozen=True)
@@ -32,11 +32,13 @@ class Target:
         time: the last moment whose transactions are kept; None for the end of the archive.
         more_wal: the `pg_wal` of a lost server, for files that it had not archived.
         timeline: the one to follow; None for the newest. Each failover and each restore begins one.
+        backup: the label of the one to begin with; None for the newest that is whole.
     """
 
     time: datetime | None = None
     more_wal: Path | None = None
     timeline: int | None = None
+    backup: str | None = None
 
 
 class TargetNotReached(BackupError):
@@ -50,11 +52,18 @@ def replayed(
     """Restore into the new `folder`, and connect to the result. Afterwards the server is stopped.
 
     Raises:
-        BackupError: a file cannot be fetched or is damaged, or the target was not reached.
+        Damaged: the backup itself cannot be used.
+        BackupError: the WAL cannot be fetched or is damaged, or the target was not reached.
     """
     newest = archive.newest_segment(target.timeline)  # first, as the archive may be growing
     folder.mkdir(mode=0o700)
-    archive.fetch(backup, folder)
+    try:
+        archive.fetch(backup, folder)
+    except ProgramFailed as error:
+        archive.backups()  # raises in an outage, which is no reason to try an older backup
+        if "no space left" in error.why.lower():
+            raise
+        raise Damaged(f"The backup {backup.label} is damaged.", why=str(error)) from None
     (folder / "standby.signal").unlink(missing_ok=True)
     (folder / "recovery.signal").touch()
     with tempfile.TemporaryDirectory(prefix="zkp-") as name:
@@ -131,6 +140,10 @@ def _failure(private: Path) -> BackupError:
             "The archived WAL ends before the time that was asked for.",
             why=f"A WAL file is missing, or nothing was written after that time. PostgreSQL: {why}.",
             todo="Name an earlier time, or leave --to-time out to restore everything.",
+        )
+    if "server's history" in why:  # the backup is of a branch that an earlier restore abandoned
+        return Damaged(
+            "The backup does not lead to the timeline that is restored.", why=f"PostgreSQL: {why}."
         )
     return BackupError(
         "The WAL cannot be replayed.",

@@ -9,17 +9,19 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 
 import psycopg
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.backups import logs
-from zkp_nb.server.backups.archive import Archive, Backup
+from zkp_nb.server.backups.archive import Archive, Backup, first_whole
 from zkp_nb.server.backups.config import BackupError, Bucket, Location
 from zkp_nb.server.backups.database import Session, database_logs, raise_fence
+from zkp_nb.server.backups.encryption import NotEncrypted, passphrase
 from zkp_nb.server.backups.legacy import LegacyArchive
-from zkp_nb.server.backups.pgbackrest import configure
+from zkp_nb.server.backups.pgbackrest import Repository, configure
 from zkp_nb.server.backups.replay import Target, TargetNotReached, replayed
 
 
@@ -41,14 +43,21 @@ class Restored:
 
 
 @contextmanager
-def open_archives(location: Location) -> Iterator[Iterator[Archive]]:
+def open_archives(location: Location, warn: Callable[[str], object]) -> Iterator[Iterator[Archive]]:
     """The archives in a location, the newest format first. Each is opened only when it is asked for."""
 
     def archives(config: Path) -> Iterator[Archive]:
         # pgBackRest cannot have written to an endpoint without TLS.
         if not (isinstance(location, Bucket) and location.endpoint.startswith("http://")):
-            [repository] = configure(config, [(location, 1)])
-            if repository.exists():
+            for secret in (passphrase(), None):
+                configure(config, [(location, 1)], passphrase=secret)
+                repository = Repository(config, location, encrypted=secret is not None)
+                try:
+                    exists = repository.exists()
+                    break
+                except NotEncrypted:
+                    warn(f"The backups in {location} are not encrypted, so BACKUP_PASSPHRASE is not used.")
+            if exists:
                 yield repository
         if isinstance(location, Bucket) or (location / "base").is_dir():
             yield LegacyArchive(location)
@@ -63,10 +72,12 @@ def restore(
     target: Target,
     database: str = "zkp_ledger",
     say: Callable[[str], object] = lambda _: None,
+    warn: Callable[[str], object] = lambda _: None,
 ) -> Restored:
     """Make `into` a data folder of PostgreSQL whose logs were checked and sign nothing yet.
 
-    It is not touched unless all went well; then what it held is moved aside.
+    It is not touched unless all went well; then what it held is moved aside. If the newest backup is damaged,
+    `warn` is told, and an older one is used with the WAL since.
 
     Raises:
         BackupError: there is no backup, a file of it cannot be had, or the target was not reached.
@@ -79,38 +90,44 @@ def restore(
         raise BackupError(f"The folder {target.more_wal} cannot be read.")
     into.parent.mkdir(parents=True, exist_ok=True)
     with (
-        open_archives(location) as archives,
+        open_archives(location, warn) as archives,
         tempfile.TemporaryDirectory(prefix=".restoring-", dir=into.parent) as scratch,
     ):
-        archive, backup = _choose(archives, location, target)
+        archive, usable = _choose(archives, location, target)
         later = (
-            [] if target.time is None else _last_signed(archive, backup, Path(scratch), target, database, say)
+            []
+            if target.time is None
+            else _last_signed(archive, usable[-1], Path(scratch), target, database, say)
         )
-        say(f"Restoring the backup {backup.label} and replaying its WAL.")
         folder = Path(scratch) / "data"
 
-        def attempt(timeline: int | None) -> tuple[dict[str, int], dict[bytes, str]]:
+        def replay(backup: Backup, timeline: int | None) -> Restored:
+            shutil.rmtree(folder, ignore_errors=True)
             with _replayed(archive, backup, folder, replace(target, timeline=timeline), database) as session:
                 with database_logs(session) as found:
                     sizes, missing = logs.check_all(found), logs.missing(found, later)
                 raise_fence(session, list(missing))
-            return sizes, missing
+            return Restored(backup, sizes, list(missing.values()), None)
 
         # The newest timeline may be that of an earlier restore, which left out what is wanted now. So a time
-        # is first looked for on the backup's own timeline, which only a failover ends.
-        guess = backup.timeline if target.time is not None and target.timeline is None else 0
-        try:
-            sizes, missing = attempt(guess or target.timeline)
-        except TargetNotReached:
-            if not guess or archive.newest_segment(None).startswith(f"{guess:08X}"):
-                raise
-            shutil.rmtree(folder)
-            sizes, missing = attempt(None)
+        # is first looked for on the timeline of the last backup before it, which only a failover ends.
+        guess = usable[-1].timeline if target.time is not None and target.timeline is None else 0
+
+        def attempt(backup: Backup) -> Restored:
+            say(f"Restoring the backup {backup.label} and replaying its WAL.")
+            try:
+                return replay(backup, guess or target.timeline)
+            except TargetNotReached:
+                if not guess or archive.newest_segment(None).startswith(f"{guess:08X}"):
+                    raise
+                return replay(backup, None)
+
+        restored = first_whole(usable, attempt, warn)
         previous = None
         if into.exists() and any(into.iterdir()):
             previous = into.rename(f"{into}.before-{datetime.now(UTC):%Y%m%dT%H%M%SZ}")
         folder.rename(into)
-    return Restored(backup, sizes, list(missing.values()), previous)
+    return replace(restored, previous=previous)
 
 
 def verify(
@@ -158,20 +175,26 @@ def _replayed(
         raise BackupError(f"The database in the backup {backup.label} cannot be read.", why=why) from None
 
 
-def _choose(archives: Iterator[Archive], location: Location, target: Target) -> tuple[Archive, Backup]:
+def _choose(archives: Iterator[Archive], location: Location, target: Target) -> tuple[Archive, list[Backup]]:
+    """The backups from which the target can be reached, oldest first."""
     time = target.time
     for archive in archives:
         usable = [
-            each
-            for each in archive.backups()
-            if (time is None or each.finished <= time) and each.timeline <= (target.timeline or each.timeline)
+            backup
+            for backup in archive.backups()
+            if (time is None or backup.finished <= time)
+            and backup.timeline <= (target.timeline or backup.timeline)
+            and target.backup in (None, backup.label)
         ]
         if usable:
-            return archive, usable[-1]
-        if time is None:  # an older archive ends where this one begins, so it would lack the newest entries
+            return archive, usable
+        # An older archive ends where this one begins, so it would lack the newest entries.
+        if time is None and target.backup is None:
             break
+    named = "" if target.backup is None else f" {target.backup}"
     raise BackupError(
-        f"There is no backup in {location}" + ("." if time is None else f" from before {time:%FT%TZ}."),
+        f"There is no backup{named} in {location}"
+        + ("." if time is None else f" from before {time:%FT%TZ}."),
         todo="See `zkp backups list`. Backups from before an upgrade to pgBackRest need --to-time.",
     )
 
@@ -188,19 +211,23 @@ def _last_signed(
     say("Reading what was signed after that time.")
     backups = archive.backups()
     same = [each for each in backups if each.timeline == chosen.timeline]
-    ends = [(same[-1], chosen.timeline or None)]
+    ends = [(same, chosen.timeline or None)]
     if chosen.timeline and not archive.newest_segment(None).startswith(f"{chosen.timeline:08X}"):
-        ends.append((backups[-1], None))
-    notes = []
-    for backup, timeline in ends:
+        ends.append((backups, None))
+
+    def heads(backup: Backup, timeline: int | None) -> list[bytes]:
         end = Target(None, target.more_wal, timeline)
+        with (
+            tempfile.TemporaryDirectory(dir=scratch) as folder,
+            _replayed(archive, backup, Path(folder) / "data", end, database) as session,
+            database_logs(session) as found,
+        ):
+            return logs.heads(found)
+
+    notes = []
+    for candidates, timeline in ends:
         try:
-            with (
-                tempfile.TemporaryDirectory(dir=scratch) as folder,
-                _replayed(archive, backup, Path(folder) / "data", end, database) as session,
-                database_logs(session) as found,
-            ):
-                notes += logs.heads(found)
+            notes += first_whole(candidates, partial(heads, timeline=timeline), say)
         except ZkpError as error:  # damage after the target is a usual reason for naming one
             say(f"That is unknown. {error.what} {error.why}")
     return notes

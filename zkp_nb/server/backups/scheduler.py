@@ -1,16 +1,17 @@
-"""Takes backups when they are due, and reports on them."""
+"""Takes backups when they are due, in each repository by itself, and reports on them."""
 
 from __future__ import annotations
 
 import threading
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Mapping
 from datetime import UTC, datetime, timedelta
 from typing import Final, Protocol
 
-from prometheus_client.core import GaugeMetricFamily
+from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.logs import describe, log
 
 _LOOK_SECONDS: Final = 10
@@ -18,12 +19,15 @@ _FIRST_RETRY: Final = timedelta(seconds=30)
 _LAST_RETRY: Final = timedelta(hours=1)
 
 
-class Plan(Protocol):
-    """The backups of one kind of storage."""
+class RepositoryPlan(Protocol):
+    """The backups in one repository."""
 
     @property
     def verified(self) -> datetime | None:
-        """When the newest verified backup was made."""
+        """When the newest verified backup was made. It must not wait for a network."""
+
+    def catch_up(self) -> None:
+        """Make up for an outage or a restart. It is called before each `due`."""
 
     def due(self, now: datetime) -> str | None:
         """The kind of backup to take now. It follows from what is stored, so a missed one is made up for."""
@@ -32,50 +36,124 @@ class Plan(Protocol):
         """Make a backup, verify it, and delete expired ones. Returns the size of each log."""
 
 
+class Plan:
+    """The backups of one kind of storage.
+
+    Attributes:
+        repositories: "local", and "s3" where the settings name a bucket.
+    """
+
+    repositories: Mapping[str, RepositoryPlan]
+
+    def take(self, kind: str, say: Callable[[str], object] = lambda _: None) -> dict[str, int]:
+        """Back up to every repository that works, then raise for the others. Returns the size of each log."""
+        sizes: dict[str, int] = {}
+        errors: dict[str, Exception] = {}
+        for name, repository in self.repositories.items():
+            try:
+                sizes = repository.take(kind)
+            except (ZkpError, OSError) as error:
+                if len(self.repositories) == 1:
+                    raise
+                errors[name] = error
+            else:
+                say(f"The backup in the repository {name} is verified.")
+        if errors:
+            why = " ".join(f"{name}: {error}" for name, error in errors.items())
+            raise BackupError(f"The backup failed in the repository {' and in '.join(errors)}.", why=why)
+        return sizes
+
+    def metrics(self) -> Iterable[Metric]:
+        """Those that only this kind of storage has."""
+        return ()
+
+
+def gauge(name: str, about: str, values: Mapping[str, float | datetime | None]) -> Metric:
+    """A gauge with a sample for each repository whose value is not None."""
+    family = GaugeMetricFamily(name, about, labels=["repository"])
+    for repository, value in values.items():
+        if value is not None:
+            family.add_metric([repository], value.timestamp() if isinstance(value, datetime) else value)
+    return family
+
+
+class _Follower:
+    """Follows the plan of one repository."""
+
+    def __init__(self, name: str, plan: RepositoryPlan) -> None:
+        self._name, self._plan = name, plan
+        self._in_a_row = 0
+        self._retry = datetime.min.replace(tzinfo=UTC)
+        self.failed = False
+        self.failures = 0
+
+    def look(self, now: datetime) -> None:
+        """Catch up, and take the backup that is due. After a failed backup the pauses between backups double."""
+        attempted = False
+        try:
+            self._plan.catch_up()
+            if now < self._retry:
+                return
+            attempted = True
+            if (kind := self._plan.due(now)) is not None:
+                sizes = self._plan.take(kind)
+                counts = {"logs": len(sizes), "entries": sum(sizes.values())}
+                log("info", "backup verified", repository=self._name, kind=kind, **counts)
+        except Exception as error:  # noqa: BLE001  # whatever it was, the next try may go well
+            details = {"why": str(error)} if isinstance(error, ZkpError | OSError) else describe(error)
+            log("error", "backup failed", repository=self._name, **details)
+            self.failed = True
+            self.failures += 1
+            if attempted:
+                self._retry = now + min(_FIRST_RETRY * 2 ** min(self._in_a_row, 10), _LAST_RETRY)
+                self._in_a_row += 1
+        else:
+            self.failed, self._in_a_row = False, 0
+
+
 class Scheduler(Collector):
-    """Follows a plan until it is stopped; also a Prometheus collector."""
+    """Follows a plan until it is stopped, with a thread for each repository; also a Prometheus collector."""
 
     def __init__(self, plan: Plan) -> None:
         self._plan = plan
-        self._failures = 0
-        self._retry = datetime.min.replace(tzinfo=UTC)
+        self._followers = {name: _Follower(name, part) for name, part in plan.repositories.items()}
         self._ending = threading.Event()
-        self._thread = threading.Thread(target=self._run, name="zkp-backups", daemon=True)
+        self._threads = [
+            threading.Thread(target=self._run, args=(follower,), name=f"zkp-backups-{name}", daemon=True)
+            for name, follower in self._followers.items()
+        ]
 
     def start(self) -> None:
-        """Begin, in a thread."""
-        self._thread.start()
+        """Begin, in the background."""
+        for thread in self._threads:
+            thread.start()
 
     def stop(self) -> None:
         """End. A backup under way gets a few seconds; an unfinished one is never used."""
         self._ending.set()
-        if self._thread.is_alive():
-            self._thread.join(_LOOK_SECONDS)
+        for thread in self._threads:
+            if thread.is_alive():
+                thread.join(_LOOK_SECONDS / len(self._threads))
 
     def look(self, now: datetime) -> None:
-        """Take the backup that is due, if any. After a failure the pauses double."""
-        if now < self._retry:
-            return
-        try:
-            if (kind := self._plan.due(now)) is not None:
-                sizes = self._plan.take(kind)
-                log("info", "backup verified", kind=kind, logs=len(sizes), entries=sum(sizes.values()))
-        except Exception as error:  # noqa: BLE001  # whatever it was, the next try may go well
-            own = isinstance(error, ZkpError | OSError)
-            log("error", "backup failed", **({"why": str(error)} if own else describe(error)))
-            self._retry = now + min(_FIRST_RETRY * 2 ** min(self._failures, 10), _LAST_RETRY)
-            self._failures += 1
-        else:
-            self._failures = 0
+        """Do what is due in every repository, in this thread."""
+        for follower in self._followers.values():
+            follower.look(now)
 
-    def collect(self) -> Iterable[GaugeMetricFamily]:
+    def collect(self) -> Iterable[Metric]:
         """The metrics. The time is absent until there is a backup."""
-        yield GaugeMetricFamily("zkp_backup_failed", "Whether the last backup failed.", self._failures > 0)
-        if (verified := self._plan.verified) is not None:
-            about = "When the newest verified backup was made."
-            yield GaugeMetricFamily("zkp_backup_time_seconds", about, verified.timestamp())
+        failed = {name: follower.failed for name, follower in self._followers.items()}
+        yield gauge("zkp_backup_failed", "Whether the last backup or copy of WAL failed.", failed)
+        about = "Backups and copies of WAL that failed."
+        failures = CounterMetricFamily("zkp_backup_failures", about, labels=["repository"])
+        for name, follower in self._followers.items():
+            failures.add_metric([name], follower.failures)
+        yield failures
+        times = {name: part.verified for name, part in self._plan.repositories.items()}
+        yield gauge("zkp_backup_time_seconds", "When the newest verified backup was made.", times)
+        yield from self._plan.metrics()
 
-    def _run(self) -> None:
+    def _run(self, follower: _Follower) -> None:
         while not self._ending.is_set():
-            self.look(datetime.now(UTC))
+            follower.look(datetime.now(UTC))
             self._ending.wait(_LOOK_SECONDS)

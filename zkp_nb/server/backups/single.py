@@ -4,19 +4,23 @@ from __future__ import annotations
 
 import re
 import shutil
+import sqlite3
 import tempfile
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import closing, contextmanager, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Final
 
+from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.identity import read_signer
 from zkp_nb.server.backup import backup as copy_node
 from zkp_nb.server.backup import log_folders
-from zkp_nb.server.backups import logs
-from zkp_nb.server.backups.config import BackupError, Bucket, Location, configured_bucket, next_run
+from zkp_nb.server.backups import encryption, logs
+from zkp_nb.server.backups.archive import Backup, first_whole
+from zkp_nb.server.backups.config import BackupError, Bucket, Damaged, Location, configured_bucket, next_run
 from zkp_nb.server.backups.programs import Rclone, find
-from zkp_nb.server.backups.scheduler import Scheduler
+from zkp_nb.server.backups.scheduler import Plan, Scheduler
 from zkp_nb.server.settings import BackupSection, Settings
 
 _NAME: Final = "%Y%m%dT%H%M%SZ"
@@ -44,58 +48,112 @@ def scheduler_for(settings: Settings) -> Scheduler | None:
     return Scheduler(SinglePlan(settings.backup, data)) if settings.backup.enabled else None
 
 
-class SinglePlan:
-    """A `Plan` for the node whose data folder is `data`."""
+class SinglePlan(Plan):
+    """The snapshots of the node whose data folder is `data`."""
 
     def __init__(self, backup: BackupSection, data: Path) -> None:
         next_run(backup.schedule, datetime.now(UTC))
-        self._backup, self._data = backup, data
-        self._folder = (backup.folder or data / "backups").absolute()
-        self._bucket = configured_bucket(backup)
-        if self._bucket is not None:
+        encryption.passphrase()
+        folder = (backup.folder or data / "backups").absolute()
+        repositories = {"local": _Snapshots(data, folder, backup.schedule, backup.retention_days)}
+        if (bucket := configured_bucket(backup)) is not None:
             find("rclone")
+            repositories["s3"] = _Snapshots(data, bucket, backup.schedule, backup.s3_retention_days)
+        self.repositories = repositories
+
+
+class _Snapshots:
+    """A `RepositoryPlan`. Only a verified snapshot gets its name."""
+
+    def __init__(self, data: Path, location: Location, schedule: str, days: int) -> None:
+        self._data, self._location, self._schedule, self._days = data, location, schedule, days
+        self._uploaded: list[datetime] | None = None
 
     @property
     def verified(self) -> datetime | None:
-        """When the newest snapshot was made; only a verified one gets its name."""
-        return max(snapshots(self._folder), default=None)
+        """When the newest snapshot was made."""
+        if isinstance(self._location, Bucket):
+            return max(self._uploaded or (), default=None)
+        with suppress(OSError):
+            return max(snapshots(self._location), default=None)
+        return None
+
+    def catch_up(self) -> None:
+        """Learn what the bucket holds, once."""
+        if isinstance(self._location, Bucket) and self._uploaded is None:
+            self._uploaded = snapshots(self._location)
 
     def due(self, now: datetime) -> str | None:
         """A snapshot is always full."""
         last = self.verified
-        return "full" if last is None or next_run(self._backup.schedule, last) <= now else None
+        return "full" if last is None or next_run(self._schedule, last) <= now else None
 
     def take(self, kind: str) -> dict[str, int]:
-        """Make a snapshot, check all its logs, upload it, and delete expired ones."""
+        """Make a snapshot, check all its logs, store it, and delete expired ones."""
+        location = self._location
+        earlier = snapshots(location)
+        if earlier:
+            encryption.check_continues(self._start_of(earlier[-1]), location)
         with logs.folder_logs(self._data) as found:
             signed = logs.heads(found)
-        self._folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-        for left in self._folder.glob(".partial-*"):  # of a process that was killed
-            shutil.rmtree(left, ignore_errors=True)
-        with tempfile.TemporaryDirectory(prefix=".partial-", dir=self._folder) as scratch:
-            copy = Path(scratch) / "copy"
-            copy_node(self._data, copy)
-            now = datetime.now(UTC)
-            with logs.folder_logs(copy) as found:
+        # What is not encrypted yet stays on the node's own disk.
+        with (
+            _scratch(
+                self._data, f".checking-{'s3' if isinstance(location, Bucket) else 'local'}-"
+            ) as private,
+            _scratch(private if isinstance(location, Bucket) else location, ".partial-") as scratch,
+        ):
+            copy, plain = scratch / "copy", private / "plain"
+            copy_node(self._data, copy, encryption.passphrase())
+            now = datetime.now(UTC).replace(microsecond=0)
+            with logs.folder_logs(plain if encryption.decrypt(copy, plain, location) else copy) as found:
                 logs.require(found, signed, "The backup lacks what was signed before it was made.")
                 sizes = logs.check_all(found)
-            try:
-                if self._bucket is not None:
-                    self._upload(self._bucket, copy, now)
-            finally:  # a local copy is better than none
-                copy.rename(self._folder / now.strftime(_NAME))
-        for time in _expired(snapshots(self._folder), now, self._backup.retention_days):
-            shutil.rmtree(self._folder / time.strftime(_NAME))
+            if isinstance(location, Bucket):
+                _upload(Rclone(location), copy, _path(location, now))
+                self._uploaded = [now]
+            else:
+                copy.rename(_path(location, now))
+        for time in _expired(earlier, now, self._days):
+            if isinstance(location, Bucket):
+                Rclone(location).run("purge", _path(location, time))
+            else:
+                shutil.rmtree(_path(location, time))
         return sizes
 
-    def _upload(self, bucket: Bucket, copy: Path, now: datetime) -> None:
-        rclone = Rclone(bucket)
-        remote = f"{rclone.root}/{_REMOTE}/{now:{_NAME}}"
-        rclone.run("copy", "--exclude", "*.key", "--exclude", "/node.sqlite", copy, remote)
-        rclone.run("copy", "--include", "/node.sqlite", copy, remote)  # last: it marks the snapshot as whole
-        rclone.run("check", "--download", "--exclude", "*.key", copy, remote)
-        for time in _expired(snapshots(bucket), now, self._backup.s3_retention_days):
-            rclone.run("purge", f"{rclone.root}/{_REMOTE}/{time:{_NAME}}")
+    def _start_of(self, time: datetime) -> bytes:
+        file, length = f"{_path(self._location, time)}/node.sqlite", encryption.HEADER_BYTES
+        if isinstance(self._location, Bucket):
+            return Rclone(self._location).run("cat", f"--head={length}", file).encode()
+        with open(file, "rb") as content:
+            return content.read(length)
+
+
+@contextmanager
+def _scratch(parent: Path, prefix: str) -> Iterator[Path]:
+    parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    for left in parent.glob(f"{prefix}*"):  # of a process that was killed
+        shutil.rmtree(left, ignore_errors=True)
+    with tempfile.TemporaryDirectory(prefix=prefix, dir=parent) as name:
+        yield Path(name)
+
+
+def _path(location: Location, time: datetime) -> str:
+    """Where a snapshot is; in a bucket, as rclone names it."""
+    root = f"{Rclone(location).root}/{_REMOTE}" if isinstance(location, Bucket) else location
+    return f"{root}/{time:{_NAME}}"
+
+
+def _upload(rclone: Rclone, copy: Path, remote: str) -> None:
+    parts = ("--exclude", "*.key", "--exclude", "/node.sqlite"), ("--include", "/node.sqlite")
+    for filters in parts:  # node.sqlite is last: it marks the snapshot as whole
+        rclone.run("copy", *filters, copy, remote)
+        rclone.run("check", "--download", *filters, copy, remote)
+
+
+def backups(location: Location) -> list[Backup]:
+    """The snapshots in a location, oldest first."""
+    return [Backup(f"{time:{_NAME}}", "snapshot", time) for time in snapshots(location)]
 
 
 def snapshots(location: Location) -> list[datetime]:
@@ -114,9 +172,14 @@ def holds_snapshots(location: Location) -> bool:
 
 
 def restore(
-    location: Location, into: Path, time: datetime | None, keys: Path | None
+    location: Location,
+    into: Path,
+    time: datetime | None,
+    keys: Path | None,
+    label: str | None = None,
+    warn: Callable[[str], object] = lambda _: None,
 ) -> tuple[dict[str, int], Path | None]:
-    """Make `into` the data folder of a node, from the newest snapshot that is not after `time`.
+    """Make `into` the data folder of a node, from the snapshot `label` or the newest whole one not after `time`.
 
     Signing keys that the snapshot lacks are looked for below `keys`, then below `into`.
 
@@ -126,13 +189,14 @@ def restore(
     into.mkdir(mode=0o700, parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix=".restoring-", dir=into) as scratch:
         copy = Path(scratch) / "copy"
-        _fetch(location, time, copy)
-        with logs.folder_logs(copy) as found:
-            sizes = logs.check_all(found)
+        sizes = first_whole(
+            _choose(location, time, label),
+            lambda snapshot: _fetch(location, snapshot, copy, warn),
+            lambda text: warn(f"{text} A single node has no WAL, so that one lacks all later entries."),
+        )
         for folder, name in zip(log_folders(copy), sizes, strict=True):
             _add_key(folder, name, [copy, *filter(None, [keys]), into])
-        for each in copy.rglob("*"):
-            each.chmod(0o700 if each.is_dir() else 0o600)
+        _make_private(copy)
         if not (into / "signed.sqlite").exists():  # which would show by itself whether entries are missing
             (into / _FENCE).write_text("See `zkp backups resume --help`.\n")
         previous = into / f"before-{datetime.now(UTC):{_NAME}}"
@@ -156,7 +220,8 @@ def lift_fence(data: Path) -> None:
 
 def _add_key(folder: Path, name: str, places: Sequence[Path]) -> None:
     wanted = f"ledger.{name.rpartition('/')[2]}.key"
-    source = next((each for place in places for each in place.rglob(wanted)), None)
+    files = (file for place in places for file in place.rglob(wanted))
+    source = next((file for file in files if not encryption.is_encrypted(file)), None)
     if source is None or read_signer(source).name != name:
         raise BackupError(
             f"The signing key of {name} is missing.",
@@ -171,24 +236,64 @@ def _is_snapshot(location: Location) -> bool:
     return isinstance(location, Path) and (location / "ledger.sqlite").is_file()
 
 
-def _fetch(location: Location, time: datetime | None, copy: Path) -> None:
+def _choose(location: Location, time: datetime | None, label: str | None) -> list[Backup]:
     if _is_snapshot(location):
-        if time is not None:
-            raise BackupError(f"{location} is one snapshot.", todo="Leave --to-time out.")
-        shutil.copytree(str(location), copy)
-        return
+        if time is not None or label is not None:
+            raise BackupError(f"{location} is one snapshot.", todo="Leave --to-time and --backup out.")
+        return [Backup(str(location), "snapshot", datetime.now(UTC))]
     second = timedelta(seconds=1)  # names are rounded down
-    usable = [each for each in snapshots(location) if time is None or each + second <= time]
+    usable = [
+        snapshot
+        for snapshot in backups(location)
+        if (time is None or snapshot.finished + second <= time) and label in (None, snapshot.label)
+    ]
     if not usable:
-        raise BackupError(f"There is no snapshot that old in {location}.", todo="See `zkp backups list`.")
-    name = usable[-1].strftime(_NAME)
-    if isinstance(location, Bucket):
-        rclone = Rclone(location)
-        rclone.run("copy", f"{rclone.root}/{_REMOTE}/{name}", copy)
-    else:
-        shutil.copytree(location / name, copy)
-    if not (copy / "ledger.sqlite").is_file():
-        raise BackupError(f"The snapshot {name} in {location} has lost its log.")
+        which = " ".join(filter(None, ["snapshot", label, time and "that old"]))
+        raise BackupError(f"There is no {which} in {location}.", todo="See `zkp backups list`.")
+    return usable
+
+
+def _fetch(location: Location, snapshot: Backup, copy: Path, warn: Callable[[str], object]) -> dict[str, int]:
+    """Put a snapshot's decrypted files into `copy`, and check them. Returns the size of each log."""
+    stored = copy.with_name("stored")
+    for folder in (copy, stored):
+        shutil.rmtree(folder, ignore_errors=True)
+    try:
+        if isinstance(location, Bucket):
+            Rclone(location).run("copy", _path(location, snapshot.finished), stored)
+        else:
+            shutil.copytree(location if _is_snapshot(location) else location / snapshot.label, stored)
+        _make_private(stored)
+        if not encryption.decrypt(stored, copy, location):
+            stored.rename(copy)
+            if encryption.passphrase():
+                warn(f"The snapshot {snapshot.label} is not encrypted, so BACKUP_PASSPHRASE is not used.")
+        return _check(copy)
+    except (ZkpError, OSError, sqlite3.Error) as error:
+        if isinstance(error, encryption.PassphraseError) or "no space left" in str(error).lower():
+            raise
+        snapshots(location)  # raises in an outage, which is no reason to try an older snapshot
+        raise Damaged(f"The snapshot {snapshot.label} is damaged.", why=str(error)) from None
+
+
+def _check(copy: Path) -> dict[str, int]:
+    for folder in (copy, *copy.glob("namespaces/*")):
+        file = folder / "ledger.sqlite"
+        if not file.is_file() or not file.stat().st_size:  # opening it would begin a new log
+            raise Damaged(f"It has lost {file.relative_to(copy)}.")
+    for key in copy.rglob("ledger.*.key"):
+        read_signer(key)
+    for file in copy.rglob("node.sqlite"):
+        with closing(sqlite3.connect(file)) as state:
+            if not file.stat().st_size or state.execute("PRAGMA quick_check").fetchall() != [("ok",)]:
+                raise Damaged(f"Its file {file.relative_to(copy)} fails SQLite's check.")
+    with logs.folder_logs(copy) as found:
+        return logs.check_all(found)
+
+
+def _make_private(folder: Path) -> None:
+    for path in (folder, *folder.rglob("*")):
+        path.chmod(0o700 if path.is_dir() else 0o600)
 
 
 def _expired(times: Sequence[datetime], now: datetime, days: int) -> Iterable[datetime]:

@@ -18,6 +18,8 @@ s3_bucket: ""
 s3_region: us-east-1
 s3_authority: ""              # a file on the machines, if the S3 server's certificate is your own
 s3_retention_days: 90
+s3_timeout_seconds: 30        # after so long without an answer, S3 counts as failed
+backup_passphrase: ""         # in the vault: encrypts the backups; it cannot be added to existing ones or changed
 backup_schedule: "0 2 * * *"  # of full backups; as in crontab, UTC
 backup_incremental_schedule: "0 */6 * * *"
 backup_retention_days: 30     # on the machine

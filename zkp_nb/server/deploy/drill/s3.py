@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+import psutil
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 
@@ -55,6 +56,24 @@ def s3_server(folder: Path) -> Iterator[Bucket]:
     finally:
         process.kill()
         process.wait()
+
+
+@contextmanager
+def frozen(folder: Path) -> Iterator[None]:
+    """Meanwhile, the server of `s3_server(folder)` accepts connections and answers nothing."""
+    [server] = [child for child in psutil.Process().children() if f"{folder}/objects" in _command(child)]
+    server.suspend()
+    try:
+        yield
+    finally:
+        server.resume()
+
+
+def _command(process: psutil.Process) -> list[str]:
+    try:
+        return process.cmdline()
+    except psutil.Error:  # it has ended
+        return []
 
 
 def variables_of(bucket: Bucket) -> dict[str, str]:
