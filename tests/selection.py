@@ -30,6 +30,7 @@ RULES: dict[str, dict[str, int]] = {
         "server/test_cluster_jobs.py": NONE,
         "server/test_dask.py": NONE,
         "containers/test_dask.py": NONE,
+        "containers/test_pods.py": NONE,
         "server/test_loopback.py": NONE,
         "server/test_memory.py": NONE,
         "server/test_notebooks.py": NONE,

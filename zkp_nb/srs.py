@@ -49,6 +49,9 @@ MAX_ROWS: Final = (MAX_DEPTH - BLINDING) * LANES - 1
 DEVELOPMENT: Final = "dev"
 """Names the user's own development setup where another one could be chosen."""
 
+DEVELOPMENT_FOLDER: Final = "dev-srs"
+"""Where the engine keeps a development setup, below the folder that it is given."""
+
 
 def table_depth(n_rows: int) -> int:
     """The depth of a table of `n_rows` rows.
@@ -100,7 +103,7 @@ def setups_folder() -> Path:
 
 def known_key(srs_id: str) -> bytes | None:
     """The verification key of a setup that this user has, whether in use or not."""
-    for folder in (setups_folder() / srs_id, cache_folder() / "dev-srs"):
+    for folder in (setups_folder() / srs_id, cache_folder() / DEVELOPMENT_FOLDER):
         with suppress(OSError):
             key = (folder / "vk").read_bytes()
             if srs_id_of(key) == srs_id:
@@ -147,6 +150,34 @@ def choose(srs_id: str | None) -> None:
         partial.replace(_choice())
     except OSError as error:
         raise SetupError(f"{_choice()} cannot be written.", why=f"{error.strerror}.") from error
+
+
+def own_folder() -> Path | None:
+    """The folder of the setup in use; None if that is a development setup that has yet to be generated.
+
+    Raises:
+        SetupError: the chosen setup is not installed.
+    """
+    if installed := chosen():
+        return setups_folder() / installed
+    folder = cache_folder() / DEVELOPMENT_FOLDER
+    if not (folder / "trapdoor").exists() and (os.environ.get("ZKP_NB_CACHE") or not _kept_secret().exists()):
+        return None
+    _development(cache_folder())  # restores what was deleted from the cache
+    return folder
+
+
+def other_setup(named: str, used: str) -> SetupError:
+    """The error for a client that commits under another setup than its server."""
+    return SetupError(
+        f"The server commits under the setup {used[:16]}, not {named[:16]}, so nothing was logged.",
+        why="Its setup has changed since you connected.",
+        todo="Connect again or restart the kernel, and repeat the step.",
+    )
+
+
+def _kept_secret() -> Path:
+    return data_folder() / "development-set-up"
 
 
 def _choice() -> Path:
@@ -216,7 +247,7 @@ def _development(folder: Path) -> Srs:
 
     if os.environ.get("ZKP_NB_CACHE"):
         return _core.Srs.dev(folder)
-    used, kept = folder / "dev-srs" / "trapdoor", data_folder() / "development-set-up"
+    used, kept = folder / DEVELOPMENT_FOLDER / "trapdoor", _kept_secret()
     if kept.exists() and not used.exists():
         used.parent.mkdir(parents=True, exist_ok=True)
         save(used, "", kept.read_bytes(), "The setup", private=True)

@@ -146,15 +146,20 @@ def postgres(settings: Mapping[str, object] | None = None, data: Path | None = N
 
 
 @contextmanager
-def etcd() -> Iterator[str]:
-    """An etcd of one member; its endpoint."""
+def etcd(certificates: Path | None = None) -> Iterator[str]:
+    """An etcd of one member; its endpoint. With a folder of certificates, it requires mutual TLS of clients."""
     server, folder = program("etcd"), Path(tempfile.mkdtemp(prefix="zkp-etcd-"))
     client, peer = (f"http://127.0.0.1:{free_port()}" for _ in range(2))
+    tls: list[str | Path] = []
+    if certificates is not None:
+        client = client.replace("http:", "https:")
+        tls += ["--cert-file", certificates / "server.crt", "--key-file", certificates / "server.key"]
+        tls += ["--client-cert-auth", "--trusted-ca-file", certificates / "authority.pem"]
     log = folder / "log"
     with log.open("wb") as file:
         process = subprocess.Popen(
             [
-                server, "--data-dir", folder / "data",
+                server, "--data-dir", folder / "data", *tls,
                 "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                 "--initial-cluster", f"default={peer}",

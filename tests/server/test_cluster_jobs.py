@@ -25,7 +25,7 @@ from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.server.cluster.uploads import SharedUploads
 from zkp_nb.server.jobs import SqlJobs
 from zkp_nb.server.jobs.model import node_of_worker
-from zkp_nb.srs import MIN_DEPTH
+from zkp_nb.srs import MIN_DEPTH, srs_id_of
 
 Query = Callable[[str], list[str]]
 
@@ -75,7 +75,8 @@ async def test_a_job_goes_through_all_nodes(join: Join, gate: Gate) -> None:
         assert [jobs_with_uploads(app) for app in apps] == [[]] * 3
     expected = LocalProver().commit(loans(), MIN_DEPTH, bytes.fromhex(SEED))
     points = [{part: point.hex() for part, point in each.items()} for each in expected]
-    assert [job["result"] for job in jobs] == [{"commitments": points}] * 3
+    srs_id = srs_id_of(LocalProver().verification_key())
+    assert [job["result"] for job in jobs] == [{"commitments": points, "srs_id": srs_id}] * 3
 
 
 @pytest.mark.anyio

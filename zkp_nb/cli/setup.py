@@ -144,6 +144,46 @@ def redo(files: Sequence[Path], out: Path, reading: FileOptions, folder: Path, q
     return 1 if done.left or done.unknown else 0
 
 
+@setup.command()
+@click.argument("source", metavar="[FILE|-|ID]", required=False)
+@click.option("--config", type=data_file, envvar="ZKP_CONFIG", help="A node's settings file (TOML).")
+@quiet_option
+def cluster(source: str | None, config: Path | None, quiet: bool) -> None:
+    """Show or replace the trusted setup of a ledger cluster.
+
+    Run it on any node. Give a ceremony's FILE, - to read one from standard input, or the ID of a setup that the
+    cluster has. Every node commits under it at once, and still proves about tables under the earlier ones.
+    """
+    from zkp_nb import server
+    from zkp_nb.progress import progress_bar, stage
+    from zkp_nb.verification.trust import trust_in
+
+    settings = server.Settings.load(config)
+    if settings.cluster.node_role != "member":
+        raise ZkpError(
+            "These are the settings of a single node, which proves under its user's setup.",
+            todo="Run `zkp ceremony use FILE` as that user and restart the node, or name a cluster's with --config.",
+        )
+    from zkp_nb.server.cluster.setups import replace_setup
+    from zkp_nb.server.storage import open_storage
+
+    with closing(open_storage(settings)) as storage:
+        assert storage.setups is not None
+        if source is not None:
+            with progress_bar(quiet) as progress:
+                srs_id = replace_setup(storage.setups, source, stage(progress, "set-up"))
+            storage.state.audit("setup chosen", "command line", srs_id=srs_id)
+        current, stored = storage.setups.current(), storage.setups.all()
+    if current is None:
+        say("The cluster has no setup yet. The first node that starts provides one.")
+        return
+    say(f"id     {current.srs_id}")
+    say(f"trust  {trust_in(current.key)}")
+    for kept in stored:
+        if kept != current:
+            say(f"kept   {kept.srs_id}{'  (development)' if kept.is_development else ''}")
+
+
 def say_what_changes(srs_id: str | None, folder: Path) -> None:
     """Tells a user who has chosen a setup what else to do. `srs_id` is None for the development setup."""
     from zkp_nb.srs import DEVELOPMENT, current_srs

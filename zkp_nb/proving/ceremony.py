@@ -115,11 +115,16 @@ def use(path: str | PathLike[str], progress: Progress | None = None) -> str:
         SetupError: the file is damaged, nobody has contributed, or there is no room.
         ProvingInterrupted: it was stopped; the previous setup stays in use.
     """
-    powers = _read(path)
-    with _translated():
-        srs_id = powers.install(setups_folder(), progress).srs_id.hex()
+    srs_id = install(path, progress)
     choose(srs_id)
     return srs_id
+
+
+def install(path: str | PathLike[str], progress: Progress | None = None) -> str:
+    """Does what `use` does, but leaves the choice of the setup in use as it is."""
+    powers = _read(path)
+    with _translated():
+        return powers.install(setups_folder(), progress).srs_id.hex()
 
 
 def _read(path: str | PathLike[str]) -> Ceremony:

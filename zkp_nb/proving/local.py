@@ -33,12 +33,13 @@ class LocalProver:
     column that a step leaves unchanged is therefore neither converted nor committed again.
 
     Args:
+        srs: the trusted setup; by default the one in use.
         alone: commit and prove on one thread, and not on one for each core.
     """
 
-    def __init__(self, *, alone: bool = False) -> None:
+    def __init__(self, srs: _core.Srs | None = None, *, alone: bool = False) -> None:
+        self._srs = srs
         self._alone = alone
-        self._srs: _core.Srs | None = None
         # By id(), as arrays cannot be keys of a weak dictionary.
         self._native: dict[int, _core.Column] = {}
 

@@ -33,7 +33,7 @@ from zkp_nb.ledger.http import Http, nonsense, safe_url
 from zkp_nb.progress import Progress
 from zkp_nb.proving.protocol import CommittedTable, Task
 from zkp_nb.proving.upload import announcement, send_table
-from zkp_nb.srs import srs_id_of
+from zkp_nb.srs import other_setup, srs_id_of
 from zkp_nb.table import Table
 from zkp_nb.verification.openings import opened_table
 from zkp_nb.verification.verifiers import check_table
@@ -144,7 +144,11 @@ class RemoteProver:
             "depth": depth,
             "columns": table.schema_json(),
         }
-        shown = self._run(request, [(table, seed)], progress).get("commitments")
+        result, srs_id = self._run(request, [(table, seed)], progress), srs_id_of(self.verification_key())
+        # The setup may change while a job waits. Released servers do not state theirs.
+        if (used := str(result.get("srs_id", srs_id))) != srs_id:
+            raise other_setup(srs_id, used)
+        shown = result.get("commitments")
         wanted = [{part.label for part in column.parts} for column in table.columns]
         if not isinstance(shown, list) or [set(each) for each in shown] != wanted:
             raise nonsense()
@@ -234,7 +238,11 @@ class RemoteProver:
             "/api/v1/jobs",
             method="POST",
             content=canonical_json(request),
-            headers={"Content-Type": "application/json", "Idempotency-Key": uuid.uuid4().hex},
+            headers={
+                "Content-Type": "application/json",
+                "Idempotency-Key": uuid.uuid4().hex,
+                "Zkp-Setup-Id": srs_id_of(self.verification_key()),
+            },
             waiting=lambda: report(_AWAY, 0, 0),
         )
         path = f"/api/v1/jobs/{job.get('id')}"

@@ -25,6 +25,7 @@ from zkp_nb.server.backups.scheduler import Scheduler
 from zkp_nb.server.backups.single import scheduler_for
 from zkp_nb.server.cache import Cache
 from zkp_nb.server.cluster.members import Condition, Members
+from zkp_nb.server.cluster.setups import ClusterSetups
 from zkp_nb.server.jobs import SqlJobs, Workers
 from zkp_nb.server.metrics import Metrics
 from zkp_nb.server.namespaces import Namespace, Namespaces
@@ -37,6 +38,7 @@ from zkp_nb.server.watch import Watch
 from zkp_nb.srs import srs_id_of
 
 if TYPE_CHECKING:
+    from zkp_nb._core import Srs
     from zkp_nb.proving import Prover
     from zkp_nb.server.tracing import Tracing
 
@@ -56,11 +58,11 @@ def verify_with_catalogue(
     verify_entry(entry, records, verification_key, context)
 
 
-def prove_here() -> Prover:
-    """The prover of a real node: the native engine on the setup of this machine."""
+def prove_here(srs: Srs | None = None) -> Prover:
+    """The prover of a real node: the native engine, by default on the setup of this machine."""
     from zkp_nb.proving import LocalProver
 
-    return LocalProver()
+    return LocalProver(srs)
 
 
 @dataclass
@@ -104,7 +106,7 @@ class Node:
         Args:
             settings: of the node.
             verify: verifies a proof entry before it is logged.
-            prover: makes what proves the jobs; by default the settings choose it.
+            prover: makes what proves the jobs, under its own setup; by default the settings choose it.
 
         Raises:
             LedgerError: they cannot be opened.
@@ -114,8 +116,9 @@ class Node:
         backups = scheduler_for(settings)
         tracing = _tracing(settings)
         uses_dask = prover is None and bool(settings.crypto.dask_scheduler)
-        prover = _dask_prover(settings) if uses_dask else prover or prove_here
+        make_prover = _dask_prover(settings) if uses_dask else prove_here
         storage, crypto = open_storage(settings), settings.crypto
+        setups = ClusterSetups(storage.setups, make_prover) if storage.setups and prover is None else None
         metrics = Metrics(storage.failures)
         node = cls(
             settings=settings,
@@ -133,7 +136,7 @@ class Node:
             metrics=metrics,
             workers=Workers(
                 storage.jobs,
-                prover,
+                prover or make_prover,
                 settings.cluster.node_id,
                 crypto.max_proving_threads if crypto.parallel_proving else 1,
                 crypto.upload_hours,
@@ -142,6 +145,7 @@ class Node:
                 tracing=tracing,
                 ended=metrics.job_ended,
                 uses_dask=uses_dask,
+                setups=setups,
             ),
             threads=ThreadPoolExecutor(settings.performance.max_worker_threads, "zkp-node"),
             tracing=tracing,
@@ -268,10 +272,10 @@ class Node:
             self.tracing.close()
 
 
-def _dask_prover(settings: Settings) -> Callable[[], Prover]:
-    """Made at once, so that a missing library or a damaged certificate stops the start."""
-    made: Prover = optional_part("jobs.dask_prover", "Dask", "distributed").DaskProver(settings.crypto)
-    return lambda: made
+def _dask_prover(settings: Settings) -> Callable[..., Prover]:
+    make = partial(optional_part("jobs.dask_prover", "Dask", "distributed").DaskProver, settings.crypto)
+    make()  # so that a damaged certificate stops the start
+    return make
 
 
 def _tracing(settings: Settings) -> Tracing | None:

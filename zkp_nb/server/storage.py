@@ -15,6 +15,7 @@ from zkp_nb.formats.note import Checkpoint
 from zkp_nb.ledger.sqlite import SqliteStore
 from zkp_nb.ledger.store import LogStore
 from zkp_nb.server import optional_part
+from zkp_nb.server.cluster.setup_store import SetupStore
 from zkp_nb.server.jobs import SqlJobs
 from zkp_nb.server.jobs.store import SCHEMA as JOBS
 from zkp_nb.server.jobs.uploads import FolderUploads
@@ -86,6 +87,7 @@ class Storage(NamespaceStorage):
         replication_lag: bytes that the slowest standby of the database has yet to write.
         archive_fails: whether the database cannot archive its write-ahead log.
         failures: how often each service did not answer, by its name.
+        setups: the trusted setups of a cluster; None for a single node, which has its own.
     """
 
     directory: Directory
@@ -95,6 +97,7 @@ class Storage(NamespaceStorage):
     replication_lag: Callable[[], int] = lambda: 0
     archive_fails: Callable[[], bool] = lambda: False
     failures: Callable[[], Mapping[str, int]] = dict
+    setups: SetupStore | None = None
 
     def close(self) -> None:
         """Release files and connections."""

@@ -67,3 +67,12 @@
     - name: Wait until every part of the cluster answers
       ansible.builtin.include_tasks: healthy.yml
       when: alone
+    - name: Make a changed ceremony the cluster's   # a starting node replaces only a development setup
+      ansible.builtin.command: >-
+        systemd-run --pipe --wait -q -p User={{ users.node }} -p EnvironmentFile={{ etc }}/node.env
+        /opt/zkp-ledger/bin/zkp setup cluster {{ state }}/zkp-ledger/setup.powers --config {{ etc }}/node.toml
+      register: chosen
+      until: chosen is succeeded   # the database may be starting
+      retries: 12
+      changed_when: true
+      when: powers | length > 0 and powers_file is changed and member.stat.exists

@@ -48,6 +48,7 @@ class Distributed:
 
     Args:
         client: a `dask.distributed.Client`, or the address of a scheduler.
+        srs: the trusted setup; by default the one in use.
 
     Raises:
         WorkersError: the scheduler cannot be reached.
@@ -60,11 +61,11 @@ class Distributed:
         50000
     """
 
-    def __init__(self, client: distributed.Client | str) -> None:
+    def __init__(self, client: distributed.Client | str, *, srs: _core.Srs | None = None) -> None:
         self._owns_client = isinstance(client, str)
         self.client = _connected(client)
         self._cluster = Cluster(self.client)
-        self._local = LocalProver()
+        self._local = LocalProver(srs)
         # By id(), as in `LocalProver`.
         self._rows: dict[int, dict[str, tuple[Lanes, Future]]] = {}
         self._holders: weakref.WeakKeyDictionary[RemoteTable, list[str]] = weakref.WeakKeyDictionary()

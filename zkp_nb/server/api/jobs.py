@@ -46,7 +46,7 @@ from zkp_nb.server.jobs.model import (
 from zkp_nb.server.namespaces import Access
 from zkp_nb.server.node import Node
 from zkp_nb.server.problems import Problem, Responses, responses
-from zkp_nb.srs import srs_id_of, table_depth
+from zkp_nb.srs import other_setup, srs_id_of, table_depth
 from zkp_nb.table import ColumnType
 from zkp_nb.verification.trust import Origin, origin_of
 
@@ -67,6 +67,15 @@ _NAMESPACE: Final = uuid.UUID("0d9f4d1c-3f5a-4f3b-9d2e-6a4f6c1b7e21")
 
 JobId = Annotated[str, Path(pattern=r"^[0-9a-f-]{36}$")]
 UploadNumber = Annotated[int, Path(ge=0, le=99)]
+SetupId = Annotated[
+    str | None,
+    # A header, because released servers refuse a body with a field that they do not know.
+    Header(
+        alias="Zkp-Setup-Id",
+        pattern=r"^[0-9a-f]{64}$",
+        description="The `srs_id` under which the client works. A job for another setup is refused.",
+    ),
+]
 
 
 class PartDocument(BaseModel):
@@ -86,7 +95,7 @@ class FailureDocument(BaseModel):
 class JobDocument(BaseModel):
     """A job. `ahead` counts its namespace's jobs before it.
 
-    `result` holds `commitments`, `proofs` (base64) or an `opening`.
+    `result` holds `commitments` with their `srs_id`, `proofs` (base64) or an `opening`.
     """
 
     id: str
@@ -154,9 +163,9 @@ _STREAM: Final[Responses] = {
 
 @router.get("/prover", response_model=ProverDocument, responses=responses(), operation_id="getProver")
 async def get_prover(request: Request, _: Prover) -> Response:
-    """The verification key of this server's own set-up."""
+    """The verification key of the setup under which this server, or its whole cluster, commits tables."""
     node = node_of(request)
-    key = await node.work(lambda: node.workers.prover().verification_key())
+    key = await node.work(node.workers.verification_key)
     origin = await node.work(origin_of, key)
     document = ProverDocument(
         srs_id=srs_id_of(key), verification_key=base64.b64encode(key).decode(), origin=origin
@@ -168,7 +177,9 @@ async def get_prover(request: Request, _: Prover) -> Response:
     "/jobs", status_code=202, response_model=JobDocument, openapi_extra=_BODY,
     responses=responses(400, 408, 413, 415), operation_id="createJob",
 )  # fmt: skip
-async def create_job(request: Request, caller: Prover, idempotency_key: IdempotencyKey = None) -> Response:
+async def create_job(
+    request: Request, caller: Prover, idempotency_key: IdempotencyKey = None, srs_id: SetupId = None
+) -> Response:
     """Submit a job. It is queued when its tables are uploaded to the addresses under its Location."""
     node = node_of(request)
     body = await read_body(request, node.settings.server.max_body_bytes, ["application/json"])
@@ -177,7 +188,11 @@ async def create_job(request: Request, caller: Prover, idempotency_key: Idempote
     # The same request under the same key is the same job, also when its first answer was lost.
     job_id = str(uuid.uuid4() if idempotency_key is None else uuid.uuid5(_NAMESPACE, name))
     return await once(
-        request, caller, idempotency_key, body, lambda: node.work(_create, node, caller, job_id, wanted)
+        request,
+        caller,
+        idempotency_key,
+        body,
+        lambda: node.work(_create, node, caller, job_id, wanted, srs_id),
     )
 
 
@@ -312,10 +327,12 @@ async def _events(node: Node, job_id: str, after: int) -> AsyncIterator[str]:
         await asyncio.sleep(_POLL_SECONDS)
 
 
-def _create(node: Node, caller: Access, job_id: str, request: AnyRequest) -> tuple[int, JobDocument, str]:
+def _create(
+    node: Node, caller: Access, job_id: str, request: AnyRequest, srs_id: str | None
+) -> tuple[int, JobDocument, str]:
     memory = 0
     if node.jobs.job(job_id) is None:
-        memory = _check(node, request)
+        memory = _check(node, request, srs_id)
         if node.jobs.unfinished(caller.owner) >= MAX_UNFINISHED:
             raise Problem("rate-limited", f"At most {MAX_UNFINISHED} jobs at once.", {"Retry-After": "10"})
         caller.namespace.state.audit("job created", caller.subject, job=job_id, task=request.task)
@@ -323,7 +340,7 @@ def _create(node: Node, caller: Access, job_id: str, request: AnyRequest) -> tup
     return 202, JobDocument.of(job), f"/api/v1/jobs/{job_id}"
 
 
-def _check(node: Node, request: AnyRequest) -> int:
+def _check(node: Node, request: AnyRequest, srs_id: str | None) -> int:
     """Refuse now what would fail after a long upload; else the bytes of memory that the job may take."""
     limit = node.settings.crypto.max_upload_bytes
     if sum(upload.length for upload in request.uploads) > limit:
@@ -333,6 +350,8 @@ def _check(node: Node, request: AnyRequest) -> int:
             raise SetupError("The depth does not match the number of rows.")
         for column in request.columns:
             ColumnType.from_json(column.type)
+        if srs_id is not None and srs_id != (current := srs_id_of(node.workers.verification_key())):
+            raise other_setup(srs_id, current)
         return _memory(node, request)
     records = [request.record] if isinstance(request, OpenRequest) else request.records
     if not isinstance(request, OpenRequest):
@@ -345,9 +364,11 @@ def _check(node: Node, request: AnyRequest) -> int:
             raise Problem("invalid", "There must be one upload for each record.")
     if any(table_depth(record.n_rows) != record.depth for record in records):
         raise SetupError("A record names a depth that is not that of its rows.")
-    srs_id = srs_id_of(node.workers.prover().verification_key())
-    if any(record.srs_id != srs_id for record in records):
-        raise SetupError("The tables were committed under another setup than that of this server.")
+    if srs_id not in (None, node.workers.check_setup(records)):
+        raise SetupError(
+            "The tables were committed under another setup than the job names.",
+            todo="Commit them again on this server.",
+        )
     return _memory(node, request)
 
 

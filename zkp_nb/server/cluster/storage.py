@@ -15,6 +15,8 @@ from zkp_nb.server.cluster.log import ClusterStore
 from zkp_nb.server.cluster.mark import SCHEMA as MARK
 from zkp_nb.server.cluster.mark import HighWaterMark, published
 from zkp_nb.server.cluster.postgres import Pool, PostgresDatabase, failures, open_pool
+from zkp_nb.server.cluster.setup_store import SCHEMA as SETUPS
+from zkp_nb.server.cluster.setup_store import SetupStore
 from zkp_nb.server.cluster.uploads import SharedUploads
 from zkp_nb.server.jobs import SqlJobs
 from zkp_nb.server.jobs.store import SCHEMA as JOBS
@@ -55,6 +57,7 @@ def open_shared(settings: Settings) -> Storage:
             replication_lag=log.replication_lag,
             archive_fails=log.archive_fails,
             failures=lambda: {"etcd": coordination.failures, "database": failures(pool)},
+            setups=SetupStore(PostgresDatabase(pool, SETUPS)),
         )
     except BaseException:
         pool.close()

@@ -13,6 +13,7 @@ import distributed
 from anyio.from_thread import start_blocking_portal
 from tornado.ioloop import IOLoop
 
+from zkp_nb import _core
 from zkp_nb.errors import ProvingInterrupted, WorkersError
 from zkp_nb.progress import Progress
 from zkp_nb.proving import LocalProver, Task
@@ -47,8 +48,8 @@ class DaskProver(LocalProver):
         SettingsError: the certificates cannot be used.
     """
 
-    def __init__(self, settings: CryptoSection) -> None:
-        super().__init__()
+    def __init__(self, settings: CryptoSection, srs: _core.Srs | None = None) -> None:
+        super().__init__(srs)
         self._address = settings.dask_scheduler
         self._security = _security(settings)
 
@@ -74,7 +75,7 @@ class DaskProver(LocalProver):
         for _ in range(_ATTEMPTS):
             with self._connection(waiting) as (client, scheduler_id):
                 try:
-                    with _turn(client, waiting), closing(Distributed(client)) as prover:
+                    with _turn(client, waiting), closing(Distributed(client, srs=self._srs)) as prover:
                         _refuse_spilling(client)
                         return work(prover)
                 except ProvingInterrupted:

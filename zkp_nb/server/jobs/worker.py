@@ -36,11 +36,13 @@ from zkp_nb.server.jobs.uploads import Digested, UploadDamaged, UploadLost
 from zkp_nb.server.logs import describe, log
 from zkp_nb.server.problems import of_error
 from zkp_nb.server.spans import note, span
+from zkp_nb.srs import srs_id_of
 
 if TYPE_CHECKING:
     from zkp_nb.formats.records import DatasetRecord
     from zkp_nb.progress import Progress
     from zkp_nb.proving.protocol import CommittedTable, Prover
+    from zkp_nb.server.cluster.setups import ClusterSetups
     from zkp_nb.server.tracing import Tracing
     from zkp_nb.table import Table
 
@@ -88,6 +90,7 @@ class Workers:
         tracing: begins a trace for each job, where the node traces.
         ended: told the task, state and seconds of each job that ends here.
         uses_dask: whether the prover hands large tables to a Dask cluster, which saves memory here.
+        setups: those of the node's cluster, whose provers take the place of `prover`.
     """
 
     def __init__(
@@ -102,7 +105,9 @@ class Workers:
         tracing: Tracing | None = None,
         ended: Callable[[str, str, float], None] = lambda *_: None,
         uses_dask: bool = False,
+        setups: ClusterSetups | None = None,
     ) -> None:
+        self.setups = setups
         self._jobs = jobs
         self._make = prover
         self._prover: Prover | None = None
@@ -128,6 +133,8 @@ class Workers:
     def start(self) -> None:
         """Take back what an earlier life of this node left running, and begin."""
         self._jobs.recover(lambda workers: [each for each in workers if node_of_worker(each) == self._name])
+        if self.setups is not None:
+            self.setups.start()
         for thread in self._threads:
             thread.start()
 
@@ -146,9 +153,32 @@ class Workers:
         for hand in list(self._hands):  # of threads that did not notice in time
             if self._insist(partial(self._jobs.release, hand.worker)) is None:
                 break  # the storage is away: whoever comes next finds them
+        if self.setups is not None:
+            self.setups.stop()
 
-    def prover(self) -> Prover:
-        """The prover, made once; its setup is what tables must be committed under."""
+    def verification_key(self) -> bytes:
+        """The key of the setup under which tables are committed."""
+        return self.prover().verification_key() if self.setups is None else self.setups.current().key
+
+    def check_setup(self, records: Sequence[DatasetRecord]) -> str:
+        """Returns the id of the records' setup. Raises `SetupError` unless this node can prove under it."""
+        srs_id, *others = {record.srs_id for record in records}
+        if others:
+            raise SetupError(
+                "The tables were committed under different setups.", todo="Commit them again on this server."
+            )
+        if not (self.setups.has(srs_id) if self.setups else srs_id == srs_id_of(self.verification_key())):
+            raise SetupError(
+                "The tables were committed under another setup than that of this server.",
+                why=f"Theirs is {srs_id[:16]}, and the server's is {srs_id_of(self.verification_key())[:16]}.",
+                todo="Connect again and commit them on this server, or prove where their setup is installed.",
+            )
+        return srs_id
+
+    def prover(self, srs_id: str | None = None) -> Prover:
+        """The prover for a setup that `check_setup` accepts; by default for that under which tables are committed."""
+        if self.setups is not None:
+            return self.setups.prover(srs_id or self.setups.current().srs_id)
         with self._making:
             if self._prover is None:
                 self._prover = self._make()
@@ -272,23 +302,29 @@ class Workers:
         if isinstance(request, CommitRequest):
             return self._commit(request, claimed, report)
         if isinstance(request, OpenRequest):
-            held = _held(request.record, claimed, 0)
-            return {"opening": self.prover().open(held, report).hex()}
+            prover = self.prover(self.check_setup([request.record]))
+            return {"opening": prover.open(_held(request.record, claimed, 0), report).hex()}
         return self._prove(request, claimed, report)
 
     def _commit(self, request: CommitRequest, claimed: Claimed, report: Progress) -> dict[str, Any]:
         table = _table(claimed, 0, request.n_rows, [each.model_dump() for each in request.columns])
         seed = bytes.fromhex(request.uploads[0].seed.get_secret_value())
-        points = self.prover().commit(table, request.depth, seed, report)
-        return {"commitments": [{part: point.hex() for part, point in each.items()} for each in points]}
+        prover = self.prover()
+        points = prover.commit(table, request.depth, seed, report)
+        commitments = [{part: point.hex() for part, point in column.items()} for column in points]
+        srs_id = srs_id_of(prover.verification_key())
+        if self.setups is not None:
+            self._insist(partial(self.setups.note_commit, commitments[0], srs_id))
+        return {"commitments": commitments, "srs_id": srs_id}
 
     def _prove(self, request: ProveRequest, claimed: Claimed, report: Progress) -> dict[str, Any]:
         from zkp_nb.circuits.statement import parse
         from zkp_nb.proving.protocol import Task
 
+        prover = self.prover(self.check_setup(request.records))
         tables = {record.id: _held(record, claimed, number) for number, record in enumerate(request.records)}
         statement = parse(dict(request.statement))
-        proofs = self.prover().prove(Task(statement, request.context, tables), report)
+        proofs = prover.prove(Task(statement, request.context, tables), report)
         return {"proofs": [base64.b64encode(proof).decode() for proof in proofs]}
 
     def _reporter(self, hand: _Hand) -> Progress:

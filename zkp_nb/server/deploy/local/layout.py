@@ -57,7 +57,7 @@ class Description(BaseModel):
         local = {
             "etc": str(here), "units": str(here), "state": str(here / "state"), "ports": self.ports,
             "public_listen": f"{self.addresses[machine]}:{self.ports['public']}",
-            "setup_cache": str(folder / "setups"),  # or each node would make a development setup of its own
+            "setup_cache": str(folder / "setups"),
         }  # fmt: skip
         return Configuration(topology, machine, local | self.secrets | self.variables | more)
 

@@ -1,0 +1,195 @@
+"""The trusted setups of a cluster in its database, which replicates them and backs them up with the log.
+
+One setup is current. The others are kept, because commitments stay bound to the setup under which they were made.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import tempfile
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from zkp_nb.errors import LedgerError, SetupError
+from zkp_nb.srs import srs_id_of
+from zkp_nb.storage.sql import Database, Schema
+
+CHUNK_BYTES: Final = 4 * 2**20
+
+KEY_FILE: Final = "vk"
+"""The verification key in a setup's folder. A folder that has it counts as complete."""
+
+SECRET_FILE: Final = "trapdoor"
+"""The secret of a development setup, from which each node generates the points that it needs."""
+
+# A kind of its own: nodes of earlier releases, which run beside new ones during an update, refuse a newer version
+# of the kinds that they know.
+SCHEMA: Final = Schema(
+    label="trusted setup",
+    application_id=0x7A6B7073,  # "zkps"
+    version=1,
+    script="""
+        CREATE TABLE setups (srs_id TEXT PRIMARY KEY, key BLOB NOT NULL, files TEXT NOT NULL);
+        CREATE TABLE setup_chunks (sha256 TEXT PRIMARY KEY, data BLOB NOT NULL);
+        CREATE TABLE current_setup (srs_id TEXT NOT NULL REFERENCES setups, provisional INTEGER NOT NULL);
+        CREATE TABLE setup_commitments (point TEXT PRIMARY KEY, srs_id TEXT NOT NULL);
+    """,
+    error=LedgerError,
+)
+
+
+@dataclass(frozen=True)
+class StoredSetup:
+    """A setup's verification key, and for each of its other files the SHA-256 of every chunk."""
+
+    key: bytes
+    files: dict[str, list[str]]
+
+    @property
+    def srs_id(self) -> str:
+        """Its id."""
+        return srs_id_of(self.key)
+
+    @property
+    def is_development(self) -> bool:
+        """Whether it is generated from a known secret."""
+        return SECRET_FILE in self.files
+
+
+class SetupStore:
+    """Setups in a database. Every method may raise `LedgerError`."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    def current(self) -> StoredSetup | None:
+        """The setup under which tables are committed; None until a node has started."""
+        return next(iter(self._select("WHERE srs_id IN (SELECT srs_id FROM current_setup)")), None)
+
+    def get(self, srs_id: str) -> StoredSetup | None:
+        """The setup with this id, whether current or not."""
+        return next(iter(self._select("WHERE srs_id = ?", srs_id)), None)
+
+    def all(self) -> list[StoredSetup]:
+        """Every setup, ordered by id."""
+        return self._select("ORDER BY srs_id")
+
+    def add(self, folder: Path) -> StoredSetup:
+        """Stores the setup in a folder, or repairs its stored copy. Nobody sees it before it is complete."""
+        setup = describe_folder(folder)
+        for name, digests in setup.files.items():
+            for digest, chunk in zip(digests, _chunks(folder / name), strict=True):
+                with self._database.writing() as connection:
+                    connection.execute(
+                        "INSERT INTO setup_chunks VALUES (?, ?) ON CONFLICT (sha256)"
+                        " DO UPDATE SET data = excluded.data WHERE setup_chunks.data <> excluded.data",
+                        (digest, chunk),
+                    )
+        with self._database.writing() as connection:
+            connection.execute(
+                "INSERT INTO setups VALUES (?, ?, ?) ON CONFLICT (srs_id) DO UPDATE SET files = excluded.files",
+                (setup.srs_id, setup.key, json.dumps(setup.files)),
+            )
+        return setup
+
+    def add_first(self, folder: Path) -> None:
+        """Makes the development setup in a folder current, unless the cluster has one. Otherwise it is not stored."""
+        setup = describe_folder(folder)
+        with self._database.writing() as connection:
+            if connection.execute("SELECT 1 FROM current_setup").fetchone() is None:
+                secret = (*setup.files[SECRET_FILE], (folder / SECRET_FILE).read_bytes())
+                connection.execute("INSERT INTO setup_chunks VALUES (?, ?)", secret)
+                connection.execute(
+                    "INSERT INTO setups VALUES (?, ?, ?)", (setup.srs_id, setup.key, json.dumps(setup.files))
+                )
+                connection.execute("INSERT INTO current_setup VALUES (?, 1)", (setup.srs_id,))
+
+    def offer(self, setup: StoredSetup) -> None:
+        """Makes a node's stored setup current if there is none. A ceremony's also replaces a provisional one."""
+        with self._database.writing() as connection:
+            if not setup.is_development:
+                connection.execute("DELETE FROM current_setup WHERE provisional = 1")
+            connection.execute(
+                "INSERT INTO current_setup SELECT ?, ? WHERE NOT EXISTS (SELECT 1 FROM current_setup)",
+                (setup.srs_id, int(setup.is_development)),
+            )
+
+    def choose(self, setup: StoredSetup) -> None:
+        """Makes a stored setup current, as the operator's choice, which no node overrules."""
+        with self._database.writing() as connection:
+            connection.execute("DELETE FROM current_setup")
+            connection.execute("INSERT INTO current_setup VALUES (?, 0)", (setup.srs_id,))
+
+    def fetch(self, setup: StoredSetup, folder: Path) -> None:
+        """Writes those files of a setup that a folder lacks or has damaged. Several processes may share the folder.
+
+        Raises:
+            SetupError: the stored copy is damaged.
+            OSError: the folder cannot be written.
+        """
+        folder.mkdir(parents=True, exist_ok=True)
+        for name, digests in setup.files.items():
+            path = folder / Path(name).name
+            if not path.exists() or _digests(path) != digests:
+                _write(path, (self._chunk(setup, digest) for digest in digests))
+        key = folder / KEY_FILE
+        if not key.exists() or key.read_bytes() != setup.key:
+            _write(key, iter([setup.key]))
+
+    def note_commitment(self, point: str, srs_id: str) -> None:
+        """Remembers under which setup a job computed a commitment."""
+        with self._database.writing() as connection:
+            connection.execute(
+                "INSERT INTO setup_commitments VALUES (?, ?) ON CONFLICT DO NOTHING", (point, srs_id)
+            )
+
+    def setups_of_commitments(self, points: Collection[str]) -> dict[str, str]:
+        """The setup's id for each of these commitments that was noted."""
+        marks = ",".join("?" * len(points))
+        with self._database.reading() as connection:
+            query = f"SELECT point, srs_id FROM setup_commitments WHERE point IN ({marks})"
+            return dict(connection.execute(query, tuple(points)).fetchall())
+
+    def _select(self, clause: str, *parameters: str) -> list[StoredSetup]:
+        with self._database.reading() as connection:
+            rows = connection.execute(f"SELECT key, files FROM setups {clause}", parameters).fetchall()
+        return [StoredSetup(bytes(key), json.loads(files)) for key, files in rows]
+
+    def _chunk(self, setup: StoredSetup, digest: str) -> bytes:
+        with self._database.reading() as connection:
+            row = connection.execute("SELECT data FROM setup_chunks WHERE sha256 = ?", (digest,)).fetchone()
+        if row is None or hashlib.sha256(row[0]).hexdigest() != digest:
+            raise SetupError(
+                f"The setup {setup.srs_id[:16]} is damaged in the cluster's database.",
+                todo="Its operator must install one again with `zkp setup cluster FILE`.",
+            )
+        return bytes(row[0])
+
+
+def describe_folder(folder: Path) -> StoredSetup:
+    """What is stored of the setup in a folder: the secret of a development setup, or the points of a ceremony's."""
+    paths = [folder / SECRET_FILE] if (folder / SECRET_FILE).exists() else sorted(folder.glob("*.bin"))
+    return StoredSetup((folder / KEY_FILE).read_bytes(), {path.name: _digests(path) for path in paths})
+
+
+def _chunks(path: Path) -> Iterator[bytes]:
+    with path.open("rb") as file:
+        while chunk := file.read(CHUNK_BYTES):
+            yield chunk
+
+
+def _digests(path: Path) -> list[str]:
+    return [hashlib.sha256(chunk).hexdigest() for chunk in _chunks(path)]
+
+
+def _write(path: Path, chunks: Iterator[bytes]) -> None:
+    """Replaces a file atomically with one that only its owner can read."""
+    with tempfile.TemporaryDirectory(dir=path.parent, prefix=".") as folder:
+        partial = Path(folder, path.name)
+        partial.touch(0o600)
+        with partial.open("wb") as file:
+            file.writelines(chunks)
+        partial.replace(path)
