@@ -91,6 +91,16 @@ async def test_only_the_operator_learns_why_the_cluster_failed(
     assert not cluster or dask.tasks_run == 0
 
 
+def test_workers_commit_under_the_setup_of_the_cluster(join, dask, tmp_path, monkeypatch):
+    monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "empty"))
+    dask.start()
+    app = join("node", crypto=dask.setting)
+    with serving(app) as url, closing(RemoteProver(url, token(), tell=lambda _: None)) as remote:
+        points = remote.commit(*COMMIT)
+        assert dask.tasks_run > 0
+        assert points == LocalProver(app.state.node.workers.prover().srs()).commit(*COMMIT)
+
+
 def test_failed_connections_leave_no_threads(dask, monkeypatch):
     monkeypatch.setattr(dask_prover, "PATIENCE_S", 0.0)
     before = set(threading.enumerate())
