@@ -38,6 +38,8 @@ services:
     - secrets-node:/opt/zkp-ledger/secrets/node
     - secrets-nginx:/opt/zkp-ledger/secrets/nginx
     - secrets-prometheus:/opt/zkp-ledger/secrets/prometheus
+    - secrets-alertmanager:/opt/zkp-ledger/secrets/alertmanager
+    - secrets-jaeger:/opt/zkp-ledger/secrets/jaeger
     - grafana-provisioning:/opt/zkp-ledger/grafana
   backup-folder:
     image: zkp-dataset-ledger-services:latest
@@ -367,9 +369,17 @@ services:
     healthcheck:
       test:
       - CMD
-      - bash
-      - -c
-      - ': </dev/tcp/127.0.0.1/6379'
+      - valkey-cli
+      - -p
+      - '6379'
+      - --tls
+      - --cacert
+      - /opt/zkp-ledger/certs/authority.pem
+      - --cert
+      - /opt/zkp-ledger/certs/server.crt
+      - --key
+      - /opt/zkp-ledger/certs/server.key
+      - ping
       interval: 10s
       timeout: 5s
       retries: 3
@@ -485,7 +495,7 @@ services:
     environment:
       ZKP_LEDGER_NODE_ROLE: secondary
       ZKP_LEDGER_MONITORING__TRACING_ENABLED: 'true'
-      OTEL_EXPORTER_OTLP_ENDPOINT: http://jaeger:4318
+      OTEL_EXPORTER_OTLP_ENDPOINT: https://jaeger:4318
       ZKP_PLATFORM: compose
       ZKP_REVISION: null
       ZKP_LEDGER_NODE_ID: zkp-ledger-secondary-1
@@ -546,7 +556,7 @@ services:
     environment:
       ZKP_LEDGER_NODE_ROLE: secondary
       ZKP_LEDGER_MONITORING__TRACING_ENABLED: 'true'
-      OTEL_EXPORTER_OTLP_ENDPOINT: http://jaeger:4318
+      OTEL_EXPORTER_OTLP_ENDPOINT: https://jaeger:4318
       ZKP_PLATFORM: compose
       ZKP_REVISION: null
       ZKP_LEDGER_NODE_ID: zkp-ledger-secondary-2
@@ -614,7 +624,7 @@ services:
     environment:
       ZKP_LEDGER_NODE_ROLE: primary
       ZKP_LEDGER_MONITORING__TRACING_ENABLED: 'true'
-      OTEL_EXPORTER_OTLP_ENDPOINT: http://jaeger:4318
+      OTEL_EXPORTER_OTLP_ENDPOINT: https://jaeger:4318
       ZKP_PLATFORM: compose
       ZKP_REVISION: null
       ZKP_LEDGER_NODE_ID: zkp-ledger-primary
@@ -734,7 +744,8 @@ services:
       - python
       - -S
       - -c
-      - import os, urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:9091/-/ready', timeout=4)
+      - import ssl, http.client as h; c = h.HTTPSConnection('localhost', 9091, timeout=4, context=ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem'));
+        c.request('GET', '/-/ready'); assert c.getresponse().status == 200
       interval: 10s
       timeout: 5s
       retries: 3
@@ -762,6 +773,7 @@ services:
       SLACK_WEBHOOK_URL: null
       PAGERDUTY_ROUTING_KEY: null
     volumes:
+    - secrets-alertmanager:/opt/zkp-ledger/certs:ro
     - alertmanager:/opt/zkp-ledger/data
     - ./config:/opt/zkp-ledger/config:ro,z
     ports:
@@ -775,7 +787,8 @@ services:
       - python
       - -S
       - -c
-      - import os, urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:9093/-/ready', timeout=4)
+      - import ssl, http.client as h; c = h.HTTPSConnection('localhost', 9093, timeout=4, context=ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem'));
+        c.request('GET', '/-/ready'); assert c.getresponse().status == 200
       interval: 10s
       timeout: 5s
       retries: 3
@@ -783,7 +796,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   grafana:
-    image: docker.io/grafana/grafana:11.6.0
+    image: docker.io/grafana/grafana:13.3.2
     user: 472:472
     read_only: true
     cap_drop:
@@ -824,7 +837,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   jaeger:
-    image: docker.io/jaegertracing/all-in-one:1.75.0
+    image: docker.io/jaegertracing/jaeger:2.20.0
     user: 1001:1001
     read_only: true
     cap_drop:
@@ -835,9 +848,11 @@ services:
     - /tmp:mode=1777
     logging:
       driver: local
-    environment:
-      COLLECTOR_OTLP_HTTP_HOST_PORT: 0.0.0.0:4318
-      MEMORY_MAX_TRACES: '20000'
+    command:
+    - --config=/opt/zkp-ledger/certs/jaeger.yml
+    environment: {}
+    volumes:
+    - secrets-jaeger:/opt/zkp-ledger/certs:ro
     ports:
     - 127.0.0.1:16686:16686
     depends_on:
@@ -850,7 +865,7 @@ services:
       - -q
       - -O
       - /dev/null
-      - http://127.0.0.1:14269/
+      - http://127.0.0.1:13133/status
       interval: 10s
       timeout: 5s
       retries: 3
@@ -875,9 +890,11 @@ volumes:
   postgres-standby: {}
   postgres-standby-2: {}
   prometheus: {}
+  secrets-alertmanager: {}
   secrets-authority: {}
   secrets-dask: {}
   secrets-etcd: {}
+  secrets-jaeger: {}
   secrets-nginx: {}
   secrets-node: {}
   secrets-postgres: {}

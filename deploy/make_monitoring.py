@@ -108,7 +108,7 @@ def system() -> Rows:
             ),
         ],
         "Disk and network": [
-            graph("Data disk used", "percentunit", {"{{instance}}": disk}, alert=0.85),
+            graph("Data disk used", "percentunit", {"{{instance}} {{volume}}": disk}, alert=0.85),
             graph(
                 "Network traffic",
                 "Bps",
@@ -141,6 +141,15 @@ def application() -> Rows:
                 "5xx responses", "reqps", {"{{route}}": f"{errors} or on() 0 * {rate(requests)}"}, alert=0.05
             ),
             graph("Readiness", "none", {"{{instance}}": "zkp_node_ready"}),
+        ],
+        "nginx (cluster only)": [
+            graph("nginx answers", "none", {"{{instance}}": "zkp_nginx_up"}),
+            graph(
+                "nginx's own 5xx",
+                "reqps",
+                {"{{status}}": rate("zkp_nginx_errors_total", "status")},
+                alert=0.05,
+            ),
         ],
         "Ledger": [
             graph("Entries appended", "ops", {"{{kind}}": rate("zkp_log_entries_total", "kind")}),

@@ -305,6 +305,12 @@ spec:
   - Ingress
   - Egress
   ingress:
+  - from:
+    - podSelector:
+        matchLabels:
+          app.kubernetes.io/name: prometheus
+    ports:
+    - port: 9113
   - ports:
     - port: 8443
   egress:
@@ -366,6 +372,12 @@ spec:
           app.kubernetes.io/name: zkp-ledger-primary
     ports:
     - port: 9090
+  - to:
+    - podSelector:
+        matchLabels:
+          app.kubernetes.io/name: nginx
+    ports:
+    - port: 9113
   - to:
     - podSelector:
         matchLabels:

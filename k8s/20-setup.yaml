@@ -34,6 +34,8 @@ rules:
   - zkp-ledger-node
   - zkp-ledger-nginx
   - zkp-ledger-prometheus
+  - zkp-ledger-alertmanager
+  - zkp-ledger-jaeger
   - zkp-ledger-secrets
   - zkp-ledger-grafana
 ---

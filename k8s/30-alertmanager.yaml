@@ -78,6 +78,9 @@ spec:
         volumeMounts:
         - name: tmp
           mountPath: /tmp
+        - name: certs
+          mountPath: /opt/zkp-ledger/certs
+          readOnly: true
         - name: config
           mountPath: /opt/zkp-ledger/config
           readOnly: true
@@ -87,6 +90,7 @@ spec:
           httpGet:
             path: /-/healthy
             port: 9093
+            scheme: HTTPS
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 60
@@ -94,12 +98,14 @@ spec:
           httpGet:
             path: /-/ready
             port: 9093
+            scheme: HTTPS
           periodSeconds: 5
           timeoutSeconds: 5
         livenessProbe:
           httpGet:
             path: /-/healthy
             port: 9093
+            scheme: HTTPS
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 6
@@ -107,6 +113,10 @@ spec:
       - name: tmp
         emptyDir:
           medium: Memory
+      - name: certs
+        secret:
+          secretName: zkp-ledger-alertmanager
+          defaultMode: 288
       - name: config
         configMap:
           name: zkp-ledger-config

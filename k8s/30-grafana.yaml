@@ -57,6 +57,12 @@ spec:
           limits:
             memory: 512Mi
             cpu: 1000m
+        env:
+        - name: ZKP_AUTHORITY
+          valueFrom:
+            secretKeyRef:
+              name: zkp-ledger-prometheus
+              key: authority.pem
         volumeMounts:
         - name: tmp
           mountPath: /tmp
@@ -64,7 +70,7 @@ spec:
           mountPath: /opt/zkp-ledger/grafana
       containers:
       - name: grafana
-        image: docker.io/grafana/grafana:11.6.0
+        image: docker.io/grafana/grafana:13.3.2
         imagePullPolicy: IfNotPresent
         securityContext:
           allowPrivilegeEscalation: false

@@ -41,8 +41,10 @@ spec:
       terminationGracePeriodSeconds: 60
       containers:
       - name: jaeger
-        image: docker.io/jaegertracing/all-in-one:1.75.0
+        image: docker.io/jaegertracing/jaeger:2.20.0
         imagePullPolicy: IfNotPresent
+        args:
+        - --config=/opt/zkp-ledger/certs/jaeger.yml
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
@@ -56,11 +58,7 @@ spec:
           limits:
             memory: 512Mi
             cpu: 1000m
-        env:
-        - name: COLLECTOR_OTLP_HTTP_HOST_PORT
-          value: 0.0.0.0:4318
-        - name: MEMORY_MAX_TRACES
-          value: '20000'
+        env: []
         ports:
         - name: http
           containerPort: 16686
@@ -69,23 +67,26 @@ spec:
         volumeMounts:
         - name: tmp
           mountPath: /tmp
+        - name: certs
+          mountPath: /opt/zkp-ledger/certs
+          readOnly: true
         startupProbe:
           httpGet:
-            path: /
-            port: 14269
+            path: /status
+            port: 13133
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 60
         readinessProbe:
           httpGet:
-            path: /
-            port: 14269
+            path: /status
+            port: 13133
           periodSeconds: 5
           timeoutSeconds: 5
         livenessProbe:
           httpGet:
-            path: /
-            port: 14269
+            path: /status
+            port: 13133
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 6
@@ -93,6 +94,10 @@ spec:
       - name: tmp
         emptyDir:
           medium: Memory
+      - name: certs
+        secret:
+          secretName: zkp-ledger-jaeger
+          defaultMode: 288
   strategy:
     rollingUpdate:
       maxUnavailable: 0

@@ -74,6 +74,8 @@ spec:
           containerPort: 8443
         - name: status
           containerPort: 8080
+        - name: metrics
+          containerPort: 9113
         volumeMounts:
         - name: tmp
           mountPath: /tmp
@@ -140,3 +142,17 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: nginx
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: nginx-pods
+  namespace: zkp-ledger
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: nginx
+  ports:
+  - name: metrics
+    port: 9113

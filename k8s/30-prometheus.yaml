@@ -78,6 +78,7 @@ spec:
           httpGet:
             path: /-/healthy
             port: 9091
+            scheme: HTTPS
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 60
@@ -85,12 +86,14 @@ spec:
           httpGet:
             path: /-/ready
             port: 9091
+            scheme: HTTPS
           periodSeconds: 5
           timeoutSeconds: 5
         livenessProbe:
           httpGet:
             path: /-/healthy
             port: 9091
+            scheme: HTTPS
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 6

@@ -72,19 +72,52 @@ spec:
           mountPath: /opt/zkp-ledger/config
           readOnly: true
         startupProbe:
-          tcpSocket:
-            port: 6379
+          exec:
+            command:
+            - valkey-cli
+            - -p
+            - '6379'
+            - --tls
+            - --cacert
+            - /opt/zkp-ledger/certs/authority.pem
+            - --cert
+            - /opt/zkp-ledger/certs/server.crt
+            - --key
+            - /opt/zkp-ledger/certs/server.key
+            - ping
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 60
         readinessProbe:
-          tcpSocket:
-            port: 6379
+          exec:
+            command:
+            - valkey-cli
+            - -p
+            - '6379'
+            - --tls
+            - --cacert
+            - /opt/zkp-ledger/certs/authority.pem
+            - --cert
+            - /opt/zkp-ledger/certs/server.crt
+            - --key
+            - /opt/zkp-ledger/certs/server.key
+            - ping
           periodSeconds: 5
           timeoutSeconds: 5
         livenessProbe:
-          tcpSocket:
-            port: 6379
+          exec:
+            command:
+            - valkey-cli
+            - -p
+            - '6379'
+            - --tls
+            - --cacert
+            - /opt/zkp-ledger/certs/authority.pem
+            - --cert
+            - /opt/zkp-ledger/certs/server.crt
+            - --key
+            - /opt/zkp-ledger/certs/server.key
+            - ping
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 6

@@ -73,7 +73,7 @@ spec:
         - name: ZKP_LEDGER_MONITORING__TRACING_ENABLED
           value: 'true'
         - name: OTEL_EXPORTER_OTLP_ENDPOINT
-          value: http://jaeger:4318
+          value: https://jaeger:4318
         - name: ZKP_PLATFORM
           value: kubernetes
         - name: ZKP_LEDGER_BIND_ADDRESS

@@ -73,7 +73,7 @@ def test_parts_may_be_on_separate_hosts() -> None:
     assert servers == [("one.internal:8080", "3"), ("two.internal:8081", "2")]
     secrets = {"database_password": "p", "jwt_secret": "{{ literal }}", "counters_password": "c"}
     environment = Configuration(topology, "one", secrets).render("node.env")
-    assert "=redis://:c@cache:6379\n" in environment
+    assert "=rediss://:c@cache:6379?ssl_check_hostname=true&" in environment
     assert "JWT_SECRET={{ literal }}\n" in environment
     given = {
         "postgres_password": "a",

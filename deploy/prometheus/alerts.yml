@@ -27,6 +27,23 @@ groups:
           summary: More than 0.05 requests a second fail with a 5xx status.
           todo: Find the route on the application dashboard, then search the nodes' logs for the level "error".
 
+      - alert: NginxDown
+        # A cluster has a job "patroni". On Kubernetes, the job "nginx" has no target while no pod exists.
+        expr: (sum(zkp_nginx_up) or vector(0)) == 0 and on() count(up{job=~"nginx|patroni"})
+        for: 120s
+        labels: {severity: page}
+        annotations:
+          summary: No nginx takes connections, so clients cannot reach the ledger.
+          todo: Read nginx's log, and start it again. If clients are served, its exporter is down.
+
+      - alert: NginxErrors
+        expr: sum(rate(zkp_nginx_errors_total[300s])) > 0.05
+        for: 300s
+        labels: {severity: page}
+        annotations:
+          summary: nginx itself fails more than 0.05 requests a second with a 5xx status.
+          todo: With 502, check the network and the certificates between nginx and the nodes. With 504, a node hangs.
+
       - alert: HighMemoryUsage
         expr: memory_usage_percent > 85
         for: 120s
@@ -60,7 +77,7 @@ groups:
           todo: Unless this was planned, read the old primary's log, and check that it rejoined (patronictl list).
 
       - alert: PartDown
-        expr: up == 0 or zkp_node_ready == 0 or patroni_postgres_running == 0
+        expr: up == 0 or zkp_node_ready == 0 or patroni_postgres_running == 0 or zkp_nginx_up == 0
         for: 300s
         labels: {severity: ticket}
         annotations:
@@ -75,8 +92,21 @@ groups:
         for: 300s
         labels: {severity: page}
         annotations:
-          summary: "A disk of {{ $labels.instance }} is nearly full; a full disk stops the database."
+          summary: "The disk {{ $labels.volume }}{{ $labels.mountpoint }} of {{ $labels.instance }} is nearly full; a full disk stops the database."
           todo: Make room or enlarge it. Never delete anything in pg_wal; if that has grown, see to ArchiveFails.
+
+      - alert: DiskFilling
+        # Only below 40 % free: on an emptier disk, one backup would look like a trend.
+        expr: >-
+          predict_linear(node_filesystem_avail_bytes{fstype!~"tmpfs|ramfs|overlay"}[21600s], 86400) < 0
+          and node_filesystem_avail_bytes / node_filesystem_size_bytes < 0.4
+          or (predict_linear(zkp_disk_free_bytes[21600s], 86400) < 0
+          and zkp_disk_free_bytes / (zkp_disk_free_bytes + zkp_disk_used_bytes) < 0.4 unless on() node_filesystem_size_bytes)
+        for: 1800s
+        labels: {severity: ticket}
+        annotations:
+          summary: "The disk {{ $labels.volume }}{{ $labels.mountpoint }} of {{ $labels.instance }} will be full within a day."
+          todo: Enlarge it. For backups, lower [backup] retention_days; if pg_wal grows, see to ArchiveFails.
 
       - alert: StandbyBehind
         expr: max(zkp_database_replication_lag_bytes) > 64 * 1024 * 1024
@@ -140,4 +170,11 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The certificate of {{ $labels.instance }} for {{ $labels.use }} expires within two weeks."
-          todo: Renew it, then restart the nodes one after the other.
+          todo: Renew it, then deploy again. For the public one, see PublicCertificateExpires.
+
+      - alert: PublicCertificateExpires
+        expr: min(zkp_certificate_expiry_time_seconds{use="public"}) - time() < 2 * 86400
+        labels: {severity: page}
+        annotations:
+          summary: The certificate that clients see expires within two days, or has expired.
+          todo: Replace it, or see why cert-manager does not. If it was replaced, nginx's log says why it keeps the old one.

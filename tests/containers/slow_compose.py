@@ -130,9 +130,17 @@ def servers(stack, state, role=""):
     return [each["Member"] for each in json.loads(listed) if each["State"] == state and role in each["Role"]]
 
 
+def ask(stack, service, path, **query):
+    """The document that Prometheus or Alertmanager answers over TLS."""
+    (port,) = stack.services[service]["ports"]
+    tls = ssl.create_default_context(cafile=stack.volume("secrets-prometheus") / "authority.pem")
+    url = f"https://{stack.addresses[service]}:{port['target']}{path}"
+    with httpx.Client(verify=tls, trust_env=False, timeout=60) as client:
+        return client.get(url, params=query, extensions={"sni_hostname": service}).json()
+
+
 def metric(stack, query):
-    url = f"http://{stack.addresses['prometheus']}:9091/api/v1/query"
-    return httpx.get(url, params={"query": query}, trust_env=False, timeout=60).json()["data"]["result"]
+    return ask(stack, "prometheus", "/api/v1/query", query=query)["data"]["result"]
 
 
 def test_deploy_sh_stops_only_at_the_engine(checkout, environment, tmp_path):
@@ -184,14 +192,17 @@ def test_one_more_service_is_one_more_node(stack, client, checkout, environment)
 
 def test_everything_is_monitored_and_backed_up(stack):
     stack.start("prometheus", "alertmanager")
-    wanted = {"ledger": "3", "patroni": "3", "etcd": "3", "backup": "3"}
+    wanted = {"ledger": "3", "patroni": "3", "etcd": "3", "backup": "3", "nginx": "1"}
 
     def up():
         return {each["metric"]["job"]: each["value"][1] for each in metric(stack, "sum by (job) (up)")}
 
     until(lambda: up() == wanted, "Prometheus does not reach everything")
-    found = httpx.get(f"http://{stack.addresses['prometheus']}:9091/api/v1/alertmanagers", trust_env=False)
-    assert found.json()["data"]["activeAlertmanagers"] == [{"url": "http://alertmanager:9093/api/v2/alerts"}]
+    found = ask(stack, "prometheus", "/api/v1/alertmanagers")
+    assert found["data"]["activeAlertmanagers"] == [{"url": "https://alertmanager:9093/api/v2/alerts"}]
+    assert len(metric(stack, 'zkp_disk_free_bytes{volume=~"data|backups"}')) == 6
+    assert metric(stack, 'zkp_certificate_expiry_time_seconds{use="public"} > time()')
+    assert len(metric(stack, "zkp_quota_storage_away == 0")) == 3
     until(lambda: metric(stack, "zkp_backup_time_seconds > 0"), "no backup is made")
     stack.stop("prometheus", "alertmanager")
 

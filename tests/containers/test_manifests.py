@@ -147,7 +147,7 @@ def test_a_node_on_kubernetes_accepts_its_settings(name, tmp_path, monkeypatch):
     called = (
         *settings.database.hosts,
         *settings.cluster.etcd_endpoints,
-        settings.security.rate_limit_storage,
+        settings.security.rate_limit_storage.partition("?")[0],
         settings.crypto.dask_scheduler,
     )
     for host, port in (re.search(r"([\w.-]+):(\d+)$", each).groups() for each in called):

@@ -84,7 +84,7 @@ def test_every_part_of_every_machine_is_watched(cluster: LocalCluster) -> None:
         found = answer.json()["data"]["result"] if answer else []
         return {each["metric"]["job"]: int(each["value"][1]) for each in found}
 
-    jobs = dict.fromkeys(("ledger", "patroni", "etcd"), 3) | {"machine": 4}
+    jobs = dict.fromkeys(("ledger", "patroni", "etcd", "nginx"), 3) | {"machine": 4}
     until(lambda: answering().items() >= jobs.items(), "not every part is watched")
     kill_part(cluster, MONITOR)  # the other tests need the processors
     for each in cluster.every("prometheus-node-exporter"):

@@ -40,10 +40,10 @@ def test_backups_and_prometheus_are_only_where_the_inventory_has_them(tmp_path: 
     inventory["monitoring"]["hosts"] = {"watch": {"address": "10.0.0.4"}}
     machines = render(tmp_path, inventory, make(inventory, {}))
     names = {machine: {Path(path).name for path in files} for machine, files in machines.items()}
-    only = {"prometheus.yml", "prometheus.pem", "alerts.yml", "prometheus.service"}
+    only = {"prometheus.yml", "alerts.yml", "prometheus.service"}
     only |= {"alertmanager.yml", "prometheus-alertmanager.service"}
     watching = names.pop("watch")
-    assert watching >= only | {"authority.pem", "prometheus-node-exporter.service"}
+    assert watching >= only | {"authority.pem", "prometheus.pem", "prometheus-node-exporter.service"}
     assert not watching & {"log.key", "node.env", "patroni.yml"}
     for machine, its in names.items():
         assert not its & only

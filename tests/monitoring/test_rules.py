@@ -65,6 +65,10 @@ def filesystem(free: int, kind: str = "ext4") -> Series:
     )
 
 
+def shrinking(series: str, each_minute: float) -> Series:
+    return {series: f"39-{each_minute}x200"}
+
+
 def changes(series: str, count: int) -> Series:
     return {series: " ".join(map(str, range(count))) + f" {count}+0x200"}
 
@@ -107,10 +111,33 @@ CASES: list[tuple[str, int, Series, Series]] = [
     ("LedgerDown", 2, held("up", 0), held("zkp_node_ready", 1)),
     *(
         ("PartDown", 5, held(name, 0), {name: "0 0 0 1+0x200"})
-        for name in ("up", "zkp_node_ready", "patroni_postgres_running")
+        for name in ("up", "zkp_node_ready", "patroni_postgres_running", "zkp_nginx_up")
     ),
     ("DiskFull", 5, filesystem(14), filesystem(16) | filesystem(1, "tmpfs")),
     ("DiskFull", 5, disk(14), disk(16)),
+    *(  # 39 of 100 bytes are free. The healthy disk lasts 65 hours.
+        ("DiskFilling", 31, *(shrinking(free, rate) | held(*other) for rate in (0.03, 0.01)))
+        for free, other in (
+            ("zkp_disk_free_bytes", ("zkp_disk_used_bytes", 61)),
+            ("node_filesystem_avail_bytes", ("node_filesystem_size_bytes", 100)),
+        )
+    ),
+    (
+        "DiskFilling", 31,
+        *(shrinking("zkp_disk_free_bytes", 0.1) | held("zkp_disk_used_bytes", used) for used in (61, 10)),
+    ),
+    (
+        "NginxDown", 2,
+        held('up{job="nginx"}', 1) | held("zkp_nginx_up", 0),
+        held('up{job="nginx"}', 1) | held('zkp_nginx_up{n="1"}', 0) | held('zkp_nginx_up{n="2"}', 1),
+    ),
+    ("NginxDown", 2, held('up{job="nginx"}', 0), held('up{job="ledger"}', 1)),  # a single node has no nginx
+    ("NginxDown", 2, held('up{job="patroni"}', 1), held('up{job="patroni"}', 1) | held("zkp_nginx_up", 1)),
+    ("NginxErrors", 6, *(rising('zkp_nginx_errors_total{status="502"}', count) for count in (20, 2.9))),
+    (
+        "PublicCertificateExpires", 11,
+        *(held(f'zkp_certificate_expiry_time_seconds{{use="{use}"}}', 2 * DAY + 600) for use in ("public", "etcd")),
+    ),
     ("StandbyBehind", 10, *(held("zkp_database_replication_lag_bytes", lag) for lag in (2**26 + 1, 2**26))),
     ("ArchiveFails", 15, held("zkp_database_archive_fails", 1), held("zkp_database_archive_fails", 0)),
     ("BackupOld", 60, *(held("zkp_backup_time_seconds", end) for end in (-3 * DAY, -DAY))),

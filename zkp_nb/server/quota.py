@@ -7,6 +7,7 @@ import math
 import time
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any, Final
+from urllib.parse import urlsplit
 
 from limits import RateLimitItemPerMinute
 from limits.aio.storage import MemoryStorage, Storage
@@ -35,23 +36,32 @@ class Quota:
 
     Args:
         per_minute: requests of one caller.
-        storage: where they are counted, as the library `limits` writes it.
+        storage: where they are counted, as the library `limits` writes it. `rediss://` and `rediss+sentinel://`
+            use TLS, with the options of redis-py in the query, such as `?ssl_ca_certs=FILE`.
     """
 
     def __init__(self, per_minute: int, storage: str) -> None:
         shared = not storage.startswith("memory:")
+        secured = storage.startswith("rediss")
         options: dict[str, Any] = {}
         if shared:
+            from redis.asyncio.connection import parse_url
             from redis.asyncio.retry import Retry
             from redis.backoff import NoBackoff
 
-            once = {**_PATIENCE, "retry": Retry(NoBackoff(), 0)}
+            once: dict[str, Any] = {**_PATIENCE, "retry": Retry(NoBackoff(), 0)}
+            if storage.startswith("rediss+sentinel:"):  # `limits` has no scheme for this
+                once |= {"ssl": True, **parse_url(f"redis://?{urlsplit(storage).query}")}
+                storage = storage.replace("rediss", "redis", 1)
             options = {"implementation": "redispy", **once}
             if storage.startswith("redis+sentinel:"):
                 options["sentinel_kwargs"] = once
         found = storage_from_string(f"async+{storage}", wrap_exceptions=True, **options)
         assert isinstance(found, Storage)
         self._storage = found
+        if secured:
+            for client in self._clients():
+                _share_tls_context(client.connection_pool)
         self._limiter = MovingWindowRateLimiter(found)
         self._own = MovingWindowRateLimiter(MemoryStorage()) if shared else self._limiter
         self._away_until = 0.0
@@ -85,10 +95,16 @@ class Quota:
 
     async def close(self) -> None:
         """End the connections to Redis, which the library leaves to its user."""
+        for client in self._clients():
+            await client.aclose()
+
+    def _clients(self) -> list[Any]:
         bridge = getattr(self._storage, "bridge", None)
-        if bridge is not None:
-            for client in (bridge.storage, *getattr(getattr(bridge, "sentinel", None), "sentinels", ())):
-                await client.aclose()
+        if bridge is None:
+            return []
+        if hasattr(bridge, "sentinel"):
+            return [bridge.storage, bridge.storage_replica, *bridge.sentinel.sentinels]
+        return [bridge.storage]
 
     async def _take(
         self, limiter: MovingWindowRateLimiter, who: str, tell: Callable[[], Awaitable[object]]
@@ -104,3 +120,14 @@ class Quota:
             f"The limit is {self._item.amount:,} requests a minute; wait {wait} seconds.",
             {"Retry-After": str(wait)},
         )
+
+
+def _share_tls_context(pool: Any) -> None:
+    """redis-py would read all trusted certificates for each connection, which blocks a node during a burst."""
+    base, context = pool.connection_class, pool.connection_class(**pool.connection_kwargs).ssl_context
+
+    def initialise(connection: Any, **options: Any) -> None:
+        base.__init__(connection, **options)
+        connection.ssl_context = context
+
+    pool.connection_class = type(base.__name__, (base,), {"__init__": initialise})

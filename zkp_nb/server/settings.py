@@ -193,9 +193,7 @@ class SecuritySection(_Section):
     tls_certificate: Path | None = Path("certs/server.crt")
     tls_private_key: Path | None = Path("certs/server.key")
     rate_limit_requests_per_minute: Count = 1000
-    rate_limit_storage: Annotated[str, Field(pattern=r"^(memory://$|(redis|rediss|redis\+sentinel)://.)")] = (
-        "memory://"
-    )
+    rate_limit_storage: Annotated[str, Field(pattern=r"^(memory://$|rediss?(\+sentinel)?://.)")] = "memory://"
     client_authority: Path | None = None
     public_reads: bool = False
     jwt_issuer: Annotated[str, Field(min_length=1)] = "zkp-ledger"
@@ -226,10 +224,14 @@ class BackupSection(_Section):
 
 
 class MonitoringSection(_Section):
-    """Metrics and traces. Without `enabled`, or with a `prometheus_port` of 0, only the API serves `/metrics`."""
+    """Metrics and traces. Without `enabled`, or with a `prometheus_port` of 0, only the API serves `/metrics`.
+
+    With `plain_metrics = "local"`, other hosts get metrics from that port only over TLS.
+    """
 
     enabled: bool = True
     prometheus_port: Port = 9090
+    plain_metrics: Literal["anywhere", "local"] = "anywhere"
     tracing_enabled: bool = False
     log_level: Literal["debug", "info", "warning", "error"] = "info"
 

@@ -34,6 +34,8 @@ slack_webhook_url: ""         # receives every alert; belongs into the vault
 pagerduty_routing_key: ""     # receives pages, and tickets too if there is no Slack; belongs into the vault
 pagerduty_url: https://events.pagerduty.com/v2/enqueue
 scrape_seconds: 15
+# Who reads metrics without TLS: "local" or "anywhere". Without a group `monitoring`, your own Prometheus may.
+plain_metrics: "{{ 'local' if endpoints.prometheus else 'anywhere' }}"
 alert_time_scale: 1           # multiplies every waiting time and window of the alerts; below 1 for drills
 
 # What clients see; the operator's own certificate, chain and key in one text, belongs into the vault under this name.
@@ -80,6 +82,14 @@ ledger_services:
     user: "{{ users.node }}"
     run: /opt/zkp-ledger/bin/zkp serve --config {{ etc }}/node.toml
     also: EnvironmentFile={{ etc }}/node.env
+  - name: zkp-nginx-exporter
+    user: "{{ users.nginx }}"
+    run: >-
+      /opt/zkp-ledger/bin/python -m zkp_nb.server.deploy.exporter
+      --listen={{ listen }}:{{ ports.nginx_metrics | default(9113) }} --plain-metrics={{ plain_metrics }}
+      --certificate={{ etc }}/nginx.pem --authority={{ etc }}/authority.pem
+      --nginx "{{ public_listen }}" --nginx-log={{ state }}/nginx/errors.sock
+    also: ReadWritePaths={{ state }}/nginx
   - name: nginx
     user: "{{ users.nginx }}"
     run: /usr/sbin/nginx -e stderr -c {{ etc }}/nginx.conf
@@ -93,6 +103,7 @@ ledger_services:
     run: >-
       /usr/bin/prometheus-node-exporter --web.listen-address={{ listen }}:{{ ports.exporter }} --no-collector.timex
       --collector.textfile.directory={{ state }}/prometheus-node-exporter
+      {{ '--web.config.file=' ~ etc ~ '/exporter.yml' if plain_metrics == 'local' else '' }}
     also: |-
       ProtectHome=read-only
       ProtectProc=default
@@ -108,6 +119,7 @@ files:
   - {name: database.sql, user: "{{ users.postgres }}"}
   - {name: valkey.conf, user: "{{ users.valkey }}"}
   - {name: sentinel.conf, user: "{{ users.valkey }}"}
+  - {name: valkey.pem, from: machine.pem, user: "{{ users.valkey }}"}
   - {name: node.toml, user: "{{ users.node }}"}
   - {name: node.env, user: "{{ users.node }}"}
   - {name: node.pem, from: machine.pem, user: "{{ users.node }}"}
@@ -115,6 +127,8 @@ files:
   - {name: nginx.conf, user: "{{ users.nginx }}"}
   - {name: nginx.pem, from: machine.pem, user: "{{ users.nginx }}"}
   - {name: public.pem, user: "{{ users.nginx }}"}
+  - &certificate {name: prometheus.pem, from: machine.pem, user: "{{ users.prometheus }}"}
+  - &exporter_tls {name: exporter.yml, from: web.yml, certificate: prometheus.pem, mutual: true, user: "{{ users.prometheus }}"}
 
 backup_services:
   - name: zkp-backup   # acts only on the primary
@@ -146,7 +160,8 @@ monitoring_services:
       --storage.path={{ state }}/prometheus-alertmanager --web.listen-address=127.0.0.1:{{ ports.alertmanager }}
 monitoring_files:
   - {name: authority.pem, user: root, mode: "0444"}
-  - {name: prometheus.pem, from: machine.pem, user: "{{ users.prometheus }}"}
+  - *certificate
+  - *exporter_tls
   - {name: prometheus.yml, user: "{{ users.prometheus }}"}
   - {name: alerts.yml, user: "{{ users.prometheus }}"}
   - {name: alertmanager.yml, user: "{{ users.prometheus }}"}

@@ -9,17 +9,23 @@ import yaml
 DASHBOARDS = Path(__file__).with_name("dashboards")
 
 
-def files(prometheus_url: str, folder: str = "/etc/grafana", jaeger_url: str = "") -> dict[str, str]:
+def files(
+    prometheus_url: str, folder: str = "/etc/grafana", jaeger_url: str = "", authority: str = ""
+) -> dict[str, str]:
     """Returns the text of the data sources and dashboards, by their path within `folder`.
 
     Args:
         prometheus_url: as Grafana's server reaches it.
         folder: where Grafana will find these files.
         jaeger_url: of Jaeger's query service, if there is one.
+        authority: the certificate, as PEM, that signed those of the data sources.
     """
     sources = [_source("Prometheus", prometheus_url) | {"isDefault": True}]
     if jaeger_url:
         sources.append(_source("Jaeger", jaeger_url))
+    if authority:
+        for source in sources:
+            source |= {"jsonData": {"tlsAuthWithCACert": True}, "secureJsonData": {"tlsCACert": authority}}
     provider = {"name": "ledger", "type": "file", "options": {"path": f"{folder}/dashboards"}}
     provisioning = {
         "provisioning/datasources/prometheus.yml": {"apiVersion": 1, "datasources": sources},

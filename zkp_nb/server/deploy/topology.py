@@ -9,19 +9,19 @@ from typing import Literal, TypedDict
 
 Port = Literal[
     "public", "node", "metrics", "postgres", "patroni", "etcd", "etcd_peer", "valkey", "sentinel", "exporter",
-    "prometheus", "alertmanager",
+    "prometheus", "alertmanager", "nginx_metrics",
 ]  # fmt: skip
 
 PORTS: Mapping[Port, int] = {
     "public": 443, "node": 8080, "metrics": 9090, "postgres": 5432, "patroni": 8008, "etcd": 2379,
     "etcd_peer": 2380, "valkey": 6379, "sentinel": 26379, "exporter": 9100, "prometheus": 9091,
-    "alertmanager": 9093,
+    "alertmanager": 9093, "nginx_metrics": 9113,
 }  # fmt: skip
 """Default port numbers."""
 
 PROBES: Mapping[Port, str] = {
     "public": "/health/ready", "node": "/health/ready", "patroni": "/readiness", "etcd": "/health",
-    "exporter": "/", "prometheus": "/-/ready", "alertmanager": "/-/ready",
+    "exporter": "/", "prometheus": "/-/ready", "alertmanager": "/-/ready", "nginx_metrics": "/health",
 }  # fmt: skip
 """The path that answers 200 once the service on a port is ready."""
 

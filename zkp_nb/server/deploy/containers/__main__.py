@@ -71,7 +71,7 @@ def _setup(container: Container, volumes: provisioning.Store) -> None:
     )
     log("info", f"generated secrets for: {', '.join(changed)}" if changed else "all secrets exist")
     if on_compose:
-        services.write_dashboards(container)
+        services.write_dashboards(container, _authority(volumes)["authority"])
 
 
 def _authority(volumes: provisioning.Store) -> dict[str, str]:
@@ -104,7 +104,7 @@ def run(container: Container, arguments: Sequence[str]) -> int:
         case ["backup-folder"]:
             backup_folder.prepare(container)
         case ["dashboards"]:
-            services.write_dashboards(container)
+            services.write_dashboards(container, container.variable("ZKP_AUTHORITY"))
         case ["authority"]:
             print(_authority(volumes)["authority"], end="")
         case ["fingerprint"]:  # nginx reloads the public certificate by itself

@@ -174,6 +174,11 @@ def _check(service: Service, probe: Probe) -> list[str]:
     if service.is_node:  # read in the container, since one service may set a port of its own
         port = f"' + (os.getenv('{layout.METRICS_SETTING}') or '{probe.port}') + '"
         url = url.replace(str(probe.port), port)
+    if probe.tls:
+        trusted = f"ssl.create_default_context(cafile='{layout.CERTS}/authority.pem')"
+        connection = f"h.HTTPSConnection('localhost', {probe.port}, timeout=4, context={trusted})"
+        fetch = f"c = {connection}; c.request('GET', '{probe.path}'); assert c.getresponse().status == 200"
+        return ["python", "-S", "-c", f"import ssl, http.client as h; {fetch}"]
     if probe.path:
         # No proxy handler: Docker may pass the host's proxy variables on.
         fetch = (

@@ -136,6 +136,13 @@ class Container:
         self.write(f"{name}.pem", self.secret("server.crt") + self.secret("server.key"))
         self.write("authority.pem", self.secret("authority.pem"))
 
+    def exporter(self, name: str, port: int, *options: str) -> list[str]:
+        """Returns the command that serves metrics with the certificate that `write_certificates(name)` wrote."""
+        return [
+            *(sys.executable, "-m", "zkp_nb.server.deploy.exporter", f"--listen=0.0.0.0:{port}"),
+            *(f"--certificate={self.etc / name}.pem", f"--authority={self.etc / 'authority.pem'}", *options),
+        ]
+
 
 def log(level: str, message: str) -> None:
     """Writes a log line in the format of the nodes."""

@@ -66,8 +66,14 @@ def start(container: Container) -> Start:
     backups = [
         *("zkp", "backups", "run", "--pgdata", str(_data(configuration)), "--socket-folder", sockets),
         *("--port", str(port), "--pgbackrest-config", str(pgbackrest)),
-        *("--metrics-port", str(layout.BACKUP_METRICS)),
+        *("--metrics-file", str(container.etc / "backups.prom")),
     ]
+    exporter = container.exporter(
+        "patroni",
+        layout.BACKUP_METRICS,
+        f"--textfile={container.etc / 'backups.prom'}",
+        *(f"--volume={container.path(folder)}" for folder in layout.POSTGRES.volumes),
+    )
     is_set = False
 
     def set_password(_: subprocess.Popen[bytes]) -> None:
@@ -76,7 +82,7 @@ def start(container: Container) -> Start:
 
     # PGPASSWORD is for the backups. It would override the password with which a standby replicates.
     command = ["env", "-u", "PGPASSWORD", "patroni", container.write("patroni.yml", yaml.safe_dump(patroni))]
-    return Start([command, backups], _backup_environment(container), set_password)
+    return Start([command, backups, exporter], _backup_environment(container), set_password)
 
 
 def _set_password(container: Container, sockets: str, port: int) -> bool:

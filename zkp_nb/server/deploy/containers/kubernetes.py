@@ -58,6 +58,10 @@ def files() -> dict[str, list[Manifest]]:
             spec={"maxUnavailable": 1, "selector": nodes},
         ),
     ]
+    # The service `nginx` is public, so it has no port for metrics.
+    metrics = [{"name": "metrics", "port": layout.NGINX.ports["metrics"]}]
+    every_nginx = every_node | {"selector": {_NAME: layout.NGINX.name}, "ports": metrics}
+    found["30-nginx.yaml"].append(_object("v1", "Service", layout.ALL_NGINX, spec=every_nginx))
     return dict(sorted(found.items()))
 
 
@@ -260,6 +264,8 @@ def _service_pod(service: Service) -> Manifest:
         pod["topologySpreadConstraints"] = [spread | {"labelSelector": peers}]
     if service.name == "grafana":
         writer = _container("dashboards", layout.SERVICES_IMAGE, ("dashboards",), service.resources)
+        authority = {"secretKeyRef": {"name": "zkp-ledger-prometheus", "key": "authority.pem"}}
+        writer["env"] = [{"name": "ZKP_AUTHORITY", "valueFrom": authority}]
         pod["initContainers"] = [writer | {"volumeMounts": mounts[: len(volumes)]}]
     return pod | {"containers": [container], "volumes": list(volumes.values())}
 
@@ -324,7 +330,8 @@ def _options(names: tuple[str, ...]) -> list[Manifest]:
 
 def _probe(probe: Probe) -> Manifest:
     if probe.path:
-        action: Manifest = {"httpGet": {"path": probe.path, "port": probe.port}}
+        scheme = {"scheme": "HTTPS"} if probe.tls else {}
+        action: Manifest = {"httpGet": {"path": probe.path, "port": probe.port} | scheme}
     elif probe.command:
         action = {"exec": {"command": list(probe.command)}}
     else:

@@ -40,13 +40,18 @@ STATUS: Final = 8080
 BACKUP_METRICS: Final = 9188
 GRAFANA: Final = 3000
 OTLP: Final = 4318
+OTLP_ADDRESS: Final = f"https://jaeger:{OTLP}"
 JAEGER: Final = 16686
-JAEGER_HEALTH: Final = 14269
+JAEGER_HEALTH: Final = 13133
 DASK: Final = 8786
 DASK_HEALTH: Final = 8787
 
 ALL_NODES: Final = "zkp-ledger-nodes"
 """On Kubernetes, a DNS name that resolves to every node."""
+ALL_NGINX: Final = "nginx-pods"
+"""The same for nginx."""
+NODE_NAME: Final = "zkp-ledger"
+"""The name in the certificate of every node, so that a new node needs no new certificate."""
 WEIGHTS: Final = {"primary": 3, "secondary": 2}
 MEMORY_LIMIT_MB: Final = 4096
 
@@ -67,6 +72,7 @@ class Probe:
     port: int
     path: str = ""
     command: tuple[str, ...] = ()
+    tls: bool = False
 
 
 @dataclass(frozen=True)
@@ -154,7 +160,7 @@ def _node(role: str, port: int, members: tuple[str, ...], published: Mapping[str
         environment={
             "ZKP_LEDGER_NODE_ROLE": role,
             "ZKP_LEDGER_MONITORING__TRACING_ENABLED": "true",
-            "OTEL_EXPORTER_OTLP_ENDPOINT": f"http://jaeger:{OTLP}",
+            "OTEL_EXPORTER_OTLP_ENDPOINT": OTLP_ADDRESS,
         },
         calls={
             "postgres": ("sql",),
@@ -211,19 +217,27 @@ POSTGRES: Final = Service(
     resources=("1Gi", "4Gi", "500m", "2000m"),
 )
 
+# Valkey would log every connection that ends without a handshake.
+_PING: Final = Probe(
+    PORTS["valkey"],
+    command=(
+        *("valkey-cli", "-p", str(PORTS["valkey"]), "--tls", "--cacert", f"{CERTS}/authority.pem"),
+        *("--cert", f"{CERTS}/server.crt", "--key", f"{CERTS}/server.key", "ping"),
+    ),
+)
 VALKEY: Final = Service(
     "valkey",
     ("valkey",),
     {"valkey": PORTS["valkey"]},
-    Probe(PORTS["valkey"]),
-    Probe(PORTS["valkey"]),
+    ready=_PING,
+    live=_PING,
     certs="valkey",
 )
 
 NGINX: Final = Service(
     "nginx",
     ("nginx",),
-    {"https": HTTPS, "status": STATUS},
+    {"https": HTTPS, "status": STATUS, "metrics": PORTS["nginx_metrics"]},
     ready=Probe(HTTPS),
     live=Probe(HTTPS),
     certs="nginx",
@@ -235,13 +249,14 @@ PROMETHEUS: Final = Service(
     "prometheus",
     ("prometheus",),
     {"http": PORTS["prometheus"]},
-    ready=Probe(PORTS["prometheus"], PROBES["prometheus"]),
-    live=Probe(PORTS["prometheus"], "/-/healthy"),
+    ready=Probe(PORTS["prometheus"], PROBES["prometheus"], tls=True),
+    live=Probe(PORTS["prometheus"], "/-/healthy", tls=True),
     certs="prometheus",
     volumes={DATA: "20Gi"},
     calls={
         PRIMARY.name: ("metrics",),
         SECONDARY.name: ("metrics",),
+        "nginx": ("metrics",),
         "postgres": ("patroni", "backup"),
         "etcd": ("client",),
         "alertmanager": ("http",),
@@ -254,8 +269,9 @@ ALERTMANAGER: Final = Service(
     "alertmanager",
     ("alertmanager",),
     {"http": PORTS["alertmanager"]},
-    ready=Probe(PORTS["alertmanager"], PROBES["alertmanager"]),
-    live=Probe(PORTS["alertmanager"], "/-/healthy"),
+    ready=Probe(PORTS["alertmanager"], PROBES["alertmanager"], tls=True),
+    live=Probe(PORTS["alertmanager"], "/-/healthy", tls=True),
+    certs="alertmanager",
     options=("SLACK_WEBHOOK_URL", "PAGERDUTY_ROUTING_KEY"),
     volumes={DATA: "1Gi"},
     internet=(443,),
@@ -300,7 +316,7 @@ SERVICES: Final = (
         {"http": GRAFANA},
         ready=Probe(GRAFANA, "/api/health"),
         live=Probe(GRAFANA),
-        image="docker.io/grafana/grafana:11.6.0",
+        image="docker.io/grafana/grafana:13.3.2",
         uid=472,
         secrets=("GRAFANA_ADMIN_PASSWORD",),
         environment={
@@ -308,6 +324,7 @@ SERVICES: Final = (
             "GF_ANALYTICS_REPORTING_ENABLED": "false",
             "GF_ANALYTICS_CHECK_FOR_UPDATES": "false",
             "GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES": "false",
+            # The data sources are bundled plugins. An update of one fails on a read-only root, and removes it.
             "GF_PLUGINS_PREINSTALL_DISABLED": "true",
         },
         volumes={PurePosixPath("/var/lib/grafana"): "1Gi"},
@@ -316,12 +333,12 @@ SERVICES: Final = (
     ),
     Service(
         "jaeger",
-        (),
+        (f"--config={CERTS}/jaeger.yml",),
         {"http": JAEGER, "otlp": OTLP},
-        ready=Probe(JAEGER_HEALTH, "/"),
-        live=Probe(JAEGER_HEALTH, "/"),
-        image="docker.io/jaegertracing/all-in-one:1.75.0",
-        environment={"COLLECTOR_OTLP_HTTP_HOST_PORT": f"0.0.0.0:{OTLP}", "MEMORY_MAX_TRACES": "20000"},
+        ready=Probe(JAEGER_HEALTH, "/status"),
+        live=Probe(JAEGER_HEALTH, "/status"),
+        image="docker.io/jaegertracing/jaeger:2.20.0",
+        certs="jaeger",
         published={"http": f"127.0.0.1:{JAEGER}"},
     ),
 )

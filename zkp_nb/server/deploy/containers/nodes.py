@@ -87,6 +87,16 @@ def _member(container: Container) -> dict[str, str]:
     lines = (line.partition("=") for line in configuration.render("node.env").splitlines())
     found = {key: value for key, _, value in lines if key.startswith("ZKP_LEDGER_")}
     found |= variables_for(tomllib.loads(configuration.render("node.toml")))
+    if container.environment.get("OTEL_EXPORTER_OTLP_ENDPOINT") == layout.OTLP_ADDRESS:
+        for kind, file in (
+            ("CERTIFICATE", "authority"),
+            ("CLIENT_CERTIFICATE", "node"),
+            ("CLIENT_KEY", "node"),
+        ):
+            found[f"OTEL_EXPORTER_OTLP_{kind}"] = str(container.etc / f"{file}.pem")
+    if container.platform == "compose" and name == layout.PRIMARY.name:
+        # Its port is published on the host's loopback, and those connections come from the network's gateway.
+        found |= variables_for({"monitoring": {"plain_metrics": "anywhere"}})
     if container.environment.get(layout.DASK_SETTING):
         authority, certificate, key = dask_cluster.certificates(container)
         files = {"dask_authority": authority, "dask_certificate": certificate, "dask_private_key": key}

@@ -21,7 +21,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy import credentials
-from zkp_nb.server.deploy.containers import layout
+from zkp_nb.server.deploy.containers import jaeger, layout
 from zkp_nb.server.settings import DatabaseSection
 
 RENEW_WITHIN: Final = datetime.timedelta(days=90)
@@ -275,13 +275,13 @@ def _groups(
     }
     for service in layout.SERVICES:
         if service.certs:
-            # nginx expects one name of every node, so a new node needs no new certificate.
-            names = ["zkp-ledger"] if service.is_node else [*service.addresses(platform), service.name]
+            names = [layout.NODE_NAME] if service.is_node else [*service.addresses(platform), service.name]
             files = {name: root[name] for name in SHARED.get(service.certs, ())}
             found[service.certs] = (
                 [*dict.fromkeys(names), "localhost"],
                 files | {"authority.pem": root["authority"]},
             )
+    found["jaeger"][1]["jaeger.yml"] = jaeger.configuration()  # its image runs none of our code
     return found
 
 

@@ -23,6 +23,7 @@ def etcd(container: Container) -> Start:
 
 def valkey(container: Container) -> Start:
     """Prepares Valkey. One is enough: while it is down, each node counts requests on its own."""
+    container.write_certificates("valkey")
     configuration = container.configure(layout.VALKEY)
     Path(configuration["state"], "valkey-server").mkdir(parents=True, exist_ok=True)
     return Start([["valkey-server", container.write("valkey.conf", configuration.render("valkey.conf"))]])
@@ -60,32 +61,47 @@ def nginx(container: Container) -> Start:
 
     update()
     command = ["nginx", "-e", "stderr", "-c", str(container.etc / "nginx.conf")]
-    return Start([command], repeat=reload, stop=signal.SIGQUIT)
+    watched = (f"--nginx={layout.HTTPS}", f"--nginx-log={container.path('/tmp/nginx/errors.sock')}")
+    exporter = container.exporter("nginx", layout.NGINX.ports["metrics"], *watched)
+    return Start([command, exporter], repeat=reload, stop=signal.SIGQUIT)
 
 
 def prometheus(container: Container) -> Start:
     """Prepares Prometheus, which discovers the nodes."""
-    container.write_certificates("prometheus")
     configuration = container.configure(
         layout.PROMETHEUS, alertmanagers=[f"alertmanager:{PORTS['alertmanager']}"]
     )
     container.write("alerts.yml", configuration.render("alerts.yml"))
     settings = yaml.safe_load(configuration.render("prometheus.yml"))
     jobs = {job["job_name"]: job for job in settings["scrape_configs"]}
-    del jobs["ledger"]["static_configs"]
-    if container.platform == "compose":
-        jobs["ledger"]["file_sd_configs"] = [{"files": [str(nodes.announcement(container, "*"))]}]
-    else:
-        jobs["ledger"]["dns_sd_configs"] = [
-            {"names": [layout.ALL_NODES], "type": "A", "port": PORTS["metrics"]}
-        ]
+    machines = jobs.pop("machine")  # containers have no node exporter
     backups = [f"{host}:{layout.BACKUP_METRICS}" for host in layout.POSTGRES.addresses(container.platform)]
-    jobs["backup"] = {"job_name": "backup", "static_configs": [{"targets": backups}]}
+    jobs["backup"] = machines | {"job_name": "backup", "static_configs": [{"targets": backups}]}
+    for job, certified, everyone, port in (
+        (jobs["ledger"], layout.NODE_NAME, layout.ALL_NODES, PORTS["metrics"]),
+        (jobs["nginx"], layout.NGINX.name, layout.ALL_NGINX, layout.NGINX.ports["metrics"]),
+    ):
+        del job["static_configs"]
+        job["tls_config"] = job["tls_config"] | {"server_name": certified}  # the targets are IP addresses
+        if container.platform == "kubernetes":
+            job["dns_sd_configs"] = [{"names": [everyone], "type": "A", "port": port}]
+        elif job is jobs["ledger"]:
+            job["file_sd_configs"] = [{"files": [str(nodes.announcement(container, "*"))]}]
+        else:
+            job["static_configs"] = [{"targets": [f"{certified}:{port}"]}]
+    settings["alerting"]["alertmanagers"][0] |= {"scheme": "https", "tls_config": machines["tls_config"]}
     path = container.write("prometheus.yml", yaml.safe_dump(settings | {"scrape_configs": [*jobs.values()]}))
     storage = f"--storage.tsdb.path={container.path(layout.DATA / 'prometheus')}"
-    return Start(
-        [["prometheus", f"--config.file={path}", storage, f"--web.listen-address=:{layout.PROMETHEUS.port}"]]
+    return Start([["prometheus", f"--config.file={path}", storage, *_listen(container, layout.PROMETHEUS)]])
+
+
+def _listen(container: Container, service: layout.Service) -> list[str]:
+    """Returns the options for TLS. Browsers, Grafana and the kubelet show no certificate."""
+    container.write_certificates(service.name)
+    text = container.configure(service).render(
+        "web.yml", item={"certificate": f"{service.name}.pem", "mutual": False}
     )
+    return [f"--web.listen-address=:{service.port}", f"--web.config.file={container.write('web.yml', text)}"]
 
 
 def alertmanager(container: Container) -> Start:
@@ -95,17 +111,18 @@ def alertmanager(container: Container) -> Start:
     command = [
         *("prometheus-alertmanager", f"--config.file={container.write('alertmanager.yml', text)}"),
         f"--storage.path={container.path(layout.DATA / 'alertmanager')}",
-        *(f"--web.listen-address=:{layout.ALERTMANAGER.port}", "--cluster.listen-address="),
+        *(*_listen(container, layout.ALERTMANAGER), "--cluster.listen-address="),
     ]
     return Start([command])
 
 
-def write_dashboards(container: Container) -> None:
+def write_dashboards(container: Container, authority: str) -> None:
     """Writes Grafana's data sources and dashboards, readable by its own user."""
     files = grafana.files(
-        f"http://prometheus:{layout.PROMETHEUS.port}",
+        f"https://prometheus:{layout.PROMETHEUS.port}",
         folder=str(layout.PROVISIONING),
-        jaeger_url=f"http://jaeger:{layout.JAEGER}",
+        jaeger_url=f"https://jaeger:{layout.JAEGER}",
+        authority=authority,
     )
     for name, text in files.items():
         path = container.path(layout.PROVISIONING / name)

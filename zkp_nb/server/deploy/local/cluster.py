@@ -18,12 +18,12 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy.local import layout, programs
 from zkp_nb.server.deploy.local.layout import MONITOR
 from zkp_nb.server.deploy.local.service import Service, family, kill, signal_all, wait_for_end
-from zkp_nb.server.deploy.topology import MONITORING_PORTS, PROBES, Port
+from zkp_nb.server.deploy.topology import PROBES, Port
 
 SERVICE_PORTS: Mapping[str, Port] = {
     "etcd": "etcd", "patroni": "patroni", "valkey-server": "valkey", "valkey-sentinel": "sentinel",
     "zkp-ledger": "node", "nginx": "public", "prometheus-node-exporter": "exporter", "prometheus": "prometheus",
-    "prometheus-alertmanager": "alertmanager",
+    "prometheus-alertmanager": "alertmanager", "zkp-nginx-exporter": "nginx_metrics",
 }  # fmt: skip
 
 _START_SECONDS = 300
@@ -110,8 +110,12 @@ class LocalCluster:
 
     def url_of(self, machine: str, port: Port) -> str:
         """Returns the address of a service that speaks HTTP."""
-        host = "127.0.0.1" if port in ("prometheus", "alertmanager") else self._description.addresses[machine]
-        return f"{'http' if port in (*MONITORING_PORTS, 'metrics') else 'https'}://{host}:{self.ports[port]}"
+        if port in ("prometheus", "alertmanager"):
+            return f"http://127.0.0.1:{self.ports[port]}"
+        plain = port == "metrics" or (
+            port == "exporter" and self._description.variables.get("plain_metrics") == "anywhere"
+        )
+        return f"{'http' if plain else 'https'}://{self._description.addresses[machine]}:{self.ports[port]}"
 
     def tls(self) -> ssl.SSLContext:
         """Returns what a client trusts."""

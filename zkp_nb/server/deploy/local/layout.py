@@ -105,12 +105,14 @@ def read(folder: Path) -> Description:
     if not exists(folder):
         raise ZkpError(f"There is no cluster in {folder}.", todo="Start one with `zkp cluster up`.")
     try:
-        return Description.model_validate_json((folder / _FILE).read_bytes())
+        description = Description.model_validate_json((folder / _FILE).read_bytes())
     except ValidationError:
         raise ZkpError(
             f"{folder / _FILE} is damaged or from a newer version.",
             todo="Restore the file, or choose another folder with --folder.",
         ) from None
+    description.ports = {**PORTS, **description.ports}  # a cluster of an older version has fewer services
+    return description
 
 
 def write_private(file: Path, text: str) -> None:

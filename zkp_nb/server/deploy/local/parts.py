@@ -14,6 +14,7 @@ from zkp_nb.server.deploy.local.service import kill
 _SHORT = {
     "zkp-ledger": "node", "valkey-server": "valkey", "valkey-sentinel": "sentinel",
     "prometheus-node-exporter": "exporter", "prometheus-alertmanager": "alertmanager",
+    "zkp-nginx-exporter": "nginx-exporter",
 }  # fmt: skip
 _POSTGRES = "postgres"
 _ROLES = {"leader": "primary", "sync_standby": "standby"}

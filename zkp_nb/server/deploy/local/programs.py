@@ -37,6 +37,8 @@ def search_path() -> str:
 
 def find(name: str) -> list[str] | None:
     """Returns the command that runs a program, or None if it is not installed."""
+    if name == "python":
+        return [sys.executable]
     if name in _MODULES:
         return [sys.executable, "-m", _MODULES[name]] if find_spec(_MODULES[name]) else None
     found = shutil.which(name, path=search_path())
