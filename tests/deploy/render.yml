@@ -16,7 +16,8 @@
           {%- for item in (files if member else []) + (backup_files if member and backups else [])
                 + (monitoring_files if watches else []) -%}
           {%- set name = deploy ~ '/ledger/templates/' ~ item.from | default(item.name) ~ '.j2' -%}
-          {%- set _ = found.update({item.folder | default(etc) ~ '/' ~ item.name: lookup('ansible.builtin.template', name)}) -%}
+          {%- set text = lookup('ansible.builtin.template', name, template_vars={'item': item}) -%}
+          {%- set _ = found.update({item.folder | default(etc) ~ '/' ~ item.name: text}) -%}
           {%- endfor -%}
           {%- for item in (services if member else []) + (monitoring_services if watches else []) -%}
           {%- set name = deploy ~ '/ledger/templates/unit.service.j2' -%}

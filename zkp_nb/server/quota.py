@@ -24,6 +24,8 @@ _AWAY_SECONDS: Final = 5.0
 _PATIENCE: Final[Mapping[str, float]] = {"socket_connect_timeout": 0.5, "socket_timeout": 0.5}
 """Seconds to wait for Redis, or for one of its sentinels; once, while the library would try four times."""
 
+_CONNECTIONS: Final = 16
+"""A burst of requests would otherwise begin more TLS handshakes than can end in that time."""
 
 _ALTOGETHER: Final = 2.0
 """Seconds after which a request is counted by this node, whatever it waits for."""
@@ -64,6 +66,7 @@ class Quota:
                 _share_tls_context(client.connection_pool)
         self._limiter = MovingWindowRateLimiter(found)
         self._own = MovingWindowRateLimiter(MemoryStorage()) if shared else self._limiter
+        self._connections = asyncio.Semaphore(_CONNECTIONS)
         self._away_until = 0.0
         self.away = False
         """Whether the shared storage did not answer when it was last asked."""
@@ -82,15 +85,15 @@ class Quota:
         """
         if time.monotonic() >= self._away_until:
             try:
-                async with asyncio.timeout(_ALTOGETHER):  # requests wait for each other's connections, too
-                    await self._take(self._limiter, who, tell)
+                async with asyncio.timeout(_ALTOGETHER), self._connections:
+                    if time.monotonic() >= self._away_until:  # an earlier request may have failed meanwhile
+                        await self._take(self._limiter, who, tell)
+                        self.away = False
+                        return None
             except (StorageError, TimeoutError) as error:
                 self.away = True
                 self._away_until = time.monotonic() + _AWAY_SECONDS
                 log("warning", "requests are counted by this node alone", **describe(error))
-            else:
-                self.away = False
-                return None
         return await self._take(self._own, who, tell)
 
     async def close(self) -> None:
