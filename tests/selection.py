@@ -51,6 +51,7 @@ RULES: dict[str, dict[str, int]] = {
         "soundness/test_type_proofs.py": 4,
         "soundness/test_statements_forgeries.py::test_no_value_makes": 4,
         "partitions/test_claims.py": 3,
+        "partitions/test_exchanges.py": 8,
         "statements/facts/": 6,
         "statements/": 3,
         "verifiers/test_pairing.py::test_products_are_those_of_py_ecc": NONE,

@@ -59,7 +59,12 @@ def lines(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Line]:
 
 
 def test_the_bench_has_a_line_for_every_kind_of_statement(lines: dict[str, Line]) -> None:
-    partitioned = {"partitioned", "rows-checksum", "totals-checksum"}  # benchmarks/out_of_core.py
+    partitioned = {
+        "partitioned",
+        "rows-checksum",
+        "totals-checksum",
+        "exchange-checksum",
+    }  # benchmarks/out_of_core.py
     assert {line.kind for line in lines.values()} - {""} == set(kinds()) - {
         "column-types",
         "trained",

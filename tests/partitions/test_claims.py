@@ -144,7 +144,10 @@ def test_a_false_claim_is_refused(shared, claim, frame):
         (zkp.same_rows(), "Supported are"),
         (zkp.query("SELECT units FROM sales ORDER BY units LIMIT 3"), "a limit"),
         (zkp.query("SELECT MEDIAN(units) AS units FROM sales"), "quantile"),
-        (zkp.query("SELECT units FROM sales WHERE units > (SELECT AVG(units) FROM sales)"), "only once"),
+        (
+            zkp.query("SELECT units FROM sales WHERE units > (SELECT AVG(units) FROM sales)"),
+            "aggregate without keys",
+        ),
         (zkp.query("SELECT units / shop AS units FROM sales"), "Quotients"),
     ],
     ids=str,

@@ -167,7 +167,7 @@ def test_every_kind_is_searched() -> None:
         Target(PLANS["filter"]),
     ]
     # These hold only together, so tests/partitions/test_forgeries.py attacks them.
-    partitioned = {"partitioned", "rows-checksum", "totals-checksum"}
+    partitioned = {"partitioned", "rows-checksum", "totals-checksum", "exchange-checksum"}
     # `trained` is a plan, whose witnesses tests/statements/test_training.py forges.
     assert {each.statement.kind for each in targets} == set(MODULE_OF) - partitioned - {"trained"}
 

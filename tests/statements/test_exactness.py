@@ -38,7 +38,14 @@ def test_every_kind_of_step_is_classified() -> None:
     facts = {
         kind for kind, cls in kinds().items() if issubclass(cls, Fact) or (cls.shape and not cls.shape[2])
     }
-    no_steps = {"all", "class-balance", "partitioned", "rows-checksum", "totals-checksum"}
+    no_steps = {
+        "all",
+        "class-balance",
+        "partitioned",
+        "rows-checksum",
+        "totals-checksum",
+        "exchange-checksum",
+    }
     assert kinds().keys() - facts - no_steps == {kind for kind, cls in kinds().items() if cls.row_order}
 
 

@@ -10,6 +10,7 @@ _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
     "plans.statement": ("plan",),
     "partitions.statement": ("partitioned",),
     "partitions.parts": ("rows-checksum", "totals-checksum"),
+    "partitions.buckets": ("exchange-checksum",),
     "columns.codes": ("codes",),
     "columns.parsing": ("parsed",),
     "facts.association": ("covariance", "correlation"),

@@ -114,7 +114,8 @@ class DatasetRecord(Document):
                     "A dataset without partitions has version 1 or 5, and commitments for each column."
                 )
         elif (
-            (self.version, self.labels, self.depth) != (4, {}, self.partitions[0].depth)
+            (self.version, self.depth) != (4, self.partitions[0].depth)
+            or self.labels not in ({}, MADE_FOR_A_PROOF)
             or self.n_rows != sum(each.n_rows for each in self.partitions)
             or any(
                 each.version != 1
@@ -172,6 +173,8 @@ class DatasetRecord(Document):
     @property
     def receipt_version(self) -> Literal[1, 4, 5]:
         """The lowest version of a receipt that can hold it: 4 also if it has packed strings."""
+        if self.partitions and self.labels:  # an exchange
+            return 5
         return 4 if any("word0" in each.commitments for each in self.columns) else self.version
 
     @cached_property

@@ -29,7 +29,7 @@ class OverTotals:
 
     def __init__(self, plan, table):
         self._claimed = plan
-        partial, self.plan = split(plan, "t")
+        partial, self.plan, *_ = split(plan, ["t"], {"t": table.names})
         totals = Evaluator(tuple(range(table.n_rows))).result(partial, named_rows(table))
         keys = len(partial.keys)
         totals = [(*row[:keys], *(Fraction(cell or 0) for cell in row[keys:])) for row in totals]

@@ -9,7 +9,7 @@ from typing import Annotated, ClassVar, Final, NamedTuple, Self
 from pydantic import Field, JsonValue, model_validator
 
 from zkp_nb.circuits.partitions.checksums import Challenges, folded
-from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, PartitionLowering, Slots, as_cells
+from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, Computed, PartitionLowering, Slots, as_cells
 from zkp_nb.circuits.partitions.splitting import EXTREMES
 from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit
 from zkp_nb.circuits.plans.column_types import ColumnTypes
@@ -253,6 +253,9 @@ class RowsChecksum(Part):
             raise StatementError("The statement does not name the tables of its plan.")
         return self.plan, dict(zip(names, sources, strict=True))
 
+    def require(self, rows: Rows, columns: Sequence[Computed], like: Source) -> None:
+        """Adds what a subclass requires of the plan's result. `like` is any table, and only used as a template."""
+
     def summed(self, circuit: Circuit, sources: Sequence[Source], column_types: ColumnTypes | None) -> Summed:
         names = op.tables_of(self.plan)
         rows, columns = PartitionLowering(circuit, *self.scans(sources), column_types).computed()
@@ -263,6 +266,7 @@ class RowsChecksum(Part):
         check_width(columns, self.factors)
         types = [*map(ColumnType.from_json, self.types)]
         slots = [as_cells(*each, sources[0], rows) for each in zip(columns, types, self.factors, strict=True)]
+        self.require(rows, columns, sources[0])
         keys = [own for own, column in zip(slots, columns, strict=True) if not column.function]
         copies = [
             column.scanned
@@ -275,7 +279,8 @@ class RowsChecksum(Part):
             raise StatementError("The statement takes a computed column for a copy.")
         amounts, extremes = [ONE], list[Term]()
         if isinstance(self.plan, op.Aggregate):
-            if any(it.value.zone != type_.zone for it, type_ in zip(columns, types, strict=True)):
+            values = zip((column.value for column in columns), types, strict=True)
+            if any(value.kind != "null" and value.zone != type_.zone for value, type_ in values):
                 raise StatementError("The totals are in another time zone than the plan gives.")
             amounts = [
                 it.number for it, own in zip(slots, columns, strict=True) if own.function in ("count", "sum")

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from zkp_nb.circuits.partitions.exchanges import Distribution, Exchange, unsupported
 from zkp_nb.circuits.plans.aggregates import check_measure
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import NULL, Column, Expr, Literal, Unsupported, call
-from zkp_nb.formats.plan.operators import Measure, Named, Plan, inputs_of, operators_of
+from zkp_nb.formats.plan.expressions import NULL, Column, Expr, Literal, call, columns_of
+from zkp_nb.formats.plan.operators import Measure, Named, Plan, Schemas, inputs_of, operators_of
 
 SIZE: Final = Measure(name="rows", function="count")
 """The first measure of all totals."""
@@ -17,36 +18,77 @@ EXTREMES: Final = ("min", "max")
 
 _ZERO: Final = Literal(type="number", value="0")
 _ONE: Final = Literal(type="number", value="1")
-_IN_STEPS: Final = "Prove a filtered or grouped table first, and continue from that."
+_VALUE: Final = Column(name="value")
 
 
 class Split(NamedTuple):
     """A plan in two parts.
 
     Attributes:
-        each: runs on every partition. It works row by row, up to an aggregate of counts, sums and extremes at its top.
-        rest: scans the totals of that aggregate under the partitioned table's name; None without an aggregate.
+        each: works row by row, up to an aggregate of counts, sums and extremes at its top.
+        rest: scans the totals of that aggregate under the first large table's name; None without an aggregate.
+        fragments: the plans that run on every partition or bucket, and whose results add up to that of `each`.
+        exchanges: see `Distribution.groups`.
     """
 
     each: Plan
     rest: Plan | None
+    fragments: Sequence[Plan]
+    exchanges: Sequence[tuple[Exchange, ...]]
 
 
-def split(plan: Plan, table: str) -> Split:
-    """Splits a plan at the lowest aggregate above the scan of a partitioned table.
+def split(plan: Plan, large: Sequence[str], schemas: Schemas) -> Split:
+    """Splits a plan at the lowest aggregate above all scans of the large tables.
 
     Raises:
         Unsupported: the plan cannot be proven partition by partition.
     """
-    if sum(isinstance(each, op.Scan) and each.table == table for each in operators_of(plan)) != 1:
-        raise Unsupported("A query can read a partitioned dataset only once.", todo=_IN_STEPS)
-    path = [each for each in operators_of(plan) if table in op.tables_of(each)]
-    for each in path:
-        if isinstance(each, op.Aggregate):
-            partial, final = _decomposed(each, table)
-            return Split(partial, _replaced(plan, each, final))
-        _check_row_wise(each, table)
-    return Split(plan, None)
+    distribution = Distribution(schemas, large)
+    scans = distribution.scans(plan)
+    if any(isinstance(operator, op.Predict) and operator.model in large for operator in operators_of(plan)):
+        raise unsupported("a tree model")
+    for operator in operators_of(plan):
+        if isinstance(operator, op.Aggregate) and distribution.scans(operator) == scans:
+            partial, final, distinct = _decomposed(operator, large[0])
+            has_plain = not operator.measures or not all(map(_is_of_distinct, operator.measures))
+            fragments = _fragments(partial, distinct, distribution, has_plain=has_plain)
+            return Split(partial, _replaced(plan, operator, final), fragments, distribution.groups)
+    rewritten = distribution.rewritten(plan, op.names_of(plan, schemas))
+    return Split(plan, None, [rewritten], distribution.groups)
+
+
+def split_fact(plan: op.Aggregate, table: str, names: Sequence[str]) -> Split:
+    """The same for an aggregate whose totals are listed."""
+    distribution = Distribution({table: names}, [table])
+    return Split(plan, None, _fragments(plan, {}, distribution, has_plain=True), distribution.groups)
+
+
+def _fragments(
+    plan: op.Aggregate, distinct: Mapping[str, Expr], distribution: Distribution, *, has_plain: bool
+) -> list[Plan]:
+    """One aggregate of the rows, and one of the distinct values of each expression. Each adds to its own totals.
+
+    Args:
+        distinct: for the totals that are of distinct values, by name, the expression that `_VALUE` stands for.
+        has_plain: whether a measure is of all rows. If none is, the first fragment counts the sizes of the groups.
+    """
+
+    def only(names: Collection[str]) -> tuple[Measure, ...]:
+        return tuple(it if it.name in names else it.model_copy(update={"arg": NULL}) for it in plan.measures)
+
+    plain = [measure for measure in plan.measures if measure.name not in distinct]
+    read = columns_of(*(key.expr for key in plan.keys), *(it.arg for it in plain), *distinct.values())
+    rows, fragments = distribution.rewritten(plan.input, read), list[Plan]()
+    if has_plain:
+        fragments.append(op.Aggregate(input=rows, keys=plan.keys, measures=only([it.name for it in plain])))
+    keys = tuple(Named(name=key.name, expr=Column(name=key.name)) for key in plan.keys)
+    for expr in dict.fromkeys(distinct.values()):
+        values = op.Aggregate(input=plan.input, keys=(*plan.keys, Named(name=_VALUE.name, expr=expr)))
+        names = [name for name, own in distinct.items() if own == expr] + [SIZE.name] * (not fragments)
+        fragments.append(
+            op.Aggregate(input=distribution.grouped(values, rows), keys=keys, measures=only(names))
+        )
+    return fragments
 
 
 def totals_names(plan: op.Aggregate) -> list[str]:
@@ -56,52 +98,26 @@ def totals_names(plan: op.Aggregate) -> list[str]:
     return [*(each.name for each in plan.keys), *(each.name for each in plan.measures), *counts]
 
 
-def _check_row_wise(plan: Plan, table: str) -> None:
-    match plan:
-        case op.Scan(position=None) | op.Filter() | op.Project() | op.Sort(limit=None, offset=0):
-            return
-        case op.Join():
-            is_left = table in op.tables_of(plan.left)
-            if plan.how not in (("inner", "left", "semi", "anti") if is_left else ("inner", "right")):
-                side = "left" if is_left else "right"
-                raise _unsupported(f"a {plan.how} join with it on the {side}")
-            # Every partition must see the same rows, so the prover may have no choice among ties.
-            if not all(map(_is_determined, operators_of(plan.right if is_left else plan.left))):
-                raise _unsupported("a join with a subquery that has a limit, a window, first or last")
-            return
-    words = {"scan": "a row number", "sort": "a limit", "window": "a window function", "union": "a union"}
-    raise _unsupported(words.get(plan.op, "a tree model"))
+def _is_of_distinct(measure: Measure) -> bool:
+    return measure.distinct and measure.function not in EXTREMES
 
 
-def _is_determined(plan: Plan) -> bool:
-    match plan:
-        case op.Window():
-            return False
-        case op.Sort():
-            return plan.limit is None and not plan.offset
-        case op.Aggregate():
-            return all(each.function not in ("first", "last") for each in plan.measures)
-    return True
-
-
-def _unsupported(what: str) -> Unsupported:
-    return Unsupported(f"A query cannot apply {what} to the rows of a partitioned dataset.", todo=_IN_STEPS)
-
-
-def _decomposed(plan: op.Aggregate, table: str) -> tuple[op.Aggregate, Plan]:
-    """An aggregate whose totals can be merged, and the given one as a projection of these."""
+def _decomposed(plan: op.Aggregate, table: str) -> tuple[op.Aggregate, Plan, dict[str, Expr]]:
+    """An aggregate whose totals can be merged, the given one as a projection of these, and see `_fragments`."""
     keys = tuple(Named(name=f"key {at}", expr=each.expr) for at, each in enumerate(plan.keys, 1))
-    measures: dict[tuple[str, Expr | None], Measure] = {("count", None): SIZE}
-
-    def total(function: str, arg: Expr | None) -> Expr:
-        measure = SIZE.model_copy(update={"name": f"total {len(measures)}", "function": function, "arg": arg})
-        return Column(name=measures.setdefault((function, arg), measure).name)
+    measures: dict[tuple[str, Expr | None, Expr | None], Measure] = {("count", None, None): SIZE}
 
     def final(measure: Measure) -> Expr:
         check_measure(measure, in_window=False)
         function, arg = measure.function, measure.arg
-        if function in ("quantile", "first", "last") or (measure.distinct and function not in EXTREMES):
-            raise _unsupported(f"{function}{' of distinct values' if measure.distinct else ''}")
+        if function in ("quantile", "first", "last"):
+            raise unsupported(function)
+        distinct, arg = (arg, _VALUE) if _is_of_distinct(measure) else (None, arg)
+
+        def total(function: str, arg: Expr | None) -> Expr:
+            new = SIZE.model_copy(update={"name": f"total {len(measures)}", "function": function, "arg": arg})
+            return Column(name=measures.setdefault((function, arg, distinct), new).name)
+
         if arg is None or function in ("count", *EXTREMES):
             return total(function, arg)
         added, count = total("sum", arg), total("count", arg)
@@ -119,18 +135,11 @@ def _decomposed(plan: op.Aggregate, table: str) -> tuple[op.Aggregate, Plan]:
             yield Named(name=each.name, expr=final(each))
 
     projected = op.Project(input=op.Scan(table=table), columns=tuple(columns()))
-    return op.Aggregate(input=plan.input, keys=keys, measures=tuple(measures.values())), projected
+    distinct = {measure.name: expr for (_, _, expr), measure in measures.items() if expr is not None}
+    return op.Aggregate(input=plan.input, keys=keys, measures=tuple(measures.values())), projected, distinct
 
 
 def _replaced(plan: Plan, old: Plan, new: Plan) -> Plan:
     if plan is old:
         return new
-    inputs = tuple(_replaced(each, old, new) for each in inputs_of(plan))
-    match plan:
-        case op.Scan():
-            return plan
-        case op.Join():
-            return plan.model_copy(update={"left": inputs[0], "right": inputs[1]})
-        case op.Union():
-            return op.Union(inputs=inputs)
-    return plan.model_copy(update={"input": inputs[0]})
+    return op.with_inputs(plan, [_replaced(each, old, new) for each in inputs_of(plan)])

@@ -4,16 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property, partial
-from itertools import chain
-from typing import Annotated, Any, ClassVar
+from itertools import accumulate, islice
+from typing import Annotated, Any, ClassVar, NamedTuple, TypeAlias
 
 from pydantic import Field, JsonValue
 
 from zkp_nb.circuits.conjunctions import MAX_CLAIMS
+from zkp_nb.circuits.facts.keys import Unique
+from zkp_nb.circuits.partitions.buckets import Bucket, ExchangeChecksum, hashed_as
+from zkp_nb.circuits.partitions.exchanges import Exchange
 from zkp_nb.circuits.partitions.facts import TABLE, Aggregated
 from zkp_nb.circuits.partitions.parts import Part, RowsChecksum, TotalsChecksum, reads_totals
-from zkp_nb.circuits.partitions.splitting import EXTREMES, split, totals_names
-from zkp_nb.circuits.plans.circuit import WIDTHS
+from zkp_nb.circuits.partitions.repeats import Repeats
+from zkp_nb.circuits.partitions.splitting import EXTREMES, split, split_fact, totals_names
+from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS
 from zkp_nb.circuits.plans.statement import PlanStatement, stated_of_tables
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
@@ -29,9 +33,19 @@ from zkp_nb.circuits.statement import (
     register,
 )
 from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.records import DatasetRecord, sha256_hex
+
+Sides: TypeAlias = tuple[Annotated[int, Field(ge=1)], Annotated[int, Field(ge=0)]]
+
+
+class Exchanged(DocumentModel):
+    """The table of an exchange, and how many checksums there are of the rows that enter it and of its buckets."""
+
+    table: DatasetId
+    sides: Sides
 
 
 class Proof(DocumentModel):
@@ -39,14 +53,34 @@ class Proof(DocumentModel):
 
     Attributes:
         checksums: one row for each partition of the input, then for each of the output or for the totals.
-        sides: how many of its rows are for the input, and how many follow for the result. Further rows are padding.
+        sides: how many of its rows are for the input, and how many follow for the result. Then come those of the
+            exchanges. Further rows are padding.
         totals: of the claim's aggregate; None if it has none.
     """
 
     claim: dict[str, JsonValue]
     checksums: DatasetId
-    sides: tuple[Annotated[int, Field(ge=1)], Annotated[int, Field(ge=0)]]
+    sides: Sides
     totals: DatasetId | None
+    exchanges: tuple[Exchanged, ...] = Field(default=(), exclude_if=lambda exchanges: not exchanges)
+
+    @property
+    def balances(self) -> list[tuple[int, Sides]]:
+        """The first row and the sides of the checksums that must cancel: those of the result, then of each exchange."""
+        sides = [self.sides, *(exchange.sides for exchange in self.exchanges)]
+        return [*zip(accumulate(map(sum, sides), initial=0), sides, strict=False)]
+
+
+class Run(NamedTuple):
+    """A plan on one partition, or on the buckets with one number.
+
+    Attributes:
+        large: those of its inputs that differ from run to run.
+    """
+
+    plan: op.Plan
+    inputs: tuple[str, ...]
+    large: tuple[DatasetRecord, ...]
 
 
 def partitions_of(record: DatasetRecord) -> tuple[DatasetRecord, ...]:
@@ -59,8 +93,9 @@ class Outline:
 
     Attributes:
         tables: the record of each table of the plans.
-        large: the table that is read partition by partition.
-        each, rest: see `Split`. A fact has no rest.
+        large: the first table that is read partition by partition.
+        each, rest, fragments, exchanges: see `Split`. A fact has no rest.
+        exchanged: the record of each exchange, by its name in the plans. `bind` adds them.
         fact: the claim as an aggregate, unless it is a plan.
 
     Raises:
@@ -69,32 +104,63 @@ class Outline:
 
     def __init__(self, claim: Statement, records: Records) -> None:
         self.claim, self._records = claim, records
-        self.fact: Aggregated | None = None
-        self.each: op.Plan
-        self.rest: op.Plan | None = None
+        self.fact: Aggregated | Repeats | None = None
+        self.exchanged: dict[str, DatasetRecord] = {}
         if not isinstance(claim, PlanStatement):
-            self.large, self.tables = TABLE, {TABLE: records[claim.inputs[0]]}
-            self.fact = Aggregated(claim, Source(claim.inputs[0], self.tables[TABLE]))
-            self.each = self.fact.plan
-            return
-        if claim.kind != "plan":  # Nothing here would compare the plan with the operation.
+            self._large, self.tables = [TABLE], {TABLE: records[claim.inputs[0]]}
+            source = Source(claim.inputs[0], self.tables[TABLE])
+            self.fact = Repeats(claim, source) if isinstance(claim, Unique) else Aggregated(claim, source)
+            parts = split_fact(self.fact.plan, TABLE, source.names)
+        elif claim.kind != "plan":  # Nothing here would compare the plan with the operation.
             raise Unsupported(f"A statement of kind {claim.kind!r} cannot be proven partition by partition.")
-        self.tables = {
-            name: records[it] for name, it in zip(op.tables_of(claim.plan), claim.inputs, strict=True)
-        }
-        if sum(bool(each.partitions) for each in self.tables.values()) > 1:
-            raise Unsupported(
-                "A query can read only one partitioned dataset.",
-                todo="Filter or group the others first, so that they fit in memory.",
-            )
-        self.large = max(
-            self.tables, key=lambda name: (bool(self.tables[name].partitions), self.tables[name].n_rows)
-        )
-        self.each, self.rest = split(claim.plan, self.large)
+        else:
+            self.tables = {
+                name: records[it] for name, it in zip(op.tables_of(claim.plan), claim.inputs, strict=True)
+            }
+            partitioned = [name for name, record in self.tables.items() if record.partitions]
+            self._large = partitioned or [max(self.tables, key=lambda name: self.tables[name].n_rows)]
+            schemas = {name: [it.name for it in record.columns] for name, record in self.tables.items()}
+            parts = split(claim.plan, self._large, schemas)
+        self.large = self._large[0]
+        self.each, self.rest, self.fragments, self.exchanges = parts
         if self.rest is not None and records[claim.outputs[0]].partitions:
             raise Unsupported(
                 "The result of an aggregate cannot be partitioned.", todo="Raise the memory budget."
             )
+
+    def bind(self, group: Sequence[Exchange], records: Sequence[DatasetRecord]) -> None:
+        """Sets the tables of the next group of exchanges.
+
+        Raises:
+            StatementError: they do not fit it.
+        """
+        kinds = set[tuple[tuple[str, bool], ...]]()
+        for exchange, record in zip(group, records, strict=True):
+            if (
+                not 0 < len(record.partitions) == len(records[0].partitions)
+                or [column.name for column in record.columns] != exchange.names
+                or (record.columns[-1].type, record.columns[-1].nullable)
+                != (ColumnType("bool").to_json(), False)
+            ):
+                raise StatementError("The table of an exchange does not fit its plan.")
+            kinds.add(tuple(hashed_as(ColumnType.from_json(record.columns[at].type)) for at in exchange.keys))
+            self.exchanged[exchange.table] = record
+        if len(kinds) > 1:
+            raise Unsupported(
+                "The keys of a join of two partitioned datasets are of different kinds.",
+                todo="Cast one key to the type of the other. Commit keys that are floats with a scale.",
+            )
+
+    def runs(self, *plans: op.Plan) -> list[Run]:
+        """Each plan on each of its partitions. It scans one large table, or the exchanges of one group."""
+        tables, runs = self.tables | self.exchanged, list[Run]()
+        for plan in plans:
+            names = op.tables_of(plan)
+            large = [name for name in names if name in self._large or name in self.exchanged]
+            for records in zip(*(partitions_of(tables[name]) for name in large), strict=True):
+                own = tables | dict(zip(large, records, strict=True))
+                runs.append(Run(plan, tuple(own[name].id for name in names), records))
+        return runs
 
     @property
     def partitions(self) -> tuple[DatasetRecord, ...]:
@@ -104,10 +170,11 @@ class Outline:
     def seed(self, totals: str | None, factors: Sequence[int]) -> str:
         """The seed of the challenges. It binds everything that the checksums depend on."""
         rest = f"{totals or ''}:{','.join(map(str, factors))}"
+        rest += "".join(f":{record.id}" for record in self.exchanged.values())
         return sha256_hex(b"zkp_nb/checksums/v1\x00" + self.claim.canonical() + rest.encode())
 
     def checksum_parts(self, proof: Proof, factors: tuple[int, ...], copied: tuple[int, ...]) -> list[Part]:
-        """One part for each row of the checksums, without what its prover chooses.
+        """The parts whose checksums show the result, without what its prover chooses.
 
         Args:
             factors, copied: see `RowsChecksum`.
@@ -126,8 +193,8 @@ class Outline:
         )
         last = (result.id,) if reads_totals(plan) else ()
         parts: list[Part] = [
-            rows(inputs=(*self.inputs(plan, each.id), *last), row=at, plan=plan)
-            for at, each in enumerate(self.partitions)
+            rows(inputs=(*run.inputs, *last), row=at, plan=run.plan)
+            for at, run in enumerate(self.runs(*self.fragments))
         ]
         for at, each in enumerate(partitions_of(result), len(parts)):
             if isinstance(plan, op.Aggregate):
@@ -138,6 +205,29 @@ class Outline:
             else:
                 parts.append(rows(inputs=(each.id,), row=at, plan=op.Scan(table=TABLE)))
         return parts
+
+    def exchange_parts(
+        self, exchange: Exchange, checksums: str, seed: str, start: int, copied: tuple[int, ...]
+    ) -> list[Part]:
+        """The same for an exchange, whose checksums begin in the row `start`."""
+        record = self.exchanged[exchange.table]
+        types, count = tuple(column.type for column in record.columns[:-1]), len(record.partitions)
+        part = partial(
+            ExchangeChecksum,
+            version=LATEST,
+            witnesses=(checksums,),
+            seed=seed,
+            types=types,
+            factors=(1,) * len(types),
+            copied=copied,
+        )
+        runs: list[tuple[Run, Bucket | None]] = [(run, None) for run in self.runs(exchange.plan)]
+        for number, run in enumerate(self.runs(exchange.rows())):
+            runs.append((run, Bucket(number=number, count=count, keys=exchange.keys, nulls=exchange.nulls)))
+        return [
+            part(inputs=run.inputs, row=row, plan=run.plan, bucket=bucket)
+            for row, (run, bucket) in enumerate(runs, start)
+        ]
 
     def _check_totals(self, plan: op.Aggregate, totals: DatasetRecord, factors: Sequence[int]) -> None:
         types = [each.to_json() for each in self.fact.types] if self.fact else []
@@ -151,7 +241,7 @@ class Outline:
             raise StatementError("The table of totals does not fit its aggregate.")
 
     def inputs(self, plan: op.Plan, large: str) -> tuple[str, ...]:
-        """The inputs of `each` or `rest`, given the dataset that stands for the large table."""
+        """The inputs of `rest`, given the totals that stand for the large table."""
         return tuple(large if name == self.large else self.tables[name].id for name in op.tables_of(plan))
 
     def check(self, proof: Proof, parts: Iterator[Statement]) -> None:
@@ -160,22 +250,19 @@ class Outline:
         Raises:
             StatementError: they are not those that prove it.
         """
-        first = next(parts, None)
-        if not isinstance(first, RowsChecksum):
+        exchanges = [exchange for group in self.exchanges for exchange in group]
+        if len(exchanges) != len(proof.exchanges):
             raise _wrong_parts()
+        tables = (self._records[exchange.table] for exchange in proof.exchanges)
+        for group in self.exchanges:
+            self.bind(group, [*islice(tables, len(group))])
+        first = _next_checksum(parts)
         wanted = self.checksum_parts(proof, first.factors, first.copied)
-        if proof.sides != (len(self.partitions), len(wanted) - len(self.partitions)):
-            raise _wrong_parts()
-        given = chain([first], parts)
-        for part in wanted:
-            found = next(given, None)
-            if not isinstance(found, Part):
-                raise _wrong_parts()
-            chosen = {
-                name: getattr(found, name) for name in ("width", "narrow", "choices", "hides_magnitudes")
-            }
-            chosen |= {name: getattr(first, name) for name in ("version", "max_proof")}
-            _require_same(found, part, witnesses=(proof.checksums, *found.witnesses[1:]), **chosen)
+        _check_balance(first, parts, wanted, proof.sides, len(self.runs(*self.fragments)), first)
+        for exchange, (start, sides) in zip(exchanges, proof.balances[1:], strict=True):
+            own = _next_checksum(parts)
+            wanted = self.exchange_parts(exchange, proof.checksums, first.seed, start, own.copied)
+            _check_balance(own, parts, wanted, sides, len(self.runs(exchange.plan)), first)
         if isinstance(self.claim, PlanStatement):
             self._check_plan(self.claim, proof, parts)
 
@@ -206,6 +293,31 @@ def plan_claim(plan: op.Plan, tables: Mapping[str, DatasetRecord], output: Datas
         ordered_by=0,
         **stated_of_tables(plan, sources, Source(output.id, output)),
     )
+
+
+def _next_checksum(parts: Iterator[Statement]) -> RowsChecksum:
+    if not isinstance(part := next(parts, None), RowsChecksum):
+        raise _wrong_parts()
+    return part
+
+
+def _check_balance(
+    head: Part, parts: Iterator[Statement], wanted: Sequence[Part], sides: Sides, inputs: int, first: Part
+) -> None:
+    """Requires `head` and the next parts to be the wanted ones, of which the first `inputs` are one side.
+
+    Args:
+        first: the claim's first part, whose version all share.
+    """
+    given = [head, *islice(parts, max(len(wanted) - 1, 0))]
+    if sides != (inputs, len(wanted) - inputs) or len(given) != len(wanted):
+        raise _wrong_parts()
+    for found, part in zip(given, wanted, strict=True):
+        if not isinstance(found, Part):
+            raise _wrong_parts()
+        chosen = {name: getattr(found, name) for name in ("width", "narrow", "choices", "hides_magnitudes")}
+        chosen |= {name: getattr(first, name) for name in ("version", "max_proof")}
+        _require_same(found, part, witnesses=(part.witnesses[0], *found.witnesses[1:]), **chosen)
 
 
 def _require_same(found: Statement, wanted: Statement, **changes: object) -> None:
@@ -252,7 +364,8 @@ class Partitioned(Statement):
 
     @property
     def format_version(self) -> FormatVersion:
-        return 5 if any(claim.format_version == 5 for claim in self.parts) else 4
+        has_exchanges = any(proof.exchanges for proof in self.claims)
+        return 5 if has_exchanges or any(claim.format_version == 5 for claim in self.parts) else 4
 
     @property
     def has_size_classes(self) -> bool:
@@ -278,21 +391,22 @@ class Partitioned(Statement):
             raise _wrong_parts()
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
-        def cancel(proof: Proof, builder: Builder) -> None:
-            source = builder.table(proof.checksums)
-            if sum(proof.sides) > source.extent.rows:
+        def cancel(checksums: str, start: int, sides: Sides, builder: Builder) -> None:
+            source = builder.table(checksums)
+            if start + sum(sides) > source.extent.rows:
                 raise _wrong_parts()
-            signs = 2 * builder.first(source, proof.sides[0]) - builder.first(source, sum(proof.sides))
+            signs = 2 * builder.first(source, start + sides[0]) - builder.first(source, start + sum(sides))
+            if start:
+                signs = signs - builder.first(source, start)
             builder.sum(source, signs * builder.column(source.columns[0]), builder.constant(0))
 
-        return [partial(cancel, each) for each in self.claims]
+        return [partial(cancel, proof.checksums, *it) for proof in self.claims for it in proof.balances]
 
 
 def _roles(proofs: Sequence[Proof], claims: Sequence[Statement]) -> dict[str, tuple[str, ...]]:
+    witnesses = ((it.checksums, it.totals, *(exchange.table for exchange in it.exchanges)) for it in proofs)
     return {
         "inputs": tuple(dict.fromkeys(it for each in claims for it in each.inputs)),
         "outputs": tuple(dict.fromkeys(it for each in claims for it in each.outputs)),
-        "witnesses": tuple(
-            dict.fromkeys(it for each in proofs for it in (each.checksums, each.totals) if it)
-        ),
+        "witnesses": tuple(dict.fromkeys(table for tables in witnesses for table in tables if table)),
     }

@@ -325,6 +325,10 @@ class CommittedTables:
         self._unlogged[record.id] = record
         return replace(content, known=[known])
 
+    def log_with_step(self, record: DatasetRecord) -> None:
+        """Logs a record with the first entry that names it, and otherwise not at all. Requires `step`."""
+        self._unlogged[record.id] = record
+
     def unlogged(self, dataset_ids: Collection[str] | None = None) -> list[DatasetEntry]:
         """The records that wait for their step: those of some datasets, or all."""
         waiting = self._unlogged.values()
@@ -368,7 +372,8 @@ class CommittedTables:
             name = waiting.pop()
             if name in records:
                 continue
-            records[name] = self._held[name].record if name in self._held else self._ledger.dataset(name)
+            known = self._held[name].record if name in self._held else self._unlogged.get(name)
+            records[name] = known or self._ledger.dataset(name)
             made = self._ledger.find(name, ("outputs",)) if records[name].made_for_a_proof else []
             for logged in made[:1]:
                 if isinstance(logged.entry, ProofEntry):

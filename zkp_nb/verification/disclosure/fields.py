@@ -52,6 +52,7 @@ _FIELDS: Final = {
         PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded
         Forest.exponent Forest.float32 Forest.groups Forest.rounds Forest.strings Forest.values Prediction.score
         Objective.intercept Objective.targets Parsing.packed
+        Bucket.count Bucket.keys Bucket.nulls Bucket.number Exchanged.sides Exchanged.table
         Proof.checksums Proof.claim Proof.sides Proof.totals Quotient.digits Rank.descending
         Replace.keep_others Root.digits RowsChecksum.copied RowsChecksum.factors RowsChecksum.types Rule.nullable
         Rule.type RunningExtreme.greatest RunningSum.whole Sample.size Scaled.digits SemiJoin.anti Shift.difference

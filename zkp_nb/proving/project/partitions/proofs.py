@@ -9,29 +9,51 @@ import json
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from itertools import islice
+from itertools import chain, islice
+from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
+from zkp_nb.circuits.facts.keys import Unique
 from zkp_nb.circuits.partitions.checksums import Challenges
+from zkp_nb.circuits.partitions.exchanges import Exchange
 from zkp_nb.circuits.partitions.facts import TABLE
 from zkp_nb.circuits.partitions.parts import Part, TotalsChecksum
 from zkp_nb.circuits.partitions.splitting import totals_names
-from zkp_nb.circuits.partitions.statement import Outline, Partitioned, Proof, partitions_of, plan_claim
+from zkp_nb.circuits.partitions.statement import (
+    Exchanged,
+    Outline,
+    Partitioned,
+    Proof,
+    Run,
+    partitions_of,
+    plan_claim,
+)
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.type_safety import type_statement
+from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ReceiptError, StatementFalse
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import NULL, Unsupported
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES
-from zkp_nb.formats.records import DatasetEntry, DatasetRecord, PartProof, ProofEntry, TypeProof, sha256_hex
+from zkp_nb.formats.records import (
+    MADE_FOR_A_PROOF,
+    DatasetRecord,
+    PartProof,
+    ProofEntry,
+    TypeProof,
+    sha256_hex,
+)
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.project.committing import committed
+from zkp_nb.proving.project.partitions.buckets import CommittedBucket, RepeatedKey, Spill
+from zkp_nb.proving.project.partitions.exchanges import bucket_count, commit_buckets
+from zkp_nb.proving.project.partitions.scratch import Scratch
 from zkp_nb.proving.project.partitions.tables import Partition, schema_of
 from zkp_nb.proving.project.partitions.totals import Totals, as_table, merged
 from zkp_nb.proving.project.partitions.work import Choices, Measured, Proving, measure, prove_part
@@ -42,7 +64,7 @@ from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.proving.statements.witness_tables import witness_tables_of
 from zkp_nb.receipt import Receipt
-from zkp_nb.srs import MAX_DEPTH, MAX_SMALL_ROWS
+from zkp_nb.srs import MAX_DEPTH, MAX_SMALL_ROWS, srs_id_of
 from zkp_nb.table import ColumnType, Table
 from zkp_nb.verification.entries import entry_version
 
@@ -58,21 +80,22 @@ class _Prepared(NamedTuple):
     """A claim that holds, with all that its parts need.
 
     Attributes:
-        parts: each with the id of its partition, and its choices.
+        parts: each with the ids of its partition or buckets, and its choices.
         rest: the plan over the totals, and its witness tables.
     """
 
     proof: Proof
-    parts: Sequence[tuple[Part, str, Choices]]
+    parts: Sequence[tuple[Part, Sequence[str], Choices]]
     rest: tuple[Statement, Sequence[CommittedTable]] | None
 
 
 class PartitionedProof:
-    """One receipt's claims.
+    """One receipt's claims. It must be closed, and used within a step of the workspace's tables.
 
     Args:
         records: the datasets that the claims name, by id.
         partitions: of those that have some, by id. The workspace has loaded all others.
+        folder: for scratch files, unless the user has named another.
     """
 
     def __init__(
@@ -83,12 +106,44 @@ class PartitionedProof:
         records: Mapping[str, DatasetRecord],
         partitions: Mapping[str, Partition],
         progress: Progress | None,
+        folder: Path,
     ) -> None:
         self._workspace, self._vault, self._prover, self._progress = workspace, vault, prover, progress
         self.records, self.partitions = {**records}, partitions
         self.runner = Runner(prover, progress)
         self._prepared: list[_Prepared] = []
         self._started = time.perf_counter()
+        self._scratch = Scratch(folder)
+        self._hidden: dict[str, CommittedBucket | CommittedTable] = {}
+        self._spilled: dict[str, Choices] = {}
+        """What the plan that fills an exchange needs, by the id of its table."""
+
+    def close(self) -> None:
+        """Deletes the scratch files."""
+        self._scratch.close()
+
+    def add_unique(self, claim: Unique) -> None:
+        """Adds the claim that no key of a partitioned dataset occurs twice.
+
+        Raises:
+            StatementFalse: one does. Other claims can still be added.
+        """
+        outline, record = Outline(claim, self.records), self.records[claim.inputs[0]]
+        assert outline.fact is not None
+        false = StatementFalse(
+            f"Some rows of `{record.name}` repeat the {listed(claim.columns)} of another row.",
+            why="A key occurs once.",
+        )
+        try:
+            self._exchange(outline)
+        except RepeatedKey:
+            raise false from None
+        measured = self.measured(outline, outline.fact.types)
+        totals, partials, table = self.totals(outline, measured)
+        if table.columns[0].data[0].any():
+            raise false
+        held = self.logged_totals(outline, table, record.id)
+        self.add_totals(claim, measured, partials, totals, held, None, outline.exchanged)
 
     def add_plan(self, plan: op.Plan, tables: Mapping[str, DatasetRecord], output: DatasetRecord) -> None:
         """Adds the claim that a dataset is the result of a plan. Raises as `add_fact`."""
@@ -96,6 +151,7 @@ class PartitionedProof:
         outline = Outline(claim, self.records)
         if not outline.partitions:
             raise StatementFalse(f"`{output.name}` has rows, and the tables of the query have none.")
+        self._exchange(outline)
         if outline.rest is None:
             self._add_rows(outline, output)
             return
@@ -108,58 +164,98 @@ class PartitionedProof:
             return BoundTable(witnesses[-1].record.id, witnesses[-1].record, table)
 
         subject = replace(held.bound(output.id), commit=commit)
-        inputs = {name: held.bound(it.id) for name, it in outline.tables.items() if name != outline.large}
+        small = (name for name in op.tables_of(outline.rest) if name != outline.large)
+        inputs = {name: held.bound(outline.tables[name].id) for name in small}
         state_plan(
             outline.rest, {**inputs, outline.large: uncommitted(table, "totals", subject)}, _trial(subject)
         )
         logged = self.logged_totals(outline, table, output.id)
-        rest = state_plan(outline.rest, {**inputs, outline.large: held.bound(logged)}, subject)
+        bound = BoundTable(logged, self.records[logged], table)
+        rest = state_plan(outline.rest, {**inputs, outline.large: bound}, subject)
         whole = {name: getattr(claim, name) for name in ("inputs", "witnesses", "plan", "has_rowid")}
-        self.add_totals(rest.model_copy(update=whole), measured, partials, totals, logged, (rest, witnesses))
+        claim = rest.model_copy(update=whole)
+        self.add_totals(claim, measured, partials, totals, logged, (rest, witnesses), outline.exchanged)
+
+    def _exchange(self, outline: Outline) -> None:
+        """Fills and commits the buckets of the outline's exchanges, and binds their tables."""
+        subject = self.records[(*outline.claim.outputs, *outline.claim.inputs)[0]]
+        for group in outline.exchanges:
+            sides, tables = [outline.runs(exchange.plan) for exchange in group], list[DatasetRecord]()
+            for side, (exchange, runs) in enumerate(zip(group, sides, strict=True)):
+                is_unique = isinstance(outline.claim, Unique)
+                spill = Spill(self._scratch.folder(), exchange, bucket_count(sides), is_unique)
+                measured = self._measured(runs, spill=spill)
+                buckets = commit_buckets(self.runner, self._vault, exchange, runs, measured, side)
+                self._hidden |= {bucket.record.id: bucket for bucket in buckets}
+                name = f"{subject.name[:150]}: exchange {len(outline.exchanged) + side + 1}"
+                record = DatasetRecord.of_partitions(name, [bucket.record for bucket in buckets])
+                tables.append(self._held_back(record.model_copy(update={"labels": MADE_FOR_A_PROOF})))
+                self._spilled[tables[-1].id] = measured[0].choices
+            outline.bind(group, tables)
 
     def _add_rows(self, outline: Outline, output: DatasetRecord) -> None:
-        types, shown = [type_ for type_, _ in schema_of(output).values()], partitions_of(output)
+        types = [type_ for type_, _ in schema_of(output).values()]
         # The challenges depend on the factors, which are 1 unless the output has fewer digits than the plan.
         measured = self.measured(outline, types, seed := outline.seed(None, [1] * len(types)))
         if seed != (seed := outline.seed(None, measured[0].factors)):
             measured = self.measured(outline, types, seed)
-        sums = [each.result for each in measured if isinstance(each.result, int)]
-        needs = [Choices()]
-        scan, factors = op.Scan(table=TABLE), measured[0].factors
-        jobs = [
-            Job(it.n_rows, measure, scan, [self._table(it.id)], it.id, types, factors, seed) for it in shown
-        ]
-        for own in self.runner.results("read the result", jobs):
-            needs.append(own.choices)
-            sums += [own.result] if isinstance(own.result, int) else []
-        if (sum(sums[: len(measured)]) - sum(sums[len(measured) :])) % FIELD_MODULUS:
+        runs = [Run(op.Scan(table=TABLE), (record.id,), (record,)) for record in partitions_of(output)]
+        shown = self._measured(runs, types, measured[0].factors, seed, stage="read the result")
+        if (sum(_sums(measured)) - sum(_sums(shown))) % FIELD_MODULUS:
             raise StatementFalse(
                 f"`{output.name}` does not have exactly the rows that the claim gives.",
                 why="Rows are compared in any order, with their multiplicities, and values exactly.",
             )
-        self._add(outline, measured, sums, None, None, Choices.covering(needs))
+        self._add(
+            outline,
+            measured,
+            _sums([*measured, *shown]),
+            None,
+            None,
+            shown[0].choices if shown else Choices(),
+        )
 
     def measured(
         self, outline: Outline, types: Sequence[ColumnType] | None = None, seed: str = ""
     ) -> list[Measured]:
-        """What the plan gives on each partition. Those whose choices differ from the others' are measured again."""
-        records, found = outline.partitions, dict[int, Measured]()
-        pending, least = [*range(len(records))], Choices()
-        factors: Sequence[int] | None = None
+        """What each fragment of the plan gives on each of its partitions."""
+        found = [self._measured(outline.runs(plan), types, None, seed) for plan in outline.fragments]
+        # A fragment adds nothing to the totals of the others, and so does not know their types.
+        chosen = [*found[0][0].types]
+        for plan, measured in zip(outline.fragments[1:], found[1:], strict=True):
+            assert isinstance(plan, op.Aggregate)
+            for at, total in enumerate(plan.measures, len(plan.keys)):
+                chosen[at] = chosen[at] if total.arg == NULL else measured[0].types[at]
+        return [own._replace(types=tuple(chosen)) for measured in found for own in measured]
+
+    def _measured(
+        self,
+        runs: Sequence[Run],
+        types: Sequence[ColumnType] | None = None,
+        factors: Sequence[int] | None = None,
+        seed: str = "",
+        *,
+        least: Choices | None = None,
+        spill: Spill | None = None,
+        stage: str = "read",
+    ) -> list[Measured]:
+        """The results of the runs of one plan, with choices that suit all. Those that differ are measured again."""
+        has_buckets = any(record.id in self._hidden for run in runs[:1] for record in run.large)
+        least = least or Choices(repeated=() if has_buckets else None)
+        pending, found = [*range(len(runs))], dict[int, Measured]()
         while pending:
             jobs = []
-            for record in (records[at] for at in pending):
-                tables = [*map(self._table, outline.inputs(outline.each, record.id))]
-                jobs.append(
-                    Job(record.n_rows, measure, outline.each, tables, record.id, types, factors, seed, least)
-                )
-            for index, own in self.runner.as_finished("read", jobs):
+            for run in (runs[at] for at in pending):
+                tables, large = [*map(self._table, run.inputs)], [record.id for record in run.large]
+                rows = sum(record.n_rows for record in run.large)
+                jobs.append(Job(rows, measure, run.plan, tables, large, types, factors, seed, least, spill))
+            for index, own in self.runner.as_finished(stage, jobs):
                 found[pending[index]] = own
                 groups = sum(it.result.rows for it in found.values() if isinstance(it.result, Totals))
                 if groups > MAX_PARTIAL_GROUPS:
                     raise Unsupported(
                         f"The partitions have more than {MAX_PARTIAL_GROUPS:,} groups together.",
-                        todo="Group by fewer columns, or filter the rows first.",
+                        todo="Group by fewer columns, filter the rows first, or count keys with COUNT(DISTINCT ...).",
                     )
             # Another strategy or size brings other range checks, whose width is not known yet.
             before, least = least, Choices.covering([least, *(it.choices for it in found.values())])
@@ -170,7 +266,7 @@ class PartitionedProof:
                 if (own.types, own.factors) != (types, factors)
                 or least.shape not in (own.choices.shape, before.shape)
             ]
-        return [found[at] for at in range(len(records))]
+        return [found[at]._replace(choices=least) for at in range(len(runs))]
 
     def totals(self, outline: Outline, measured: Sequence[Measured]) -> tuple[Totals, list[Totals], Table]:
         """The totals of an aggregate, the partial ones, and the table of the totals."""
@@ -192,9 +288,11 @@ class PartitionedProof:
         totals: Totals,
         logged: str,
         rest: tuple[Statement, Sequence[CommittedTable]] | None,
+        exchanged: Mapping[str, DatasetRecord] | None = None,
     ) -> None:
-        """Adds a claim about the logged table of totals."""
+        """Adds a claim about the committed table of totals. For `exchanged` see `Outline`."""
         outline = Outline(claim, self.records)
+        outline.exchanged.update(exchanged or {})
         challenges, sides = (
             Challenges.of(outline.seed(logged, measured[0].factors)),
             [*partials, *([totals] if totals.rows else [])],
@@ -217,6 +315,51 @@ class PartitionedProof:
         rest: tuple[Statement, Sequence[CommittedTable]] | None,
         of_result: Choices,
     ) -> None:
+        seed, exchanges = outline.seed(totals, measured[0].factors), [*chain(*outline.exchanges)]
+        sides = [self._exchange_sides(outline, exchange, seed) for exchange in exchanges]
+        checksums = self._checksums(outline, [*sums, *_sums([*chain(*chain(*sides))])])
+        proof = Proof(
+            claim=outline.claim.document(),
+            checksums=checksums,
+            sides=(len(measured), len(sums) - len(measured)),
+            totals=totals,
+            exchanges=tuple(
+                Exchanged(table=outline.exchanged[exchange.table].id, sides=(len(before), len(after)))
+                for exchange, (before, after) in zip(exchanges, sides, strict=True)
+            ),
+        )
+        parts = outline.checksum_parts(proof, measured[0].factors, _copied(measured))
+        large = [[record.id for record in run.large] for run in outline.runs(*outline.fragments)]
+        large += [[part.inputs[0]] for part in parts[len(large) :]]
+        choices = [own.choices for own in measured] + [of_result] * proof.sides[1]
+        for exchange, (before, after), (start, _) in zip(exchanges, sides, proof.balances[1:], strict=True):
+            parts += outline.exchange_parts(exchange, checksums, seed, start, _copied([*before, *after]))
+            large += [
+                [record.id for record in run.large] for run in outline.runs(exchange.plan, exchange.rows())
+            ]
+            choices += [own.choices for own in (*before, *after)]
+        fields, hides = {"version": LATEST, "max_proof": settings.max_proof()}, settings.hides_magnitudes()
+        parts = [
+            # Windows would save little on the totals, and tell the size of those that the result leaves out.
+            part.model_copy(update={**fields, "hides_magnitudes": hides or isinstance(part, TotalsChecksum)})
+            for part in parts
+        ]
+        self._prepared.append(_Prepared(proof, [*zip(parts, large, choices, strict=True)], rest))
+
+    def _exchange_sides(
+        self, outline: Outline, exchange: Exchange, seed: str
+    ) -> tuple[list[Measured], list[Measured]]:
+        """The checksums of the rows that enter an exchange, and those of its buckets."""
+        record = outline.exchanged[exchange.table]
+        types = [type_ for type_, _ in schema_of(record).values()][:-1]
+        factors, least = [1] * len(types), self._spilled[record.id]
+        return (
+            self._measured(outline.runs(exchange.plan), types, factors, seed, least=least),
+            self._measured(outline.runs(exchange.rows()), types, factors, seed),
+        )
+
+    def _checksums(self, outline: Outline, sums: Sequence[int]) -> str:
+        """Commits the table of checksums, and gives its id."""
         circuit = Circuit(WIDTHS[0], tables={})
         # On the partitions' own grid it lets the engine use its fast path for sums.
         is_deep = any(each.depth == MAX_DEPTH for each in outline.partitions)
@@ -224,46 +367,48 @@ class PartitionedProof:
         cells[: len(sums)] = sums
         circuit.space(len(cells)).wire(0, 0, lambda: cells)
         (subject, *_) = (*outline.claim.outputs, *outline.claim.inputs)
-        checksums = self._logged(witness_tables_of(circuit)[0], subject, "checksums")
-        proof = Proof(
-            claim=outline.claim.document(),
-            checksums=checksums,
-            sides=(len(measured), len(sums) - len(measured)),
-            totals=totals,
-        )
-        copied = tuple(at for at in measured[0].copied if all(at in each.copied for each in measured))
-        fields, hides = {"version": LATEST, "max_proof": settings.max_proof()}, settings.hides_magnitudes()
-        parts = [
-            # Windows would save little on the totals, and tell the size of those that the result leaves out.
-            part.model_copy(update={**fields, "hides_magnitudes": hides or isinstance(part, TotalsChecksum)})
-            for part in outline.checksum_parts(proof, measured[0].factors, copied)
-        ]
-        shared, ids = (
-            Choices.covering([each.choices for each in measured]),
-            [it.id for it in outline.partitions],
-        )
-        own = [(part, each, shared) for part, each in zip(parts, ids, strict=False)]
-        own += [(part, part.inputs[0], of_result) for part in parts[len(ids) :]]
-        self._prepared.append(_Prepared(proof, own, rest))
+        return self._shared(witness_tables_of(circuit)[0], subject, "checksums")
 
     def logged_totals(self, outline: Outline, table: Table, subject: str) -> str:
-        """Commits and logs the table of totals, and gives its id."""
+        """Commits the table of totals, and gives its id. It is logged with the finished entry."""
         # Tables of one name and content are one dataset, which would show that two aggregates have equal totals.
-        aggregate = outline.each.model_dump_json() + "".join(each.id for each in outline.tables.values())
-        return self._logged(table, subject, f"totals {sha256_hex(aggregate.encode())[:8]}")
+        plans = (*outline.fragments, *(exchange.plan for exchange in chain(*outline.exchanges)))
+        aggregate = "".join(
+            [*(it.model_dump_json() for it in plans), *(it.id for it in outline.tables.values())]
+        )
+        return self._shared(table, subject, f"totals {sha256_hex(aggregate.encode())[:8]}")
 
-    def _logged(self, table: Table, subject: str, name: str) -> str:
-        """Commits and logs a table that all parts share. A proof that resumes finds it again."""
-        tables = self._workspace.tables
-        record = tables[
-            tables.commit_for_a_proof(table, f"{self.records[subject].name[:150]}: {name}")
-        ].record
-        self._workspace.recorder.append(DatasetEntry(record=record))
+    def _shared(self, table: Table, subject: str, name: str) -> str:
+        """Commits a table that all parts share. A proof that resumes finds it in the vault."""
+        name, srs_id = (
+            f"{self.records[subject].name[:150]}: {name}",
+            srs_id_of(self._prover.verification_key()),
+        )
+        key = sha256_hex(
+            json.dumps(["shared", name, table.digest.hex(), table.schema_json(), srs_id]).encode()
+        )
+        if note := self._vault.note(key):
+            text, seed = json.loads(note)
+            held = CommittedTable(DatasetRecord.model_validate_json(text), table, bytes.fromhex(seed))
+        else:
+            held = committed(table, name, self._prover, labels=MADE_FOR_A_PROOF)
+            self._vault.put_note(
+                key, held.record.id, json.dumps([held.record.canonical().decode(), held.seed.hex()])
+            )
+        self._hidden[held.record.id] = held
+        return self._held_back(held.record).id
+
+    def _held_back(self, record: DatasetRecord) -> DatasetRecord:
+        """Logs a record only with the entry: its row count may tell of the data, and the proof may yet fail."""
+        self._workspace.tables.log_with_step(record)
         self.records[record.id] = record
-        return record.id
+        return record
 
-    def _table(self, dataset: str) -> Partition | CommittedTable:
-        return self.partitions.get(dataset) or self._workspace.tables[dataset]
+    def _table(self, dataset: str) -> Partition | CommittedBucket | CommittedTable:
+        return self.partitions.get(dataset) or self._hidden.get(dataset) or self._workspace.tables[dataset]
+
+    def _in_memory(self, *datasets: str) -> list[CommittedTable]:
+        return [table for table in map(self._table, datasets) if isinstance(table, CommittedTable)]
 
     def receipt(self) -> Receipt:
         """Proves the claims, unless the ledger has them, and returns their receipt."""
@@ -285,10 +430,10 @@ class PartitionedProof:
             parts += islice(proven_parts, len(each.parts))
             if each.rest:
                 rest, witnesses = each.rest
-                held = [*(workspace.tables[it] for it in (*rest.inputs, *rest.outputs)), *witnesses]
+                held = [*self._in_memory(*rest.inputs, *rest.outputs), *witnesses]
                 records = [it.record for it in witnesses]
                 parts.append(self._kept(self._proving(rest).prove(site, rest, held, records)))
-        held = [workspace.tables[each.checksums] for each in statement.claims]
+        held = self._in_memory(*(proof.checksums for proof in statement.claims))
         own = Proving(workspace.ledger.id, None).prove(Site(self._prover), statement, held, ())
         proven = time.perf_counter()
         entry = ProofEntry(
@@ -316,7 +461,7 @@ class PartitionedProof:
                     tables = [*map(self._table, dict.fromkeys((*part.inputs, *part.witnesses)))]
                     rows = max(table.record.n_rows for table in tables)
                     jobs[keys[-1]] = (
-                        large,
+                        large[0],
                         Job(rows, prove_part, part, tables, large, choices, self._proving(part)),
                     )
             pending = [*jobs]
@@ -348,6 +493,15 @@ class PartitionedProof:
             proofs = [*dict.fromkeys([*self._type_proofs(dataset), proof.model_dump_json()])]
             self._vault.put_note(self._type_key(dataset), dataset, json.dumps(proofs))
         return part
+
+
+def _sums(measured: Sequence[Measured]) -> list[int]:
+    return [own.result for own in measured if isinstance(own.result, int)]
+
+
+def _copied(measured: Sequence[Measured]) -> tuple[int, ...]:
+    """The columns that every run only copies."""
+    return tuple(at for at in measured[0].copied if all(at in own.copied for own in measured))
 
 
 def _trial(subject: BoundTable) -> BoundTable:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -216,13 +216,18 @@ class Streams:
         records[output.id] = output
         datasets = [self._datasets[each] for each in records if each in self._datasets]
         partitions = {it.record.id: it for each in datasets for it in each.partitions}
-        proof = PartitionedProof(workspace, self._vault, self._prover, records, partitions, progress)
-        for claim in claims:
-            if claim.sql or claim.predicate is not None:
-                proof.add_plan(*_plan(claim, sources, [named[id(it)] for it in claim.others], output), output)
-            else:
-                add_fact(proof, claim, output)
-        return proof.receipt()
+        proof = PartitionedProof(
+            workspace, self._vault, self._prover, records, partitions, progress, self._folder
+        )
+        with closing(proof):
+            for claim in claims:
+                if claim.sql or claim.predicate is not None:
+                    proof.add_plan(
+                        *_plan(claim, sources, [named[id(it)] for it in claim.others], output), output
+                    )
+                else:
+                    add_fact(proof, claim, output)
+            return proof.receipt()
 
     def _output(
         self,

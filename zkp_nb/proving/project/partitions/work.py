@@ -14,7 +14,7 @@ import numpy as np
 
 from zkp_nb.circuits.facts.distribution import MAX_LISTED
 from zkp_nb.circuits.partitions.checksums import Challenges
-from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, PartitionLowering, Slots, as_cells
+from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, PartitionLowering, Slots, as_cells, type_unit
 from zkp_nb.circuits.partitions.parts import Part, check_exact, check_width
 from zkp_nb.circuits.partitions.splitting import EXTREMES
 from zkp_nb.circuits.plans import column_types, integers
@@ -33,6 +33,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.records import DatasetRecord, PartProof, TypeProof
 from zkp_nb.proving import CommittedTable, Task
 from zkp_nb.proving.project.committing import committed
+from zkp_nb.proving.project.partitions.buckets import CommittedBucket, Spill, Spilled, Stored
 from zkp_nb.proving.project.partitions.tables import Partition, loaded, release
 from zkp_nb.proving.project.partitions.totals import Extreme, Totals, added, groups_of
 from zkp_nb.proving.runner import Site
@@ -43,7 +44,7 @@ from zkp_nb.proving.types import TypeProver
 from zkp_nb.table import ColumnType, Table
 
 T = TypeVar("T")
-Tables: TypeAlias = Sequence[Partition | CommittedTable]
+Tables: TypeAlias = Sequence[Partition | CommittedBucket | CommittedTable]
 
 
 class Choices(NamedTuple):
@@ -52,18 +53,20 @@ class Choices(NamedTuple):
     Attributes:
         all_matched: every row has a partner in every join.
         sizes: the least value of each choice that is not a join's strategy or a window.
-        ranges: by column number, powers of two that bound the cells of the partitions.
+        ranges: by the place of a large table and a column number, powers of two that bound the cells.
+        repeated: for buckets, the row counts of the tables whose join keys repeat; None for partitions.
     """
 
     width: int = WIDTHS[0]
     all_matched: bool = True
     sizes: tuple[int, ...] = ()
-    ranges: tuple[tuple[int, int, int], ...] = ()
+    ranges: tuple[tuple[tuple[int, int], int, int], ...] = ()
+    repeated: tuple[int, ...] | None = None
 
     @property
-    def shape(self) -> tuple[bool, tuple[int, ...]]:
+    def shape(self) -> tuple[object, ...]:
         """Those that decide which constraints a circuit has."""
-        return self.all_matched, self.sizes
+        return self.all_matched, self.sizes, self.repeated
 
     @classmethod
     def covering(cls, some: Sequence[Choices]) -> Choices:
@@ -72,12 +75,17 @@ class Choices(NamedTuple):
             max(it.sizes[at] for it in some if at < len(it.sizes))
             for at in range(max(len(it.sizes) for it in some))
         )
-        ranges: dict[int, tuple[int, int, int]] = {}
-        for number, low, high in (bounds for choices in some for bounds in choices.ranges):
-            _, least, most = ranges.get(number, (number, low, high))
-            ranges[number] = number, min(low, least), max(high, most)
+        ranges: dict[tuple[int, int], tuple[tuple[int, int], int, int]] = {}
+        for column, low, high in (bounds for choices in some for bounds in choices.ranges):
+            _, least, most = ranges.get(column, (column, low, high))
+            ranges[column] = column, min(low, least), max(high, most)
+        repeated = sorted({rows for choices in some for rows in choices.repeated or ()})
         return cls(
-            max(it.width for it in some), all(it.all_matched for it in some), sizes, (*ranges.values(),)
+            max(it.width for it in some),
+            all(it.all_matched for it in some),
+            sizes,
+            tuple(sorted(ranges.values())),
+            None if some[0].repeated is None else tuple(repeated),
         )
 
 
@@ -85,20 +93,29 @@ class _Circuit(Circuit):
     """A prover's circuit whose choices are at least the given ones.
 
     Args:
-        large: the id of the partition.
+        large: the id of the partition, or those of the buckets.
         small: the row counts of the tables that are the same for all partitions.
     """
 
-    def __init__(self, least: Choices, tables: Mapping[str, Table], large: str, small: set[int]) -> None:
+    def __init__(
+        self, least: Choices, tables: Mapping[str, Table], large: Sequence[str], small: set[int]
+    ) -> None:
         super().__init__(least.width, tables=tables, version=LATEST)
         self.is_part = True
-        self._ranges = {(large, number): (low, high) for number, low, high in least.ranges}
-        self._least, self._small = least, small
+        self._ranges = {(large[at], number): (low, high) for (at, number), low, high in least.ranges}
+        self._least, self._small, self._large = least, small, large
+        self._repeated = {*(least.repeated or ())}
         self._sizes, self._all_matched = list[int](), least.all_matched
 
     def join_strategy(self, right_rows: int, cheapest: Callable[[], int]) -> int:
         if right_rows not in self._small:
-            return Strategy.PAIRS  # It must not show whether the keys of a partition are distinct.
+            if self._least.repeated is None or right_rows in self._repeated:
+                return Strategy.PAIRS  # It must not show whether the keys of one partition are distinct.
+            # Keys that are distinct in every bucket are distinct in the whole table.
+            if cheapest() != Strategy.PAIRS:
+                return Strategy.MATCH
+            self._repeated.add(right_rows)
+            return Strategy.PAIRS
         strategy = cheapest()
         self._all_matched &= strategy != Strategy.MATCH
         return strategy if self._least.all_matched else min(strategy, Strategy.MATCH)
@@ -125,15 +142,17 @@ class _Circuit(Circuit):
         return super().choose(options, covering if subject is Subject.SIZE else pick, reveals)
 
     def needs(self, columns: Iterable[tuple[Value, SourceColumn]]) -> Choices:
-        """The choices that its data need, given the scanned columns of the partition."""
+        """The choices that its data need, given the scanned columns."""
         ranges = []
         for value, column in columns:
-            if column.type.kind in column_types.WINDOWED:
+            if column.source.dataset in self._large and column.type.kind in column_types.WINDOWED:
                 cells = self.space(column.source.extent.rows).values(value.number)
                 low, high = int(cells.min()), max(int(cells.max()), 0)
                 least = -(1 << (~low).bit_length()) if low < 0 else 0
-                ranges.append((column.number, least, (1 << high.bit_length()) - 1))
-        return Choices(self.width, self._all_matched, tuple(self._sizes), tuple(ranges))
+                place = self._large.index(column.source.dataset), column.number
+                ranges.append((place, least, (1 << high.bit_length()) - 1))
+        repeated = None if self._least.repeated is None else tuple(sorted(self._repeated))
+        return Choices(self.width, self._all_matched, tuple(self._sizes), tuple(ranges), repeated)
 
     def at(self, term: Term, rows: Places) -> Integers:
         """A term on some rows. Only their cells are converted, which for strings is slow."""
@@ -147,12 +166,19 @@ class _Circuit(Circuit):
         return evaluate(term, len(rows), cells)
 
 
+def _loaded(tables: Tables) -> list[CommittedTable]:
+    return [table.load() if isinstance(table, CommittedBucket) else loaded(table) for table in tables]
+
+
 def _lowered(
-    least: Choices, tables: Sequence[CommittedTable], large: str, lower: Callable[[_Circuit, Builder], T]
+    least: Choices,
+    tables: Sequence[CommittedTable],
+    large: Sequence[str],
+    lower: Callable[[_Circuit, Builder], T],
 ) -> tuple[_Circuit, T]:
     """Lowers with the least width that the data allow."""
     data, records = ({it.record.id: getattr(it, name) for it in tables} for name in ("table", "record"))
-    small = {1, *(each.record.n_rows for each in tables)} - {records[large].n_rows}
+    small = {1, *(each.record.n_rows for each in tables)} - {records[dataset].n_rows for dataset in large}
     for width in WIDTHS[WIDTHS.index(least.width) :]:
         circuit = _Circuit(least._replace(width=width), data, large, small)
         try:
@@ -169,7 +195,7 @@ class Measured(NamedTuple):
     Attributes:
         types, factors, copied: see `RowsChecksum`.
         nullable: whether each column can be null, by the plan.
-        result: the totals of an aggregate, or else the checksum.
+        result: the totals of an aggregate, the file of an exchange, or else the checksum.
         strings: those of a few keys, by the heads of their hashes.
     """
 
@@ -178,7 +204,7 @@ class Measured(NamedTuple):
     factors: tuple[int, ...]
     copied: tuple[int, ...]
     nullable: tuple[bool, ...]
-    result: Totals | int
+    result: Totals | Spilled | int
     strings: Mapping[int, str]
 
 
@@ -186,22 +212,24 @@ def measure(
     _: Site,
     plan: op.Plan,
     tables: Tables,
-    large: str,
+    large: Sequence[str],
     types: Sequence[ColumnType] | None = None,
     factors: Sequence[int] | None = None,
     seed: str = "",
     least: Choices | None = None,
+    spill: Spill | None = None,
 ) -> Measured:
     """Runs a plan on one partition.
 
     Args:
         tables: those of the plan, in its order.
-        large: the id of the partition among them.
+        large: the ids of the partition or the buckets among them.
         types, factors: in which the columns are compared; by default the least that can hold them.
-        seed: of the challenges; needed unless the plan aggregates.
+        seed: of the challenges; needed for a checksum.
         least: what other partitions need.
+        spill: writes the rows to buckets.
     """
-    held = [*map(loaded, tables)]
+    held = _loaded(tables)
 
     def lower(circuit: _Circuit, builder: Builder) -> Measured:
         sources = [builder.table(each.record.id, may_be_empty=True) for each in held]
@@ -216,10 +244,18 @@ def measure(
         ]
         circuit.finish({each.extent.rows for each in sources})
         check_exact(circuit)
-        choices = circuit.needs(pair for pair in lowering.scanned if pair[1].source.dataset == large)
+        choices = circuit.needs(lowering.scanned)
         live, strings = np.flatnonzero(rows.mask), {}
-        result: Totals | int
-        if isinstance(plan, op.Aggregate):
+        result: Totals | Spilled | int
+        if spill:
+            stored = (
+                Stored(
+                    type_, type_unit(column, type_, sources[0], rows), *(circuit.at(it, live) for it in own)
+                )
+                for (column, type_), own in zip(typed, slots, strict=True)
+            )
+            result = spill.write(circuit, [*stored])
+        elif isinstance(plan, op.Aggregate):
             result = _totals(circuit, live, slots, [each.function for each in columns])
             strings = _strings(circuit, result, [type_ for _, type_ in typed])
             choices = _for_extremes(choices, result)
@@ -302,16 +338,16 @@ class Proving(NamedTuple):
 
 
 def prove_part(
-    site: Site, part: Part, tables: Tables, large: str, least: Choices, proving: Proving
+    site: Site, part: Part, tables: Tables, large: Sequence[str], least: Choices, proving: Proving
 ) -> PartProof:
     """Proves one checksum.
 
     Args:
         part: without the prover's choices and witness tables.
         tables: its inputs and the table of checksums.
-        large: the id of the partition among them.
+        large: the ids of the partition or the buckets among them.
     """
-    held = [*map(loaded, tables)]
+    held = _loaded(tables)
     circuit = _lowered(least, held, large, part.lower)[0]
     chosen = {"width": circuit.width, "choices": tuple(circuit.choices)}
     witnesses = [
