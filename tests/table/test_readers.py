@@ -409,7 +409,7 @@ def test_partitioned_parquet() -> None:
     saved("x\n4\n", "sales/more.csv")
     assert "'more.csv' in it is not a Parquet file" in refusal("sales")
     Path("sales/_delta_log").mkdir()
-    assert "Delta Lake" in refusal("sales")
+    assert "cannot be read as a Delta table" in refusal("sales")
 
 
 def test_no_column_of_a_later_part_is_lost() -> None:

@@ -10,15 +10,16 @@ import click
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say
-from zkp_nb.cli.reading import FileOptions, Limits, file_options, limit_options
+from zkp_nb.cli.reading import FileOptions, Limits, Source, file_options, limit_options, table_source
 from zkp_nb.errors import StatementError, TableError
+from zkp_nb.util.addresses import base_name
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project import Project
 
 
 @click.command()
-@click.argument("file", type=data_file)
+@click.argument("file", type=table_source)
 @click.option("--name", help="The dataset's public name. Default: the file's name.")
 @click.option(
     "--scale",
@@ -40,7 +41,7 @@ if TYPE_CHECKING:
 @project_option
 @quiet_option
 def commit(
-    file: Path,
+    file: Source,
     name: str | None,
     scales: Sequence[str],
     widths: Sequence[str],
@@ -51,7 +52,8 @@ def commit(
 ) -> None:
     """Commit the table in FILE and list its column types.
 
-    FILE can be CSV, Excel, JSON lines, Parquet or Arrow. The table's name, columns and row count are logged.
+    FILE can be CSV, Excel, JSON lines, Parquet, Arrow, or a Delta or Iceberg table, on disk or at an address such
+    as s3://bucket/sales. The table's name, columns and row count are logged, and its version if it has one.
     """
     from zkp_nb.notebook.code.claimtext import read_scales, read_widths
     from zkp_nb.progress import progress_bar
@@ -64,7 +66,7 @@ def commit(
             table, name or table_name(file), scales=digits, widths=bits, progress=progress
         )
     if dataset.record.partitions and dataset.omitted:
-        say(f"Note on {file.name}: {dataset.omitted}", err=True)
+        say(f"Note on {base_name(file)}: {dataset.omitted}", err=True)
     print_receipt(dataset.receipt)
     columns = dataset.record.columns
     width = min(max(len(column.name) for column in columns), 40)
@@ -74,7 +76,7 @@ def commit(
 
 
 @click.command("open")
-@click.argument("file", type=data_file)
+@click.argument("file", type=table_source)
 @click.option(
     "--out",
     type=data_file,
@@ -83,7 +85,7 @@ def commit(
 @file_options
 @project_option
 @quiet_option
-def open_(file: Path, out: Path | None, reading: FileOptions, folder: Path, quiet: bool) -> None:
+def open_(file: Source, out: Path | None, reading: FileOptions, folder: Path, quiet: bool) -> None:
     """Write the opening of the committed table in FILE.
 
     With the opening, a recipient can check that their copy is the committed table:
@@ -99,14 +101,14 @@ def open_(file: Path, out: Path | None, reading: FileOptions, folder: Path, quie
             table = reading.source(file, (), Limits(None, None), folder)
             if project.dataset(table) is None:
                 raise StatementError(
-                    f"The table in {file.name!r} is not committed in this project.",
+                    f"The table in {base_name(file)!r} is not committed in this project.",
                     todo="Commit it with zkp commit, or add the reading options that it was committed with.",
                 )
         except (StatementError, TableError):
-            earlier = None if reading else read_as_first_release(file)
+            earlier = None if reading or isinstance(file, str) else read_as_first_release(file)
             if earlier is None or not _is_committed(project, earlier):
                 raise
-            say(f"Note on {file.name}: {READ_AS_BEFORE}", err=True)
+            say(f"Note on {base_name(file)}: {READ_AS_BEFORE}", err=True)
             opening = project.opening(earlier, progress).model_copy(update={"version": 1})
         else:
             opening = project.opening(table, progress)

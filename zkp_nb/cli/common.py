@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from zkp_nb.cli.output import say, tell
 from zkp_nb.notebook.views.words import SHAPES, grade_of, origin_words, seconds
+from zkp_nb.util.addresses import base_name
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project import Project
@@ -19,9 +20,10 @@ def open_project(folder: Path) -> Project:
     return Project.open(folder)
 
 
-def table_name(file: Path) -> str:
+def table_name(file: Path | str) -> str:
     """A file's name without its suffixes: what its record calls the table."""
-    return file.name.split(".")[0] or file.name
+    name = base_name(file)
+    return name.split(".")[0] or name
 
 
 def print_receipt(receipt: Receipt) -> None:

@@ -12,7 +12,7 @@ import click
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say, tell
-from zkp_nb.cli.reading import FileOptions, Limits, file_options, limit_options
+from zkp_nb.cli.reading import FileOptions, Limits, Source, file_options, limit_options, table_source
 from zkp_nb.errors import StatementError
 
 if TYPE_CHECKING:
@@ -20,12 +20,12 @@ if TYPE_CHECKING:
 
 
 @click.command()
-@click.argument("children", nargs=-1, required=True, metavar="CHILD_FILE...", type=data_file)
+@click.argument("children", nargs=-1, required=True, metavar="CHILD_FILE...", type=table_source)
 @click.option(
     "--from",
     "parents",
     multiple=True,
-    type=data_file,
+    type=table_source,
     metavar="PARENT_FILE",
     help="A parent table. May be repeated.",
 )
@@ -50,8 +50,8 @@ if TYPE_CHECKING:
 @project_option
 @quiet_option
 def prove(
-    children: Sequence[Path],
-    parents: Sequence[Path],
+    children: Sequence[Source],
+    parents: Sequence[Source],
     wanted: Sequence[str],
     where: str | None,
     out: Path | None,
@@ -110,7 +110,7 @@ def prove(
     say(f"  receipt     {path} ({len(receipt.to_bytes()):,} bytes)")
 
 
-def _free_name(child: Path, receipt: Receipt) -> Path:
+def _free_name(child: Source, receipt: Receipt) -> Path:
     """A file in the working directory that does not replace another receipt."""
     path = Path(f"{table_name(child)}.zkp")
     return path if not path.exists() else Path(f"{table_name(child)}-{receipt.index}.zkp")

@@ -6,19 +6,32 @@ import functools
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeAlias, TypeVar
 
 import click
 
 from zkp_nb.cli.output import say
 from zkp_nb.errors import TableError
+from zkp_nb.util.addresses import redacted, scheme_of
 
 if TYPE_CHECKING:
     import pyarrow as pa
 
     from zkp_nb.table import DataFile
+    from zkp_nb.table.sources.listings import Listing
 
 T = TypeVar("T")
+Source: TypeAlias = Path | str
+"""A local path, or an address such as s3://bucket/sales."""
+
+
+class _SourceType(click.Path):
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        # `Path` would merge the slashes of an address.
+        return value if scheme_of(value) else super().convert(value, param, ctx)
+
+
+table_source: Final = _SourceType(path_type=Path)
 
 _OPTIONS: Final = {
     "types": (
@@ -38,8 +51,21 @@ _OPTIONS: Final = {
     "skip_footer": ("N", "Number of rows to skip at the end, such as totals."),
     "blank_rows": ("skip|keep", "Skip blank rows, or keep them as nulls."),
     "short_rows": ("refuse|pad", "Refuse rows with too few fields, or pad them with nulls."),
+    "version": (
+        "VERSION",
+        "The version of a Delta table, or the snapshot id, branch or tag of an Iceberg table.",
+    ),
+    "storage_options": (
+        "KEY=VALUE",
+        "An option for the store or catalog, such as profile=work. May be repeated.",
+    ),
 }
-_REPEATED: Final = {"types": "--type", "null_values": "--null-value"}
+_FLAGS: Final = {
+    "types": "--type",
+    "null_values": "--null-value",
+    "version": "--table-version",
+    "storage_options": "--storage-option",
+}
 _COUNTS: Final = ("skip_rows", "header_rows", "skip_footer")
 
 
@@ -52,7 +78,7 @@ class FileOptions:
     def __bool__(self) -> bool:
         return any(self.values.values())
 
-    def file(self, path: Path, among: Sequence[Path] = ()) -> DataFile:
+    def file(self, path: Source, among: Sequence[Source] = ()) -> DataFile:
         """A path with the options that apply to it.
 
         Args:
@@ -61,7 +87,7 @@ class FileOptions:
         from zkp_nb.table import DataFile
 
         files = {path, *among}
-        options: dict[str, Any] = {"types": {}, "null_values": []}
+        options: dict[str, Any] = {"types": {}, "null_values": [], "storage_options": {}}
         for name, values in self.values.items():
             scoped = [_scope(value, files) for value in values]
             # Those for one file come last, and so override those for all.
@@ -71,39 +97,47 @@ class FileOptions:
                     if not equals:
                         raise click.BadParameter("Write COLUMN=TYPE, such as zip=text.", param_hint="--type")
                     options[name][column] = kind
+                elif name == "storage_options":
+                    key, equals, setting = value.partition("=")
+                    if not equals:
+                        raise click.BadParameter("Write KEY=VALUE.", param_hint="--storage-option")
+                    options[name][key] = setting
                 elif name == "null_values":
                     options[name].append(value)
                 else:
                     options[name] = int(value) if name in _COUNTS and value.isdecimal() else value
         try:
-            return DataFile(path, flag_prefix=f"{path}:" if len(files) > 1 else "", **options)
+            return DataFile(path, flag_prefix=f"{redacted(path)}:" if len(files) > 1 else "", **options)
         except TableError as error:
             raise click.UsageError(str(error)) from None
 
-    def read(self, path: Path, among: Sequence[Path] = ()) -> pa.Table:
+    def read(self, path: Source, among: Sequence[Source] = (), listing: Listing | None = None) -> pa.Table:
         """The table in a file. What was left out or assumed is printed on stderr."""
         from zkp_nb.table.files import read
         from zkp_nb.table.readers.options import Reading
 
         reading = Reading(self.file(path, among))
-        table = read(reading)
-        for note in (*reading.omitted, *reading.notes):
-            say(f"Note on {reading.file.name}: {note}", err=True)
+        table = read(reading, listing)
+        _say_notes(reading.file, [*reading.omitted, *reading.notes])
         return table
 
-    def source(self, path: Path, among: Sequence[Path], limits: Limits, folder: Path) -> object:
-        """A `Stream` if the file is to be partitioned in the project in that folder; otherwise its table."""
+    def source(self, path: Source, among: Sequence[Source], limits: Limits, folder: Path) -> object:
+        """Its `Files` if they have a version, or the project in that folder partitions them; else its table."""
         from zkp_nb.proving.project.partitions.datasets import was_partitioned
-        from zkp_nb.table.files import is_parquet
         from zkp_nb.table.streams import Files, Stream
 
         file = self.file(path, among)
-        stream = Stream(file, *limits)
-        if is_parquet(file) and (
-            (files := Files.of(stream, file)).is_large or was_partitioned(folder, files)
-        ):
-            return stream
-        return self.read(path, among)
+        if (files := Files.find(Stream(file, *limits), file)) is None:
+            return self.read(path, among)
+        if files.is_large or was_partitioned(folder, files):
+            return files
+        _say_notes(file, files.notes)
+        return files if files.listing.version else self.read(path, among, files.listing)
+
+
+def _say_notes(file: DataFile, notes: Sequence[str]) -> None:
+    for note in notes:
+        say(f"Note on {file.name}: {note}", err=True)
 
 
 class Limits(NamedTuple):
@@ -129,7 +163,7 @@ def limit_options(command: Callable[..., T]) -> Callable[..., T]:
     memory = click.option(
         "--memory",
         metavar="SIZE",
-        help="A budget such as 8GB. Parquet that exceeds it is read in partitions.",
+        help="A budget such as 8GB. Parquet, Delta or Iceberg that exceeds it is read in partitions.",
     )
     return memory(rows(bundled))
 
@@ -144,14 +178,15 @@ def file_options(command: Callable[..., T]) -> Callable[..., T]:
 
     decorated: Callable[..., T] = bundled
     for name, (metavar, text) in reversed(_OPTIONS.items()):
-        flag = _REPEATED.get(name, f"--{name.replace('_', '-')}")
+        flag = _FLAGS.get(name, f"--{name.replace('_', '-')}")
         decorated = click.option(flag, f"read_{name}", multiple=True, metavar=metavar, help=text)(decorated)
     return decorated
 
 
-def _scope(value: str, files: set[Path]) -> tuple[Path | None, str]:
+def _scope(value: str, files: set[Source]) -> tuple[Source | None, str]:
     """The file that a value is for, None if it is for all, and the value itself."""
-    for at, character in enumerate(value):
-        if character == ":" and at and Path(value[:at]) in files:
-            return Path(value[:at]), value[at + 1 :]
+    names = {name: file for file in files for name in (file, redacted(file))}
+    for at in (at for at in range(1, len(value)) if value[at] == ":"):
+        if file := names.get(value[:at]) or names.get(Path(value[:at])):
+            return file, value[at + 1 :]
     return None, value

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from zkp_nb.cli.output import data_file, say, tell
-from zkp_nb.cli.reading import FileOptions, file_options
+from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
 from zkp_nb.errors import ReceiptError
 from zkp_nb.notebook.views.words import SHAPES, grade_of_verdict, grade_words, limits
 
@@ -92,7 +92,7 @@ _allow_asserted = click.option(
 @_ledger_keys
 @click.option(
     "--table",
-    type=data_file,
+    type=table_source,
     metavar="FILE",
     help="Also check that the receipt is about the table in this file.",
 )
@@ -124,7 +124,7 @@ def verify(
     paths: Sequence[Path],
     verifier: Verifier,
     keys: Sequence[str],
-    table: Path | None,
+    table: Source | None,
     opening: Path | None,
     reading: FileOptions,
     pins: Mapping[str, str],
@@ -143,7 +143,7 @@ def verify(
     from zkp_nb.verification.provenance.reading import receipts_at
     from zkp_nb.verification.verdict import called_alike, verify_together, with_pins
 
-    if table is not None and opening is None and (beside := Path(f"{table}{SUFFIX}")).exists():
+    if isinstance(table, Path) and opening is None and (beside := Path(f"{table}{SUFFIX}")).exists():
         opening = beside
     if (table is None) != (opening is None):
         raise click.UsageError("--table and --opening go together.")
@@ -270,6 +270,7 @@ def _print_verdict(file: str, verdict: Verdict) -> None:
     from zkp_nb.circuits.naming import fenced
     from zkp_nb.circuits.wording import names_of
     from zkp_nb.verification.actions import outline
+    from zkp_nb.verification.wording import source_note
 
     grade = grade_of_verdict(verdict)
     if not verdict.ok or not verdict.status:
@@ -287,7 +288,8 @@ def _print_verdict(file: str, verdict: Verdict) -> None:
         if check.name in ("endorsements", "table", "query", "pin"):
             say(f"    {check.detail}")
     for name, dataset in verdict.tables.items():
-        say(f"    table  {dataset} is {fenced(name)}")
+        note = source_note(records[dataset]) if verdict.status != "committed" and dataset in records else ""
+        say(f"    table  {dataset} is {fenced(name)}{note and '.'}{note}")
 
 
 def _complaint(verdict: Verdict, allow_asserted: bool) -> str:

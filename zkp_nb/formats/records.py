@@ -61,6 +61,22 @@ MADE_FOR_A_PROOF: Final = {"made for": "a proof"}
 """Labels of a dataset that only a proof has a use for: a table between two steps, or one that a statement hides."""
 
 
+class TableVersion(Frozen):
+    """The version of a Delta table, or the snapshot of an Iceberg table, that the owner says a dataset was read from.
+
+    Attributes:
+        id: in decimal. Snapshot ids exceed the integers of canonical JSON.
+    """
+
+    format: Literal["delta", "iceberg"]
+    id: Annotated[str, Field(pattern=r"^(0|-?[1-9][0-9]{0,18})$")]
+
+    def __str__(self) -> str:
+        if self.format == "delta":
+            return f"version {self.id} of a Delta table"
+        return f"snapshot {self.id} of an Iceberg table"
+
+
 class DatasetRecord(Document):
     """A committed table, as everybody may see it.
 
@@ -74,6 +90,7 @@ class DatasetRecord(Document):
         created: RFC 3339 time, UTC, whole seconds.
         labels: free-form labels from the owner.
         partitions: the tables that hold its rows, in order; empty if it is one table.
+        source: where it was read from. No proof covers it; a receipt that holds it has version 5.
     """
 
     version: Literal[1, 4, 5] = 1
@@ -85,9 +102,12 @@ class DatasetRecord(Document):
     created: str
     labels: dict[str, str] = Field(default_factory=dict)
     partitions: tuple[DatasetRecord, ...] = Field(default=(), exclude_if=lambda partitions: not partitions)
+    source: TableVersion | None = Field(default=None, exclude_if=lambda source: source is None)
 
     @classmethod
-    def of_partitions(cls, name: str, partitions: Sequence[DatasetRecord]) -> DatasetRecord:
+    def of_partitions(
+        cls, name: str, partitions: Sequence[DatasetRecord], source: TableVersion | None = None
+    ) -> DatasetRecord:
         """The record of the dataset that these partitions make up."""
         return cls(
             version=4,
@@ -98,6 +118,7 @@ class DatasetRecord(Document):
             columns=partitions[0]._schema,
             created=max(each.created for each in partitions),
             partitions=tuple(partitions),
+            source=source,
         )
 
     @property
@@ -119,6 +140,7 @@ class DatasetRecord(Document):
             or self.n_rows != sum(each.n_rows for each in self.partitions)
             or any(
                 each.version != 1
+                or each.source
                 or not each.n_rows
                 or (each.srs_id, each._schema) != (self.srs_id, self.columns)
                 for each in self.partitions
@@ -173,7 +195,7 @@ class DatasetRecord(Document):
     @property
     def receipt_version(self) -> Literal[1, 4, 5]:
         """The lowest version of a receipt that can hold it: 4 also if it has packed strings."""
-        if self.partitions and self.labels:  # an exchange
+        if self.source or (self.partitions and self.labels):  # the latter is an exchange
             return 5
         return 4 if any("word0" in each.commitments for each in self.columns) else self.version
 

@@ -269,20 +269,34 @@ def _is_about(receipt: Receipt, dataset: Dataset) -> bool:
     return dataset.id in (made or receipt.file.spoken_of)
 
 
-def of(table: object, *, memory: int | str | None = None, partition_rows: int | None = None) -> ZkpAccessor:
+def of(
+    table: object,
+    *,
+    memory: int | str | None = None,
+    partition_rows: int | None = None,
+    version: int | str | None = None,
+    storage_options: Mapping[str, object] | None = None,
+) -> ZkpAccessor:
     """Returns the `df.zkp` accessor for a table that is not a pandas or polars frame.
 
     Args:
-        table: the path of a file or of a Parquet folder, a polars LazyFrame, a DuckDB relation, a Hugging Face or
-            pyarrow dataset, any object that exports Arrow, or a partitioned dataset. See docs/large-tables.md.
-        memory: a budget such as "8GB"; by default `$ZKP_NB_MEMORY`. Parquet and queries that exceed it are partitioned.
+        table: the path or address of a file, a Parquet folder, or a Delta or Iceberg table; a table of deltalake or
+            pyiceberg, a polars LazyFrame, a DuckDB relation, a Hugging Face or pyarrow dataset, any object that exports
+            Arrow, or a partitioned dataset. See docs/large-tables.md.
+        memory: a budget such as "8GB"; by default `$ZKP_NB_MEMORY`. Tables and queries that exceed it are partitioned.
         partition_rows: the size of partitions, in place of what the budget allows.
+        version: of a Delta table; or the snapshot id, branch or tag of an Iceberg table. By default the current one.
+        storage_options: for the store or the catalog of an address, such as credentials.
 
     Examples:
         >>> import pyarrow as pa
         >>> zkp.of(pa.table({"age": [17, 40, 65]})).commit("loans").n_rows
         3
     """
+    if version is not None or storage_options is not None:
+        from zkp_nb.table.files import with_options
+
+        table = with_options(table, version, storage_options)
     if memory is None and partition_rows is None:
         return ZkpAccessor(table)
     from zkp_nb.table.streams import Stream

@@ -22,11 +22,21 @@ def is_of(obj: object, library: str, *names: str) -> bool:
     return any(isinstance(cls, type) and isinstance(obj, cls) for cls in classes)
 
 
+def is_table_object(obj: object) -> bool:
+    """Whether it is a table of deltalake or pyiceberg."""
+    return is_of(obj, "deltalake", "DeltaTable") or is_of(obj, "pyiceberg.table", "Table")
+
+
+def is_stored(obj: object) -> bool:
+    """Whether it names files: a path, an address, or a table of deltalake or pyiceberg."""
+    return isinstance(obj, (str, os.PathLike)) or is_table_object(obj)
+
+
 def is_streamed(obj: object) -> bool:
-    """Whether its rows are read in batches if they are many: a path, a lazy query, or either in a `Stream`."""
+    """Whether its rows are read in batches if they are many: files, a lazy query, or either in a `Stream`."""
     return (
-        isinstance(obj, (str, os.PathLike))
-        or is_of(obj, "zkp_nb.table.streams", "Stream")
+        is_stored(obj)
+        or is_of(obj, "zkp_nb.table.streams", "Stream", "Files")
         or is_of(obj, "polars", "LazyFrame")
         or is_of(obj, "duckdb", "DuckDBPyRelation")
     )

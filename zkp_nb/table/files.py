@@ -1,21 +1,26 @@
-"""Data files to Arrow tables: CSV, workbooks, JSON lines, Parquet, Arrow (docs/files.md)."""
+"""Data files to Arrow tables: CSV, workbooks, JSON lines, Parquet, Arrow, Delta and Iceberg (docs/files.md)."""
 
 from __future__ import annotations
 
 import lzma
 import os
+import re
 import zipfile
 import zlib
-from collections.abc import Collection, Iterator
-from contextlib import contextmanager
-from pathlib import Path
-from typing import Final
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import contextmanager, suppress
+from dataclasses import replace
+from typing import Any, Final
 
 import pyarrow as pa
 
-from zkp_nb.errors import TableError, reporting_memory
+from zkp_nb.errors import TableError, ZkpError, reporting_memory
 from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.table.exports import is_of, is_stored
 from zkp_nb.table.readers.options import DataFile, Expected, Reading
+from zkp_nb.table.sources.listings import Listing
+from zkp_nb.table.sources.stores import Store, access_error
+from zkp_nb.util.addresses import CATALOG, is_iceberg_metadata, scheme_of
 from zkp_nb.util.suggestions import column_advice
 
 _DELIMITED: Final = {"csv": ",", "txt": ",", "tsv": "\t", "tab": "\t", "psv": "|"}
@@ -26,7 +31,7 @@ _BADLY_PACKED: Final = (lzma.LZMAError, zipfile.BadZipFile, zlib.error)
 
 
 def read_file(path: str | os.PathLike[str], texts: Collection[str] = ()) -> pa.Table:
-    """The Arrow table in a file, or in a folder of Parquet files. The suffix tells the format.
+    """The Arrow table in a file, a folder of Parquet files, or a Delta or Iceberg table, on disk or at an address.
 
     Args:
         path: a `DataFile` if the file needs options.
@@ -38,9 +43,27 @@ def read_file(path: str | os.PathLike[str], texts: Collection[str] = ()) -> pa.T
     return read(Reading(data_file(path), Expected(dict.fromkeys(texts, ColumnType("text")))))
 
 
-def data_file(path: str | os.PathLike[str]) -> DataFile:
-    """A path with its options; by default all are detected."""
+def data_file(path: Any) -> DataFile:
+    """A path, an address or a table object with its options; by default all are detected."""
     return path if isinstance(path, DataFile) else DataFile(path)
+
+
+def with_options(
+    path: object, version: int | str | None, storage_options: Mapping[str, Any] | None
+) -> DataFile:
+    """As `data_file`, with the options that are not None.
+
+    Raises:
+        TableError: it names no files.
+    """
+    if not is_stored(path):
+        raise TableError(
+            f"A {type(path).__name__} has no version and no storage options.",
+            todo="Give them with a path or an address.",
+        )
+    file = data_file(path)
+    version = file.version if version is None else version
+    return replace(file, version=version, storage_options=storage_options or file.storage_options)
 
 
 def has_types(file: DataFile) -> bool:
@@ -49,13 +72,23 @@ def has_types(file: DataFile) -> bool:
 
 
 @reporting_memory("read the file")
-def read(reading: Reading) -> pa.Table:
-    """As `read_file`; adds to the reading what was left out or assumed."""
-    from zkp_nb.table.readers.columnar import check_row_count
+def read(reading: Reading, listing: Listing | None = None) -> pa.Table:
+    """As `read_file`; adds to the reading what was left out or assumed.
+
+    Args:
+        listing: its files, if they have been listed.
+    """
+    from zkp_nb.table.readers.columnar import check_row_count, read_listing
 
     file = reading.file
+    listing = listing or list_files(reading)
     with reading_errors(file):
-        table = _by_format(reading)
+        if listing:
+            table = read_listing(reading, listing)
+            check_unchanged(file, listing)
+        else:
+            with Store(file, file.storage_options).on_disk() as path:
+                table = _by_format(replace(reading, file=replace(file, path=path)))
     check_row_count(file.name, table.num_rows)
     for name in file.types:
         if name not in table.column_names:
@@ -68,27 +101,113 @@ def read(reading: Reading) -> pa.Table:
     return table
 
 
+def list_files(reading: Reading) -> Listing | None:
+    """The Parquet files that hold a table; None if it is one file of another format.
+
+    Raises:
+        TableError: it cannot be reached or read.
+    """
+    from zkp_nb.table.readers.columnar import list_parquet
+
+    file = reading.file
+    with reading_errors(file):
+        store = Store(file, file.storage_options)
+        table_format = _table_format(file, store)
+    if table_format == "Delta":
+        with reading_errors(file, "a Delta table"):
+            from zkp_nb.table.sources.delta import list_delta
+
+            return list_delta(file, store)
+    if table_format == "Iceberg":
+        with reading_errors(file, "an Iceberg table"):
+            from zkp_nb.table.sources.iceberg import list_iceberg
+
+            return list_iceberg(reading, store)
+    if file.version is not None:
+        raise TableError(
+            f"{file.name!r} is not a Delta or Iceberg table, so it has no versions.",
+            todo="Write --table-version TABLE:VERSION to name that of one table." if file.flag_prefix else "",
+        )
+    if not store.is_folder and _suffix(file) not in ("parquet", "pq"):
+        return None
+    with reading_errors(file, "Parquet" if store.is_folder else None):
+        return list_parquet(reading, store)
+
+
+def _table_format(file: DataFile, store: Store) -> str | None:
+    """Delta or Iceberg; None for a plain file or folder."""
+    if file.table is not None:
+        return "Delta" if is_of(file.table, "deltalake", "DeltaTable") else "Iceberg"
+    if store.address.startswith(CATALOG) or is_iceberg_metadata(store.location):
+        return "Iceberg"
+    if not store.is_folder:
+        return None
+    if found := _format_of_folder(store, folder := store.root):
+        return found
+    # These are the names that writers give to the folders within a table.
+    with suppress(PermissionError):
+        while match := re.fullmatch(r"(.+)/([^/]+=[^/]*|data|\w\w)", folder):
+            if found := _format_of_folder(store, folder := match[1]):
+                raise TableError(
+                    f"The folder {file.name!r} is a part of a table in the {found} format.",
+                    why="Its Parquet files may hold rows that were deleted.",
+                    todo="Name the whole table, and prove the part with a filter.",
+                )
+    return None
+
+
+def _format_of_folder(store: Store, folder: str) -> str | None:
+    if store.has_folder(f"{folder}/_delta_log"):
+        return "Delta"
+    return "Iceberg" if any(map(is_iceberg_metadata, store.names(f"{folder}/metadata"))) else None
+
+
+def check_unchanged(file: DataFile, listing: Listing) -> None:
+    """Refuses files that have changed since they were listed, whose rows may be of two states.
+
+    Raises:
+        TableError: they have.
+    """
+    with reading_errors(file):
+        if listing.has_changed():
+            raise TableError(
+                f"{file.name!r} changed while it was read.", todo="Try again when nothing writes to it."
+            )
+
+
 @contextmanager
-def reading_errors(file: DataFile) -> Iterator[None]:
-    """Turns the errors of reading a file into ours."""
-    if not os.path.exists(file):
+def reading_errors(file: DataFile, read_as: str | None = None) -> Iterator[None]:
+    """Turns the errors of reading a file into ours.
+
+    Args:
+        read_as: its format; by default what its name says.
+    """
+    is_local = not scheme_of(file)
+    if is_local and not os.path.exists(file):
         raise TableError(f"There is no file {file.name!r} at that place.", todo="Check the path.")
+    is_plain = is_local and not read_as and not os.path.isdir(file)
     try:
         yield
-    except PermissionError:
-        raise TableError(f"There is no permission to read {file.name!r}.", todo="Check its owner.") from None
-    except (pa.ArrowException, *_DAMAGED, *_BADLY_PACKED) as error:
-        # The libraries' messages may quote the file's contents.
+    except (ZkpError, MemoryError):
+        raise
+    except Exception as error:
+        if is_local and isinstance(error, PermissionError):
+            raise TableError(
+                f"There is no permission to read {file.name!r}.", todo="Check its owner."
+            ) from None
+        if is_plain and not isinstance(error, (pa.ArrowException, *_DAMAGED, *_BADLY_PACKED)):
+            raise
+        if not is_plain and (known := access_error(error, file)):
+            raise known from None
+        # The libraries' messages may quote the file's contents, or credentials.
+        read_as = read_as or ("Parquet" if os.path.isdir(file) or "." not in file.name else _suffix(file))
         raise TableError(
-            f"The file {file.name!r} cannot be read as {'Parquet' if os.path.isdir(file) else _suffix(file)}.",
+            f"The file {file.name!r} cannot be read as {read_as}.",
             why=f"The reader reports {type(error).__name__}.",
-            todo="Check that the file is complete and has the format that its suffix says.",
+            todo="Check that the file is complete and has the format that its suffix says."
+            if is_plain
+            else f"Check that its files are complete{'' if is_local else ', and that the storage options are valid'}.",
         ) from None
-
-
-def is_parquet(file: DataFile) -> bool:
-    """Whether it is read as a Parquet file or a folder of them."""
-    return os.path.isdir(file) or _suffix(file) in ("parquet", "pq")
 
 
 def _suffix(file: DataFile) -> str:
@@ -103,8 +222,6 @@ def _by_format(reading: Reading) -> pa.Table:
     from zkp_nb.table.readers import columnar, delimited, records
 
     suffix = _suffix(reading.file)
-    if Path(reading.file).is_dir():
-        return columnar.read_folder(reading)
     if suffix in _DELIMITED:
         return delimited.read_delimited(reading, _DELIMITED[suffix])
     if suffix in _RECORDS:
@@ -113,8 +230,6 @@ def _by_format(reading: Reading) -> pa.Table:
         from zkp_nb.table.readers.sheets import read_workbook
 
         return read_workbook(reading)
-    if suffix in ("parquet", "pq"):
-        return columnar.read_parquet(reading)
     if suffix in ("arrow", "arrows", "feather", "ipc"):
         return columnar.read_arrow(reading)
     raise TableError(

@@ -1,17 +1,18 @@
-"""Tables that are read partition by partition: Parquet files and folders, and the results of queries."""
+"""Tables that are read partition by partition: Parquet, Delta and Iceberg tables, and the results of queries."""
 
 from __future__ import annotations
 
 import os
 import shutil
 import weakref
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
-from hashlib import sha256
-from itertools import chain
+from bisect import bisect_right
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from itertools import accumulate, chain, pairwise, zip_longest
 from pathlib import Path
 from tempfile import mkdtemp
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import psutil
 import pyarrow as pa
@@ -20,10 +21,11 @@ from pydantic import ByteSize, TypeAdapter, ValidationError
 
 from zkp_nb.errors import TableError
 from zkp_nb.srs import BLINDING, LANES, MAX_DEPTH, MAX_ROWS
-from zkp_nb.table.exports import is_of
-from zkp_nb.table.files import data_file, is_parquet, read, reading_errors
-from zkp_nb.table.readers.columnar import RowRange, parquet_ranges, read_ranges
+from zkp_nb.table.exports import is_of, is_stored
+from zkp_nb.table.files import data_file, list_files, read, reading_errors
+from zkp_nb.table.readers.columnar import read_ranges
 from zkp_nb.table.readers.options import DataFile, Reading
+from zkp_nb.table.sources.listings import Listing, RowRange, identity_of
 
 DEFAULT_MEMORY: Final = 4 * 10**9
 """The budget that sizes partitions by default. It is fixed, so that other machines cut a table in the same places."""
@@ -49,7 +51,7 @@ class Stream:
         TableError: a limit is not valid.
     """
 
-    source: object
+    source: object = field(repr=False)
     memory: int | str | None = None
     partition_rows: int | None = None
 
@@ -112,12 +114,33 @@ def _rows_within(budget: int, schema: pa.Schema) -> int:
     return min((budget - _BASE_BYTES) // _row_bytes(schema), MAX_ROWS)
 
 
+class Place(NamedTuple):
+    """Finds the rows of a partition in a later state of their table.
+
+    Attributes:
+        file: the identity of the file that has its first row.
+        position: of that row in the file.
+        identity: changes with its rows, and with the options that they are read with.
+    """
+
+    file: str
+    position: int
+    identity: str
+
+
 @dataclass(frozen=True)
 class Slice:
-    """The rows of one partition. It can be pickled, and read wherever the files have the same paths."""
+    """The rows of one partition. It can be pickled, and read wherever the files have the same paths or addresses."""
 
     file: DataFile
-    ranges: tuple[RowRange, ...]
+    ranges: tuple[RowRange, ...] = field(repr=False)
+
+    @property
+    def place(self) -> Place:
+        """Where its rows are. None is read."""
+        first, options = self.ranges[0], replace(self.file, path="", version=None)
+        identity = identity_of(options, [rows.identity for rows in self.ranges])
+        return Place(first.file.identity, first.positions.start, identity)
 
     @property
     def n_rows(self) -> int:
@@ -126,7 +149,13 @@ class Slice:
 
     def head(self, n_rows: int) -> Slice:
         """At most that many of its first rows."""
-        return Slice(self.file, *_regrouped(self.ranges, [min(n_rows, self.n_rows)]))
+        starts = accumulate((len(whole.rows) for whole in self.ranges), initial=0)
+        ranges = (
+            whole._replace(rows=whole.rows[: n_rows - start])
+            for whole, start in zip(self.ranges, starts, strict=False)
+            if start < n_rows
+        )
+        return Slice(self.file, tuple(ranges))
 
     def read(self, omitted: list[str] | None = None) -> pa.Table:
         """Its rows. Sentences about what is left out are added to `omitted`.
@@ -151,87 +180,129 @@ class Files:
     """The Parquet files of a stream.
 
     Attributes:
-        schema: of the first file.
         notes: sentences about what was assumed.
         spool: holds them, if they are the result of a query.
     """
 
     stream: Stream
     file: DataFile
-    ranges: Sequence[RowRange]
-    schema: pa.Schema
+    listing: Listing = field(repr=False)
     notes: Sequence[str] = ()
     spool: Spool | None = field(default=None, repr=False)
 
     @classmethod
     def of(cls, stream: Stream, file: DataFile, spool: Spool | None = None) -> Files:
-        """Reads the footers.
+        """Lists the files. A Delta or Iceberg table stays at the version that it has now.
 
         Raises:
-            TableError: a file is missing or damaged.
+            TableError: a file is missing or damaged, or it is no Parquet.
         """
-        with reading_errors(file):
-            ranges = parquet_ranges(reading := Reading(file))
-            schema = pa.schema([*pq.read_schema(ranges[0].path), *ranges[0].keys.schema])
-        ranges = [each._replace(path=each.path.absolute()) for each in ranges]
-        return cls(stream, file, ranges, schema, reading.notes, spool)
+        if (files := cls.find(stream, file)) is None:
+            raise TableError(f"{file.name!r} cannot be read in partitions.", todo="Write it as Parquet.")
+        return replace(files, spool=spool)
+
+    @classmethod
+    def find(cls, stream: Stream, file: DataFile) -> Files | None:
+        """As `of`; None for a file of another format."""
+        listing = list_files(reading := Reading(file))
+        return listing and cls(stream, replace(file, table=None), listing, reading.notes)
+
+    @property
+    def schema(self) -> pa.Schema:
+        """That of the table, or of the first file."""
+        return self.listing.schema
 
     @property
     def n_rows(self) -> int:
         """The number of rows in all files."""
-        return sum(each.size for each in self.ranges)
+        return self._starts[-1]
+
+    @cached_property
+    def _starts(self) -> list[int]:
+        return [0, *accumulate(file.n_rows for file in self.listing.files)]
+
+    @cached_property
+    def _numbers(self) -> dict[str, int]:
+        return {file.identity: at for at, file in enumerate(self.listing.files)}
 
     @property
     def is_large(self) -> bool:
         """Whether it exceeds one grid or the budget."""
         return self.n_rows > self.stream.most_rows(self.schema)
 
-    def fingerprint(self) -> str:
-        """Changes when a file or a reading option does."""
-        with reading_errors(self.file):
-            stats = [(each.path, each.path.stat()) for each in self.ranges]
-        files = [(path, it.st_size, it.st_mtime_ns, it.st_ctime_ns) for path, it in stats]
-        return sha256(ascii((files, sorted(self.file.types.items()))).encode()).hexdigest()
+    def read(self) -> pa.Table:
+        """All rows as one table.
 
-    def cut(self, earlier: Sequence[int] = ()) -> list[Slice]:
+        Raises:
+            TableError: they are too many, or a file is missing, damaged or changed.
+        """
+        return read(Reading(self.file), self.listing)
+
+    def fingerprint(self) -> str:
+        """Changes when a file, the table's version or a reading option does."""
+        return identity_of(self._slice(0, self.n_rows).place, self.listing.version)
+
+    def cut(self, earlier: Sequence[int] = (), places: Sequence[Place] = ()) -> list[Slice]:
         """Partitions of equal size, which ignore where files end: a file's row count may be a private result.
 
         Args:
             earlier: the sizes of the partitions that were committed before. They are kept, within the user's limit.
+            places: of those partitions. One whose rows are unchanged is kept even if rows before it are gone.
         """
-        size, left, sizes = self.stream.rows_per_partition(self.schema), self.n_rows, list[int]()
-        for each in earlier:
-            if each > left or (self.stream.is_limited and each > size):
-                break
-            sizes.append(each)
-            left -= each
-        sizes += [min(size, left - start) for start in range(0, left, size)]
-        return [Slice(self.file, ranges) for ranges in _regrouped(self.ranges, sizes)]
+        size = self.stream.rows_per_partition(self.schema)
+        limit = size if self.stream.is_limited else MAX_ROWS
+        ends, changed = [0], list[int]()
 
+        def fill(stop: int) -> None:
+            for n_rows in changed:
+                if n_rows > min(stop - ends[-1], limit):
+                    break
+                ends.append(ends[-1] + n_rows)
+            ends.extend(min(start + size, stop) for start in range(ends[-1], stop, size))
+            changed.clear()
 
-def _regrouped(ranges: Sequence[RowRange], sizes: Iterable[int]) -> Iterator[tuple[RowRange, ...]]:
-    waiting = [each for each in reversed(ranges) if each.rows]
-    for size in sizes:
-        taken, wanted = [], size
-        while wanted:
-            each = waiting.pop()
-            taken.append(each._replace(rows=each.rows[:wanted]))
-            waiting += [each._replace(rows=each.rows[wanted:])] if len(each.rows) > wanted else []
-            wanted -= len(taken[-1].rows)
-        yield tuple(taken)
+        for n_rows, place in zip_longest(earlier, places):
+            start = self._start_of(place, n_rows) if place and n_rows <= limit else None
+            if start is None or start < ends[-1]:
+                changed.append(n_rows)
+            else:
+                fill(start)
+                ends.append(start + n_rows)
+        fill(self.n_rows)
+        return [self._slice(start, stop) for start, stop in pairwise(ends)]
+
+    def _start_of(self, place: Place, n_rows: int) -> int | None:
+        """The number of the first row of a partition; None if its rows have changed."""
+        if (at := self._numbers.get(place.file)) is None:
+            return None
+        start = self._starts[at] + self.listing.files[at].row_at(place.position)
+        return (
+            start
+            if start + n_rows <= self.n_rows and self._slice(start, start + n_rows).place == place
+            else None
+        )
+
+    def _slice(self, start: int, stop: int) -> Slice:
+        ranges = []
+        while start < stop:
+            at = bisect_right(self._starts, start) - 1
+            first, end = self._starts[at], min(self._starts[at + 1], stop)
+            ranges.append(RowRange(self.listing.files[at], range(start - first, end - first)))
+            start = end
+        return Slice(self.file, tuple(ranges))
 
 
 def opened(stream: Stream, folder: Path) -> object:
-    """`Files` for Parquet, and for a query with a large result, which is written to a folder within `folder`.
-    Anything else gives a table in memory.
+    """`Files` for Parquet, Delta and Iceberg, and for a query with a large result, which is written to a folder
+    within `folder`. Anything else gives a table in memory.
 
     Raises:
         TableError: it cannot be read.
     """
     source: Any = stream.source
-    if isinstance(source, (str, os.PathLike)):
+    if is_stored(source):
         file = data_file(source)
-        return Files.of(stream, file) if is_parquet(file) else read(Reading(file))
+        return Files.find(stream, file) or read(Reading(file))
     try:
         if is_of(source, "polars", "LazyFrame"):
             spool = Spool(folder)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from fractions import Fraction
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import pyarrow as pa
 
@@ -33,6 +33,17 @@ class ColumnSurvey(NamedTuple):
     refused: tuple[ColumnType, ...] = ()
     stored: ColumnType | None = None
     has_negatives: bool = False
+
+    def to_json(self) -> list[Any]:
+        """Its fields except `refused`, which depends on what was proposed."""
+        own, stored = (type_ and type_.to_json() for type_ in (self.type, self.stored))
+        return [own, stored, self.nullable, str(self.largest), self.has_negatives]
+
+    @classmethod
+    def from_json(cls, fields: Sequence[Any]) -> ColumnSurvey:
+        """The inverse of `to_json`."""
+        own, stored = (type_ and ColumnType.from_json(type_) for type_ in fields[:2])
+        return cls(own, fields[2], Fraction(fields[3]), (), stored, fields[4])
 
 
 def surveyed(

@@ -47,7 +47,12 @@ def shape_of(record: DatasetRecord) -> str:
 def committed_sentence(record: DatasetRecord) -> str:
     """The sentence of a commitment."""
     name = name_of({record.id: record.name}, record.id)
-    return f"{name} is committed: {shape_of(record)}."
+    return f"{name} is committed: {shape_of(record)}.{source_note(record)}"
+
+
+def source_note(record: DatasetRecord) -> str:
+    """Says which version of a Delta or Iceberg table a dataset is asserted to be."""
+    return f" Its owner asserts, without proof, that it is {record.source}." if record.source else ""
 
 
 def rounding_note(record: DatasetRecord) -> str:

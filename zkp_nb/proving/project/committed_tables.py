@@ -23,6 +23,7 @@ from zkp_nb.formats.records import (
     DatasetEntry,
     DatasetRecord,
     ProofEntry,
+    TableVersion,
 )
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.log import AnyEntry
@@ -84,11 +85,13 @@ class Content:
 
     Attributes:
         digest: the digest of the frame as it is; if columns are rounded, the table has another one.
+        source: the version of the Delta or Iceberg table that it was read from.
     """
 
     table: Table
     known: Sequence[Known]
     digest: bytes
+    source: TableVersion | None = None
 
 
 class CommittedTables:
@@ -385,7 +388,8 @@ class CommittedTables:
     def _commit(
         self, content: Content, name: str | None, labels: Mapping[str, str], progress: Progress | None
     ) -> Known:
-        made = committed(content.table, self._free_name(name, content.digest), self._prover, progress, labels)
+        name = self._free_name(name, content.digest)
+        made = committed(content.table, name, self._prover, progress, labels, source=content.source)
         record, seed = made.record, made.seed
         check_receipt_size(self._prover.verification_key(), [record])
         self._vault.put_opening(record.id, seed, content.digest, record.name)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import secrets
 from collections.abc import Mapping
 
-from zkp_nb.formats.records import ColumnRecord, DatasetRecord, utc_now
+from zkp_nb.formats.records import ColumnRecord, DatasetRecord, TableVersion, utc_now
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.srs import srs_id_of, table_depth
@@ -20,6 +20,7 @@ def committed(
     labels: Mapping[str, str] | None = None,
     *,
     is_witness: bool = False,
+    source: TableVersion | None = None,
 ) -> CommittedTable:
     """Commits a table with a fresh seed. A witness table, or one made for a proof, may get a compact record."""
     seed, depth = secrets.token_bytes(32), table_depth(table.n_rows)
@@ -35,6 +36,7 @@ def committed(
         columns=columns,
         created=utc_now(),
         labels=dict(labels or {}),
+        source=source,
     )
     return CommittedTable(
         record.compacted() if is_witness or record.made_for_a_proof else record, table, seed

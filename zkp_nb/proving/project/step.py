@@ -64,7 +64,8 @@ class Step:
         self._named = [*map(workspace.resolve, parents if isinstance(parents, (list, tuple)) else [parents])]
         sources = self._named or workspace.parentage.said(self._variable)
         others = [workspace.resolve(other) for claim in claims for other in claim.others]
-        self._content = self._tables.read(self._frame, sources=[*sources, *others], variable=self._variable)
+        content = self._tables.read(self._frame, sources=[*sources, *others], variable=self._variable)
+        self._content = workspace.streams.versioned(content, frame)
         self._name = name or (None if self._content.known else file_name(frame))
         self._sources = [source for source in sources if self._tables[source].table.n_rows]
         if written is None and self._content.table.is_remote and claims:

@@ -90,7 +90,9 @@ class Workspace:
     ) -> tuple[Content, str | None, VariableAt | None]:
         variable = self.variable_of(frame)
         sources = self.parentage.said(variable)
-        content = self.tables.read(self.streams.rows(frame), scales, widths, sources, variable)
+        with self.streams.reading_once():
+            content = self.tables.read(self.streams.rows(frame), scales, widths, sources, variable)
+            content = self.streams.versioned(content, frame)
         name = name or (None if content.known else file_name(frame))
         return self.screened(content, sources, written or self.written(variable, frame)), name, variable
 

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import re
+import secrets
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 from urllib.parse import unquote
 
 import numpy as np
@@ -22,9 +25,12 @@ from zkp_nb.table.index import omitted_index, with_index_of_rows, with_pandas_in
 from zkp_nb.table.readers.fields import Fields, typed_columns
 from zkp_nb.table.readers.merging import merged
 from zkp_nb.table.readers.options import Reading
+from zkp_nb.table.sources.listings import Listing, RowRange, StoredFile, identity_of
+from zkp_nb.table.sources.stores import Store
+from zkp_nb.util.addresses import base_name
 
 _HIVE_NULL: Final = "__HIVE_DEFAULT_PARTITION__"
-_TABLE_FORMATS: Final = {"_delta_log": "Delta Lake", ".hoodie": "Hudi", "metadata/*.metadata.json": "Iceberg"}
+_FOOTER_THREADS: Final = 16
 
 
 def check_row_count(name: str, rows: int) -> None:
@@ -39,13 +45,6 @@ def check_row_count(name: str, rows: int) -> None:
             why=f"A table can have at most {MAX_ROWS:,}.",
             todo="Write it as Parquet and commit that file by its path, which partitions it.",
         )
-
-
-def read_parquet(reading: Reading) -> pa.Table:
-    """The table in a Parquet file. Its size is checked in the footer, before any row is read."""
-    (rows,) = parquet_ranges(reading)
-    check_row_count(reading.file.name, rows.size)
-    return _declared(reading, _indexed(reading, _parquet_rows(reading, rows)))
 
 
 def read_arrow(reading: Reading) -> pa.Table:
@@ -65,41 +64,37 @@ def ipc_rows(path: Path) -> pa.Table:
     return table
 
 
-def read_folder(reading: Reading) -> pa.Table:
-    """The rows of all Parquet files in a folder, in the order of their paths. Folders named key=value give columns.
+def read_listing(reading: Reading, listing: Listing) -> pa.Table:
+    """The rows of all files. Their number is checked before any is read.
 
     Raises:
-        TableError: the folder holds something else, or its files do not fit together.
+        TableError: they are too many, or the files do not fit together.
     """
-    ranges = parquet_ranges(reading)
-    check_row_count(reading.file.name, sum(len(each.rows) for each in ranges))
-    return read_ranges(reading, ranges)
+    check_row_count(reading.file.name, listing.n_rows)
+    if not listing.files:
+        return _declared(reading, listing.schema.empty_table())
+    return read_ranges(reading, [RowRange(file, range(file.n_rows)) for file in listing.files])
 
 
-class RowRange(NamedTuple):
-    """Consecutive rows of one Parquet file.
+def list_parquet(reading: Reading, store: Store) -> Listing:
+    """A Parquet file, or those of a folder in the order of their paths. Folders named key=value give columns.
 
-    Attributes:
-        size: the number of rows in the file.
-        keys: one row, with the columns that the file's folders give.
+    Only the footers are read.
+
+    Raises:
+        TableError: the folder holds something else.
     """
-
-    path: Path
-    rows: range
-    size: int
-    keys: pa.Table
-
-
-def parquet_ranges(reading: Reading) -> list[RowRange]:
-    """All rows of a Parquet file, or of each file in a folder. Only the footers are read."""
-    root = Path(reading.file)
-    paths = _parts(root, reading.file.name) if root.is_dir() else [root]
+    name = reading.file.name
+    stamps = _parts(store, name)
+    paths = [*stamps]
+    relatives = [path.removeprefix(store.root) for path in paths]
     named = [
         {unquote(key): unquote(value) for key, value in re.findall("([^/=]+)=([^/]*)/", relative)}
-        for relative in (path.relative_to(root).as_posix() for path in paths)
+        for relative in relatives
     ]
-    footers = [*map(pq.read_metadata, paths)]
-    sizes, schemas = [it.num_rows for it in footers], [it.schema.to_arrow_schema() for it in footers]
+    with ThreadPoolExecutor(_FOOTER_THREADS) as threads:
+        footers = [*(threads.map if store.scheme else map)(partial(_footer, store, name), paths)]
+    schemas = [footer.schema.to_arrow_schema() for footer in footers]
     if len({frozenset([*schema.names, *keys]) for schema, keys in zip(schemas, named, strict=True)}) > 1:
         reading.notes.append("Some files of the folder lack columns that others have; these are null there.")
     columns = {}
@@ -107,11 +102,15 @@ def parquet_ranges(reading: Reading) -> list[RowRange]:
         stored = [schema.field(key).type for schema in schemas if key in schema.names]
         if len(stored) < len(paths):
             columns[key] = _key_column(reading, key, [each.get(key, _HIVE_NULL) for each in named], stored)
-    keys = pa.table(columns)
-    return [
-        RowRange(path, range(size), size, keys.take([at]) if columns else keys)
-        for at, (path, size) in enumerate(zip(paths, sizes, strict=True))
-    ]
+    keys, files = pa.table(columns), []
+    for at, (path, relative) in enumerate(zip(paths, relatives, strict=True)):
+        own = keys.take([at]) if columns else keys
+        # A file whose store cannot tell whether it has changed is never taken for one that was read before.
+        stamp = stamps[path] or secrets.token_hex()
+        identity = identity_of(store.location, relative, stamp, str(own.schema), own.to_pylist())
+        files.append(StoredFile(store.open, path, footers[at].num_rows, identity, own))
+    schema = pa.schema([*schemas[0], *keys.schema])
+    return Listing(files, schema, store.location, has_changed=lambda: _parts(store, name) != stamps)
 
 
 def _key_column(reading: Reading, key: str, values: list[str], stored: Sequence[pa.DataType]) -> Any:
@@ -151,53 +150,77 @@ def read_ranges(reading: Reading, ranges: Sequence[RowRange]) -> pa.Table:
     Raises:
         TableError: their files do not fit together.
     """
-    parts = [_declared(reading, _indexed(reading, _parquet_rows(reading, each))) for each in ranges]
-    keys = ranges[0].keys.column_names
+    parts = [_declared(reading, _range_rows(reading, each)) for each in ranges]
+    keys = ranges[0].file.keys.column_names
     names = dict.fromkeys([*(name for part in parts for name in part.column_names), *keys])
     for at, each in enumerate(ranges):
         for key in (key for key in keys if key not in parts[at].column_names):
-            parts[at] = parts[at].append_column(key, each.keys[key].take(np.zeros(len(parts[at]), np.int32)))
+            parts[at] = parts[at].append_column(
+                key, each.file.keys[key].take(np.zeros(len(parts[at]), np.int32))
+            )
     table = merged(reading.file, parts)
     return table.select([*names]) if keys else table
 
 
-def _parts(root: Path, name: str) -> list[Path]:
-    for marker, called in _TABLE_FORMATS.items():
-        if any(root.glob(marker)):
+def _parts(store: Store, name: str) -> dict[str, str]:
+    """The stamps of the data files, by path."""
+    stamps = {}
+    for path, stamp in sorted(store.stamps().items()):
+        parts = path.removeprefix(store.root).split("/")[1:]
+        if "_delta_log" in parts or ".hoodie" in parts:
             raise TableError(
-                f"The folder {name!r} is a {called} table.",
+                f"The folder {name!r} holds a Delta or Hudi table.",
                 why="Its Parquet files may hold rows that were deleted.",
-                todo="Export the table to Parquet, or commit it as a frame.",
+                todo="Name the folder of a Delta table itself. Export a Hudi table to Parquet.",
             )
-    paths = []
-    for path in sorted(root.rglob("*"), key=Path.as_posix):
-        relative = path.relative_to(root)
         # Writers keep markers and checksums in names like _SUCCESS and .part.crc.
-        if any(part[0] in "._" and "=" not in part for part in relative.parts):
-            continue
-        if path.is_dir() and not path.is_symlink():
-            continue
-        if path.is_file():
-            with path.open("rb") as file:
-                if file.read(4) == b"PAR1":
-                    paths.append(path)
-                    continue
-        raise TableError(
-            f"{name!r} is a folder, and {relative.as_posix()!r} in it is not a Parquet file.",
-            why="A folder is read as one table of Parquet files.",
-            todo="Name a single file, or move the others out of the folder.",
-        )
-    if not paths:
+        if not any(part.startswith((".", "_")) and "=" not in part for part in parts):
+            stamps[path] = stamp
+    if not stamps:
         raise TableError(f"{name!r} is a folder without Parquet files.", todo="Name a data file.")
-    return paths
+    return stamps
 
 
-def _parquet_rows(reading: Reading, wanted: RowRange) -> pa.Table:
-    path = wanted.path
+def _footer(store: Store, name: str, path: str) -> pq.FileMetaData:
+    if store.scheme or not store.is_folder or Path(path).is_file():
+        with store.open(path) as source:
+            if not store.is_folder or source.read(4) == b"PAR1":
+                return pq.read_metadata(source)
+    raise TableError(
+        f"{name!r} is a folder, and {path.removeprefix(store.root)[1:]!r} in it is not a Parquet file.",
+        why="A folder is read as one table of Parquet files.",
+        todo="Name a single file, or move the others out of the folder.",
+    )
+
+
+def _range_rows(reading: Reading, wanted: RowRange) -> pa.Table:
+    stored, positions = wanted.file, wanted.positions
+    with stored.open(stored.path) as source:
+        footer = pq.read_metadata(source)
+        if footer.num_rows != stored.size:
+            raise TableError(
+                f"{reading.file.name!r} has changed since it was committed or listed.",
+                why="One of its files has another number of rows.",
+                todo="Restore it, or commit it again when nothing writes to it.",
+            )
+        table = _parquet_rows(reading, source, footer, wanted)
+    if stored.projection is None:
+        is_whole = len(positions) == stored.size
+        return _indexed(reading, table if is_whole else with_index_of_rows(table, positions, stored.size))
+    if len(deleted := wanted.deleted):
+        is_kept = np.ones(len(positions), np.bool_)
+        is_kept[deleted] = False
+        table = table.filter(pa.array(is_kept))
+    return stored.projection(table)
+
+
+def _parquet_rows(reading: Reading, source: Any, footer: pq.FileMetaData, wanted: RowRange) -> pa.Table:
+    """The stored rows from the first of a range to its last."""
+    rows = wanted.positions
 
     def read(unit: str, columns: list[str] | None = None) -> pa.Table:
-        with pq.ParquetFile(path, coerce_int96_timestamp_unit=unit, page_checksum_verification=True) as file:
-            return file.read(columns) if len(wanted.rows) == wanted.size else _some(file, wanted, columns)
+        file = pq.ParquetFile(source, coerce_int96_timestamp_unit=unit, page_checksum_verification=True)
+        return file.read(columns) if len(rows) == footer.num_rows else _some(file, rows, columns)
 
     try:
         # Spark and Hive write INT96 timestamps, which overflow nanoseconds after the year 2262.
@@ -206,11 +229,13 @@ def _parquet_rows(reading: Reading, wanted: RowRange) -> pa.Table:
         if "checksum" not in str(error):
             raise
         raise TableError(
-            f"The file {path.name!r} is damaged.",
+            f"The file {base_name(wanted.file.path)!r} is damaged.",
             why="A page does not match its checksum.",
             todo="Get a new copy of it.",
         ) from None
-    schema = pq.read_metadata(path).schema
+    if wanted.file.projection:  # the table's schema sets the unit
+        return table
+    schema = footer.schema
     int96 = {each.path for each in map(schema.column, range(len(schema))) if each.physical_type == "INT96"}
     for at, field in enumerate(table.schema):
         if field.name not in int96:
@@ -229,9 +254,9 @@ def _parquet_rows(reading: Reading, wanted: RowRange) -> pa.Table:
     return table
 
 
-def _some(file: pq.ParquetFile, wanted: RowRange, columns: list[str] | None) -> pa.Table:
+def _some(file: pq.ParquetFile, rows: range, columns: list[str] | None) -> pa.Table:
     """Some rows of a file. A row group may be larger than memory, so it is read in batches."""
-    rows, batches, start = wanted.rows, [], 0
+    batches, start = [], 0
     for group in range(file.num_row_groups):
         end = start + file.metadata.row_group(group).num_rows
         for batch in file.iter_batches(row_groups=[group], columns=columns) if end > rows.start else ():
@@ -243,7 +268,7 @@ def _some(file: pq.ParquetFile, wanted: RowRange, columns: list[str] | None) -> 
             start += len(batch)
         if (start := end) >= rows.stop:
             break
-    return with_index_of_rows(pa.Table.from_batches(batches), rows, wanted.size)
+    return pa.Table.from_batches(batches)
 
 
 def _indexed(reading: Reading, table: pa.Table) -> pa.Table:

@@ -7,12 +7,13 @@ import os
 import re
 import shlex
 from collections.abc import Collection, Mapping
-from dataclasses import KW_ONLY, dataclass, field
-from pathlib import Path
-from typing import Final
+from dataclasses import KW_ONLY, dataclass, field, fields
+from typing import Any, Final
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.table.exports import is_of, is_table_object
+from zkp_nb.util.addresses import CATALOG, base_name, redacted
 
 CHARACTERS: Final = {
     "comma": ",",
@@ -31,9 +32,9 @@ WORDS: Final = {character: word for word, character in CHARACTERS.items()}
 TYPES: Final = ("text", "int", "decimal", "float", "bool", "date", "timestamp", "duration")
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, repr=False)
 class DataFile:
-    """A path with options for reading it; accepted wherever the path of a table is.
+    """A path or an address with options for reading it; accepted wherever the path of a table is.
 
     An option that is None is detected. Characters may be given as words: comma, point, semicolon, tab, bar, space,
     apostrophe, double, none.
@@ -42,6 +43,7 @@ class DataFile:
     ','
 
     Attributes:
+        path: also a table object of deltalake or pyiceberg, which is moved to `table`.
         types: by column: text, int, decimal, float, bool, date, timestamp or duration. A date or timestamp may have a
             `strptime` format: `date:%d/%m/%Y`.
         delimiter: the character between fields.
@@ -56,6 +58,8 @@ class DataFile:
         blank_rows: `skip`, or `keep` them as rows of nulls.
         short_rows: `refuse` lines that have fewer fields than the header, or `pad` them with nulls.
         null_values: markers of missing values, such as `...` or `-999`, besides the usual ones.
+        version: of a Delta table; or the snapshot id, branch or tag of an Iceberg table. By default the current one.
+        storage_options: for the store or the catalog of an address, such as credentials. They are never shown.
         flag_prefix: None if advice in messages is for Python. Else it is for the command line, and this precedes the
             value of each flag.
 
@@ -78,9 +82,17 @@ class DataFile:
     blank_rows: str | None = None
     short_rows: str | None = None
     null_values: Collection[str] = ()
+    version: int | str | None = None
+    storage_options: Mapping[str, Any] = field(default_factory=dict, repr=False)
     flag_prefix: str | None = field(default=None, repr=False)
+    table: Any = field(default=None, repr=False)
 
     def __post_init__(self) -> None:
+        if is_table_object(self.path):
+            object.__setattr__(self, "table", self.path)
+            object.__setattr__(self, "path", _address_of(self.table))
+        self._require(type(self.version) in (int, str, type(None)), "version", "a number or a name")
+        self._require(isinstance(self.storage_options, Mapping), "storage_options", "a dictionary")
         for name, pattern, allowed in (
             (
                 "delimiter",
@@ -120,10 +132,16 @@ class DataFile:
     def __fspath__(self) -> str:
         return os.fspath(self.path)
 
+    def __repr__(self) -> str:
+        options = (
+            f"{option.name}={getattr(self, option.name)!r}" for option in fields(self)[1:] if option.repr
+        )
+        return f"DataFile(path={redacted(self.path)!r}, {', '.join(options)})"
+
     @property
     def name(self) -> str:
         """The last part of the path."""
-        return Path(os.path.abspath(self.path)).name
+        return base_name(self.path)
 
     @property
     def known_decimal(self) -> str | None:
@@ -189,8 +207,17 @@ def rows_words(count: int) -> str:
     return f"{count:,} row{'' if count == 1 else 's'}"
 
 
+def _address_of(table: Any) -> str:
+    if is_of(table, "deltalake", "DeltaTable"):
+        return str(table.table_uri)
+    if is_of(table, "pyiceberg.table", "StaticTable"):
+        return str(table.metadata_location)
+    return f"{CATALOG}{table.catalog.name}/{'.'.join(table.name())}"
+
+
 def _flag(name: str) -> str:
-    return {"types": "--type", "null_values": "--null-value"}.get(name, f"--{name.replace('_', '-')}")
+    flags = {"types": "--type", "null_values": "--null-value", "version": "--table-version"}
+    return flags.get(name, f"--{name.replace('_', '-')}")
 
 
 def _shell_word(text: str) -> str:

@@ -66,6 +66,7 @@ class DisclosedTable:
         intermediate: it was made for the proof alone.
         partitions: the row count of each; empty if it is one table.
         model: "linear" or "trees" if the steps use it only as such a model, or train it; otherwise "".
+        source: the version of a Delta or Iceberg table that it is asserted to be; otherwise "".
     """
 
     name: str
@@ -74,6 +75,7 @@ class DisclosedTable:
     intermediate: bool
     partitions: tuple[int, ...] = ()
     model: str = ""
+    source: str = ""
 
     @property
     def holds_parameters(self) -> bool:
@@ -85,7 +87,8 @@ class DisclosedTable:
         columns = ", ".join(f"{quoted(name)} ({type_})" for name, type_ in self.columns)
         sizes = [f"{len([*same]):,} of {rows:,}" for rows, same in groupby(self.partitions)]
         cut = f" in partitions ({', '.join(sizes)})" if sizes else ""
-        return f"{fenced(self.name)}, {count_of(self.rows, 'row')}{cut}: {columns}"
+        source = f", asserted to be {self.source}" if self.source else ""
+        return f"{fenced(self.name)}, {count_of(self.rows, 'row')}{cut}{source}: {columns}"
 
 
 @dataclass(frozen=True)
@@ -234,6 +237,7 @@ def _table(name: str, record: DatasetRecord, model: str) -> DisclosedTable:
         record.made_for_a_proof,
         tuple(each.n_rows for each in record.partitions),
         model,
+        str(record.source or ""),
     )
 
 

@@ -5,13 +5,13 @@ so that neither an interruption nor an append commits it again.
 from __future__ import annotations
 
 import json
-import os
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field
+from itertools import count
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import pyarrow as pa
 
@@ -31,7 +31,8 @@ from zkp_nb.proving.runner import Job, Runner
 from zkp_nb.proving.vault.vault import FILE_NAME, SEED_SIZE, Vault
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table import ColumnType, from_frame
-from zkp_nb.table.streams import Files, Slice
+from zkp_nb.table.files import check_unchanged
+from zkp_nb.table.streams import Files, Place, Slice
 from zkp_nb.table.surveys import ColumnSurvey, common_type
 
 if TYPE_CHECKING:
@@ -58,6 +59,28 @@ class PartitionedDataset:
     omitted: Sequence[str] = ()
 
 
+class _Surveyed(NamedTuple):
+    """What spares reading a partition again.
+
+    Attributes:
+        number: in its name and its key in the vault. It stays if partitions before it go.
+    """
+
+    number: int
+    place: Place
+    survey: Survey
+
+    def to_json(self) -> list[Any]:
+        columns = {name: column.to_json() for name, column in self.survey.columns.items()}
+        return [self.number, self.place, columns, self.survey.omitted]
+
+    @classmethod
+    def from_json(cls, fields: Sequence[Any], digest: bytes) -> _Surveyed:
+        number, place, columns, omitted = fields
+        parsed = {name: ColumnSurvey.from_json(column) for name, column in columns.items()}
+        return cls(number, Place(*place), Survey(digest, parsed, omitted))
+
+
 class _Last(NamedTuple):
     """The last commitment under a name."""
 
@@ -65,6 +88,12 @@ class _Last(NamedTuple):
     digests: Sequence[bytes]
     seeds: Sequence[bytes]
     fingerprint: str
+    surveyed: Sequence[_Surveyed]
+
+    def cut(self, files: Files) -> list[Slice]:
+        """Cuts files so that as many of its partitions as possible stay."""
+        sizes = [partition.n_rows for partition in self.record.partitions]
+        return files.cut(sizes, [partition.place for partition in self.surveyed])
 
 
 def _key(*parts: object) -> str:
@@ -73,7 +102,7 @@ def _key(*parts: object) -> str:
 
 def name_at(vault: Vault, files: Files) -> str | None:
     """The name under which the files at this path were last committed in partitions."""
-    return vault.note(_key("partitioned path", os.fspath(Path(files.file).resolve())))
+    return vault.note(_key("partitioned path", files.listing.location))
 
 
 def was_partitioned(folder: Path, files: Files) -> bool:
@@ -96,7 +125,7 @@ class Committer:
         last = self._last(name)
         if last is None or last.fingerprint != files.fingerprint():
             return None
-        records, slices = last.record.partitions, files.cut([each.n_rows for each in last.record.partitions])
+        records, slices = last.record.partitions, last.cut(files)
         if [each.n_rows for each in slices] != [each.n_rows for each in records] or any(
             like.get(column, own) != own for column, (own, _) in schema_of(last.record).items()
         ):
@@ -113,47 +142,80 @@ class Committer:
         widths: Mapping[str, int | str] | None = None,
         like: Mapping[str, ColumnType] | None = None,
     ) -> PartitionedDataset:
-        """Commits the partitions that are new, and logs the dataset.
+        """Reads and commits the partitions that are new, and logs the dataset.
 
         Args:
             like: types that columns take if these can hold them.
 
         Raises:
-            TableError: a column cannot be committed, or there are too many partitions.
+            TableError: a column cannot be committed, there are too many partitions, or the files change.
         """
         started, last, like = time.perf_counter(), self._last(name), like or {}
         earlier = {column: type_ for column, (type_, _) in schema_of(last.record).items()} if last else {}
-        slices = files.cut([each.n_rows for each in last.record.partitions] if last else ())
+        slices = last.cut(files) if last else files.cut()
         if len(slices) > MAX_PARTITIONS:
             raise TableError(
                 f"The table would have {len(slices):,} partitions, and the limit is {MAX_PARTITIONS}.",
                 todo="Raise the memory budget, and commit it under a new name to merge small partitions.",
             )
         proposed = {each: [it[each] for it in (like, earlier) if each in it] for each in {*like, *earlier}}
-        surveys = self._runner.results("read", [Job(rows.n_rows, survey, rows, proposed) for rows in slices])
-        is_same = last is not None and last.digests[0] == surveys[0].digest
+        known = {partition.place: partition for partition in last.surveyed} if last else {}
+        surveyed = self._surveyed(slices, known, proposed, earlier)
+        surveys = [partition.survey for partition in surveyed]
+        is_same = last is not None and any(survey.digest in last.digests for survey in surveys)
         schema = _schema(surveys, [like, earlier] if is_same else [like], scales, widths)
-        partitions, is_new = self._partitions(name, slices, [each.digest for each in surveys], schema)
-        record = DatasetRecord.of_partitions(name, [each.record for each in partitions])
+        partitions, is_new = self._partitions(name, slices, surveyed, schema)
+        check_unchanged(files.file, files.listing)
+        record = DatasetRecord.of_partitions(
+            name, [each.record for each in partitions], files.listing.version
+        )
         self._recorder.append(DatasetEntry(record=record))
         # The openings list the project's datasets. This one has no commitments of its own, and so needs no seed.
         self._vault.put_opening(record.id, bytes(SEED_SIZE), bytes.fromhex(record.id), name)
         secrets = [[each.digest.hex() for each in partitions], [each.seed.hex() for each in partitions]]
-        note = [record.canonical().decode(), *secrets, files.fingerprint()]
+        note = [
+            record.canonical().decode(),
+            *secrets,
+            files.fingerprint(),
+            *(each.to_json() for each in surveyed),
+        ]
         self._vault.put_note(_key("partitioned name", name), record.id, json.dumps(note))
         if files.spool is None:
-            self._vault.put_note(
-                _key("partitioned path", os.fspath(Path(files.file).resolve())), record.id, name
-            )
+            self._vault.put_note(_key("partitioned path", files.listing.location), record.id, name)
         omitted = [*dict.fromkeys([*files.notes, *(it for each in surveys for it in each.omitted)])]
         return PartitionedDataset(
             record, partitions, files, time.perf_counter() - started if is_new else None, omitted
         )
 
+    def _surveyed(
+        self,
+        slices: Sequence[Slice],
+        known: Mapping[Place, _Surveyed],
+        proposed: Mapping[str, Sequence[ColumnType]],
+        earlier: Mapping[str, ColumnType],
+    ) -> list[_Surveyed]:
+        """Surveys the partitions that are not `known`. Those fit the `earlier` types, and are read only for others."""
+        places = [rows.place for rows in slices]
+        kept = {places.index(place): known[place] for place in known if place in places}
+        is_tried = all(
+            type_ == earlier.get(name, type_) for name, types in proposed.items() for type_ in types
+        )
+        new = [at for at in range(len(slices)) if at not in kept or not is_tried]
+        jobs = [Job(slices[at].n_rows, survey, slices[at], proposed) for at in new]
+        surveys = dict(zip(new, self._runner.results("read", jobs), strict=True))
+        taken = {partition.number for partition in kept.values()}
+        free = (number for number in count() if number not in taken)
+        return [
+            _Surveyed(
+                kept[at].number if at in kept else next(free), place, surveys.get(at) or kept[at].survey
+            )
+            for at, place in enumerate(places)
+        ]
+
     def _last(self, name: str) -> _Last | None:
         if (note := self._vault.note(_key("partitioned name", name))) is None:
             return None
-        text, digests, seeds, fingerprint = json.loads(note)
+        text, digests, seeds, fingerprint, *surveyed = json.loads(note)
         record = DatasetRecord.model_validate_json(text)
         is_usable = record.srs_id == srs_id_of(self._prover.verification_key())
         return _Last(
@@ -161,16 +223,21 @@ class Committer:
             [*map(bytes.fromhex, digests)],
             [*map(bytes.fromhex, seeds)],
             fingerprint if is_usable else "",
+            [*map(_Surveyed.from_json, surveyed, map(bytes.fromhex, digests))],
         )
 
     def _partitions(
-        self, name: str, slices: Sequence[Slice], digests: Sequence[bytes], schema: Schema
+        self, name: str, slices: Sequence[Slice], surveyed: Sequence[_Surveyed], schema: Schema
     ) -> tuple[list[Partition], bool]:
         """The committed partitions, and whether any is new."""
         types = [(column, type_.to_json(), nullable) for column, (type_, nullable) in schema.items()]
         srs_id = srs_id_of(self._prover.verification_key())
+        numbers, digests = [each.number for each in surveyed], [each.survey.digest for each in surveyed]
         # Shared with no other dataset or place, which would disclose that their rows are equal.
-        keys = [_key("partition", name, at, digest.hex(), types, srs_id) for at, digest in enumerate(digests)]
+        keys = [
+            _key("partition", name, number, digest.hex(), types, srs_id)
+            for number, digest in zip(numbers, digests, strict=True)
+        ]
         found: dict[int, Partition] = {}
 
         def add(at: int, partition: Partition) -> None:
@@ -189,7 +256,14 @@ class Committer:
                 add(at, Partition(record, slices[at], digests[at], bytes.fromhex(seed)))
         new = [at for at in range(len(slices)) if at not in found]
         jobs = [
-            Job(slices[at].n_rows, commit_partition, f"partition {at + 1}", slices[at], digests[at], schema)
+            Job(
+                slices[at].n_rows,
+                commit_partition,
+                f"partition {numbers[at] + 1}",
+                slices[at],
+                digests[at],
+                schema,
+            )
             for at in new
         ]
         for index, partition in self._runner.as_finished("commit", jobs):

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from zkp_nb.errors import ParentMissing, StatementError, VaultError
 from zkp_nb.formats.records import DatasetEntry, DatasetRecord, sha256_hex
@@ -15,12 +14,12 @@ from zkp_nb.progress import Progress
 from zkp_nb.proving.claim import Claim
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table import ColumnType
-from zkp_nb.table.exports import is_of, is_streamed
+from zkp_nb.table.exports import is_of, is_stored, is_streamed
 
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.operators import Plan
     from zkp_nb.proving import Prover
-    from zkp_nb.proving.project.committed_tables import VariableAt
+    from zkp_nb.proving.project.committed_tables import Content, VariableAt
     from zkp_nb.proving.project.partitions.datasets import PartitionedDataset
     from zkp_nb.proving.project.workspace import Workspace
     from zkp_nb.proving.vault import Vault
@@ -29,13 +28,26 @@ if TYPE_CHECKING:
 # The other modules of this package are imported on first use: most sessions read no file, and plans are slow to load.
 
 
+class _Opened(NamedTuple):
+    """A path or a query, which is held so that its id stays its own.
+
+    Attributes:
+        files: what it was read from, if that is Parquet, Delta or Iceberg.
+        rows: these files if it is partitioned; else its rows in memory.
+    """
+
+    frame: object
+    files: Files | None
+    rows: object
+
+
 class Streams:
     """The paths and queries of one project."""
 
     def __init__(self, folder: Path, vault: Vault, prover: Prover) -> None:
         self._folder, self._vault, self._prover = folder, vault, prover
         self._datasets: dict[str, PartitionedDataset] = {}
-        self._read: dict[int, tuple[object, object]] | None = None
+        self._read: dict[int, _Opened] | None = None
 
     def copy(self, vault: Vault, prover: Prover) -> Streams:
         """The same datasets in another project."""
@@ -52,7 +64,7 @@ class Streams:
 
     @contextmanager
     def reading_once(self) -> Iterator[None]:
-        """Within the block each query runs once, since it may give other rows or another order the next time."""
+        """Within the block each query runs once and each table is listed once: the next time its rows may differ."""
         before, self._read = self._read, {} if self._read is None else self._read
         try:
             yield
@@ -61,21 +73,36 @@ class Streams:
 
     def _opened(self, frame: object) -> object:
         """`Files` if it is partitioned; else its rows in memory."""
-        if not is_streamed(frame):
-            return frame
-        from zkp_nb.table.files import read
-        from zkp_nb.table.readers.options import Reading
+        return self._open(frame).rows if is_streamed(frame) else frame
+
+    def _open(self, frame: object) -> _Opened:
         from zkp_nb.table.streams import Files, Stream, opened
 
         known = {} if self._read is None else self._read
         if id(frame) not in known:
-            rows = opened(frame if isinstance(frame, Stream) else Stream(frame), self._folder)
-            if isinstance(rows, Files) and not self.is_partitioned(rows):
-                files, rows = rows, read(Reading(rows.file))
+            rows: object = frame
+            if not isinstance(frame, Files):
+                rows = opened(frame if isinstance(frame, Stream) else Stream(frame), self._folder)
+            files = rows if isinstance(rows, Files) else None
+            if files and not self.is_partitioned(files):
+                rows = files.read()
                 if files.spool:
                     files.spool.cleanup()
-            known[id(frame)] = frame, rows
-        return known[id(frame)][1]
+            known[id(frame)] = _Opened(frame, files, rows)
+        return known[id(frame)]
+
+    def versioned(self, content: Content, frame: object) -> Content:
+        """The content of a frame, with its version if it is a Delta or Iceberg table. Requires `reading_once`.
+
+        A dataset of another version is not that table. One without a version is, unless the user has named one,
+        so that a proven result stays the same dataset when it is written to a table.
+        """
+        opened = (self._read or {}).get(id(frame))
+        if opened is None or opened.files is None or (source := opened.files.listing.version) is None:
+            return content
+        accepted = (source, None) if opened.files.file.version is None else (source,)
+        known = [each for wanted in accepted for each in content.known if each.record.source == wanted]
+        return replace(content, known=known, source=source)
 
     def is_partitioned(self, files: Files) -> bool:
         """Whether files are too large for one table, or were partitioned before."""
@@ -243,7 +270,7 @@ class Streams:
         if isinstance(frame, Dataset):
             return workspace.tables[workspace.resolve(frame)].record
         variable: VariableAt | None = workspace.variable_of(frame)
-        content = workspace.tables.read(self.rows(frame), variable=variable)
+        content = self.versioned(workspace.tables.read(self.rows(frame), variable=variable), frame)
         aligned = content.table.aligned(like)
         name = name or (None if content.known else file_name(frame))
         content = workspace.screened(replace(content, table=aligned), (), workspace.written(variable, frame))
@@ -259,10 +286,13 @@ class Streams:
 def file_name(frame: object) -> str | None:
     """The name of a path without its suffixes; None for anything else."""
     source: Any = frame
-    source = source.source if is_of(frame, "zkp_nb.table.streams", "Stream") else source
-    if not isinstance(source, (str, os.PathLike)):
+    source = source.stream if is_of(source, "zkp_nb.table.streams", "Files") else source
+    source = source.source if is_of(source, "zkp_nb.table.streams", "Stream") else source
+    if not is_stored(source):
         return None
-    name = Path(source).absolute().name
+    from zkp_nb.table.files import data_file
+
+    name = data_file(source).name
     return name.split(".")[0] or name
 
 

@@ -1,0 +1,177 @@
+"""Delta tables, compared with deltalake's own scan."""
+
+import json
+import pickle
+from datetime import UTC, date, datetime
+from decimal import Decimal
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+import pytest
+from click.testing import CliRunner
+from deltalake import DeltaTable, write_deltalake
+
+import zkp_nb as zkp
+from tests.sources.conftest import delete_from_delta, delta_actions, delta_commit, rows
+from zkp_nb.cli.commit import commit, open_
+from zkp_nb.cli.prove import prove
+from zkp_nb.cli.verify import verify
+from zkp_nb.errors import LedgerError, TableError
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.table import DataFile, read_file
+from zkp_nb.table.sources.delta import _open_with_deltalake
+from zkp_nb.table.streams import Files, Stream
+
+VECTORS = {"delta.enableDeletionVectors": "true"}
+
+
+@pytest.fixture
+def sales(tmp_path):
+    """Three versions, each of which adds ten rows."""
+    for start in (0, 10, 20):
+        write_deltalake(tmp_path / "sales", rows(start, start + 10), mode="append", configuration=VECTORS)
+    return tmp_path / "sales"
+
+
+def in_slices(path, size):
+    slices = Files.of(Stream(path, partition_rows=size), DataFile(path)).cut()
+    return [row for piece in pickle.loads(pickle.dumps(slices)) for row in piece.read().to_pylist()]
+
+
+def by_n(table):
+    return sorted(table, key=lambda row: row["n"])
+
+
+@pytest.mark.parametrize("mode", ["none", "name", "id"])
+def test_partition_values_nested_columns_and_column_mapping(tmp_path, mode):
+    table = pa.table(
+        {
+            "n": [1, 2, 3, 4],
+            "the city": ["a b/%20+é", "a b/%20+é", "a b/%20+é", None],
+            "day": [date(2024, 1, 1)] * 3 + [date(1960, 2, 29)],
+            "at": [datetime(2024, 1, 1, 12, tzinfo=UTC)] * 4,
+            "price": [Decimal("1.50"), None, Decimal("-2.25"), Decimal(0)],
+            "items": [[{"a": 1}], None, [{"a": None}, None], []],
+            "tags": pa.array([[("k", 1)], [("l", 2)], None, []], pa.map_(pa.string(), pa.int64())),
+            "place": [{"x": 1}, {"x": 2}, None, {"x": None}],
+        }
+    )
+    configuration = None if mode == "none" else {"delta.columnMapping.mode": mode}
+    write_deltalake(tmp_path, table, partition_by=["the city", "day"], configuration=configuration)
+    assert by_n(read_file(tmp_path).to_pylist()) == table.to_pylist()
+    assert in_slices(tmp_path, 1) == read_file(tmp_path).to_pylist()
+
+
+def test_renamed_dropped_and_added_columns(tmp_path):
+    write_deltalake(tmp_path, rows(0, 3), configuration={"delta.columnMapping.mode": "name"})
+    (metadata,) = (action["metaData"] for action in delta_actions(tmp_path, 0) if "metaData" in action)
+    number, shop = json.loads(metadata["schemaString"])["fields"]
+    another = {"delta.columnMapping.id": 3, "delta.columnMapping.physicalName": "col-3"}
+    schema = {"type": "struct", "fields": [number | {"name": "id"}, shop | {"metadata": another}]}
+    configuration = metadata["configuration"] | {"delta.columnMapping.maxColumnId": "3"}
+    delta_commit(
+        tmp_path,
+        {"metaData": metadata | {"schemaString": json.dumps(schema), "configuration": configuration}},
+    )
+    assert read_file(tmp_path).to_pydict() == {"id": [0, 1, 2], "shop": [None] * 3}
+    assert read_file(DataFile(tmp_path, version=0)).equals(rows(0, 3))
+
+
+def test_deletion_vectors(sales):
+    delete_from_delta(sales, 0, [0, 1, 5, 9])
+    delete_from_delta(sales, 1, range(10))
+    expected = by_n(pa.table(DeltaTable(sales).scan()).to_pylist())
+    assert [row["n"] for row in expected] == [2, 3, 4, 6, 7, 8, *range(20, 30)]
+    assert read_file(sales).to_pylist() == in_slices(sales, 1) == in_slices(sales, 4) == expected
+
+
+def test_only_changed_partitions_are_read_and_committed(project, sales, rows_read):
+    def committed():
+        rows_read.clear()
+        return project.commit(Stream(sales, partition_rows=4)).record.partitions
+
+    first = committed()
+    write_deltalake(sales, rows(30, 33), mode="append")
+    DeltaTable(sales).create_checkpoint()
+    appended = committed()
+    assert (appended[:-1], rows_read) == (first, {30, 31, 32})
+    delete_from_delta(sales, 0, [1, 4, 5, 6, 7])
+    deleted = committed()
+    assert (deleted[1:], rows_read) == (appended[2:], {0, 2, 3})
+    DeltaTable(sales).delete("n = 25")  # rewrites one file, which then comes last
+    rewritten = committed()
+    assert (rewritten[:4], rows_read) == (deleted[:4], {*range(20, 30)} - {25})
+    assert len({partition.name for partition in rewritten}) == len(rewritten)
+    with project.dry_run() as dry:
+        assert dry.prove(sales, [zkp.sum("n")]).results["sum"] == sum(range(33)) - 23 - 25
+
+
+def test_a_dataset_stays_at_its_version(project, sales):
+    dataset = project.commit(Stream(DeltaTable(sales, version=1), partition_rows=10))
+    write_deltalake(sales, rows(100, 101), mode="overwrite")
+    receipt = project.prove(dataset, [zkp.sum("n")])
+    assert (receipt.verify().results["sum"], receipt.file.version) == (190, 5)
+    assert "asserted to be version 1 of a Delta table" in str(receipt.disclosed)
+    assert str(sales.parent).encode() not in receipt.to_bytes()
+
+
+def test_a_small_table_is_ordinary_and_keeps_its_version(project, sales):
+    frame = project.commit(rows(0, 30), "frame")
+    assert project.commit(sales).id == frame.id
+    named = project.commit(DataFile(sales, version=2))
+    assert zkp.verify(named.receipt.to_bytes()).sentence == (
+        "`sales` is committed: 30 rows, 2 columns. "
+        "Its owner asserts, without proof, that it is version 2 of a Delta table."
+    )
+    assert project.commit(sales).id == named.id
+    assert b"source" not in frame.record.canonical()
+    with pytest.raises(LedgerError):
+        DatasetRecord.of_partitions("sales", [named.record])
+
+
+def test_files_in_other_stores_are_opened_by_deltalake(tmp_path):
+    pq.write_table(rows(0, 2), tmp_path / "a%20b.parquet")
+    with _open_with_deltalake(None, f"file://{tmp_path}/a%20b.parquet") as source:
+        assert pq.ParquetFile(source).read() == rows(0, 2)
+
+
+def test_the_command_line(sales, monkeypatch):
+    monkeypatch.chdir(sales.parent)
+    pq.write_table(rows(5, 20), "late.parquet")
+    for command, words, expected in (
+        (commit, "sales --table-version 1", "version 1 of a Delta table"),
+        (
+            prove,
+            "late.parquet --from sales --table-version sales:1 --where n>=5",
+            "exactly the rows of `sales`",
+        ),
+        (open_, "sales --table-version 1", "opens sales"),
+        (verify, "late.zkp --table sales --table-version 1", "`sales`. Its owner asserts, without proof"),
+    ):
+        result = CliRunner().invoke(command, words.split(), catch_exceptions=False)
+        assert (result.exit_code, expected in " ".join(result.output.split())) == (0, True), result.output
+
+
+def test_what_cannot_be_read_is_refused(sales):
+    for version in (3, -1, "main"):
+        with pytest.raises(TableError, match="has no version"):
+            read_file(DataFile(sales, version=version))
+    with pytest.raises(TableError, match="has no versions"):
+        read_file(DataFile(next(sales.glob("*.parquet")), version=0))
+    with pytest.raises(TableError, match="has no version and no storage options"):
+        zkp.of(rows(0, 1), version=0)
+    next(sales.glob("*.parquet")).unlink()
+    with pytest.raises(TableError, match="one of its files is missing"):
+        read_file(sales)
+    features = {"readerFeatures": ["teleportation"], "writerFeatures": ["teleportation"]}
+    delta_commit(sales, {"protocol": {"minReaderVersion": 3, "minWriterVersion": 7, **features}})
+    with pytest.raises(TableError, match=r"Delta table.* cannot be read|cannot be read as a Delta table"):
+        read_file(sales)
+
+
+def test_neither_a_part_nor_a_parent_is_a_parquet_folder(tmp_path):
+    write_deltalake(tmp_path / "lake/sales", rows(0, 3), partition_by="shop")
+    with pytest.raises(TableError, match="is a part of a table in the Delta format"):
+        read_file(tmp_path / "lake/sales/shop=1")
+    with pytest.raises(TableError, match="holds a Delta or Hudi table"):
+        read_file(tmp_path / "lake")

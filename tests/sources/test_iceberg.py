@@ -1,0 +1,103 @@
+"""Iceberg tables, compared with pyiceberg's own scan."""
+
+import shutil
+from pathlib import Path
+
+import pyarrow as pa
+import pytest
+from pyiceberg.types import LongType, StringType
+
+from tests.sources.conftest import delete_from_iceberg, rows
+from tests.sources.test_delta import by_n, in_slices
+from zkp_nb.errors import TableError
+from zkp_nb.table import DataFile, read_file
+from zkp_nb.table.streams import Stream
+
+
+@pytest.fixture
+def sales(catalog):
+    table = catalog.create_table(
+        "shop.sales", rows(0, 1).schema, properties={"write.parquet.row-group-limit": 3}
+    )
+    for start in (0, 10, 20):
+        table.append(rows(start, start + 10))
+    return table
+
+
+def folder_of(table):
+    return Path(table.location().removeprefix("file://"))
+
+
+def test_every_way_to_name_a_table_gives_one_dataset(project, catalog, sales):
+    in_catalog = DataFile("iceberg://lake/shop.sales", storage_options=catalog.properties)
+    sources = (sales, in_catalog, sales.metadata_location, folder_of(sales))
+    datasets = [project.commit(Stream(source, partition_rows=20)) for source in sources]
+    assert {(dataset.id, dataset.name) for dataset in datasets} == {(datasets[0].id, "sales")}
+    assert datasets[0].record.source.id == str(sales.current_snapshot().snapshot_id)
+    assert "Only its catalog knows" in datasets[3].omitted
+    assert [read_file(source) for source in sources] == [rows(0, 30)] * 4
+    with pytest.raises(TableError, match="no file or table 'other'"):
+        read_file(DataFile("iceberg://lake/shop.other", storage_options=catalog.properties))
+    with pytest.raises(TableError, match="catalog of 'sales' is not configured"):
+        read_file("iceberg://unknown/shop.sales")
+
+
+def test_schema_and_partition_changes(sales):
+    first = sales.snapshots()[0].snapshot_id
+    sales.manage_snapshots().create_tag(first, "start").commit()
+    with sales.update_schema() as update:
+        update.update_column("shop", LongType()).add_column("city", StringType())
+    sales.update_schema().rename_column("shop", "store").commit()
+    sales.update_spec().add_identity("city").commit()
+    sales.append(pa.table({"n": [30, 31], "store": [2**40, 0], "city": ["a/b", None]}))
+    expected = by_n(sales.scan().to_arrow().to_pylist())
+    assert by_n(read_file(sales).to_pylist()) == by_n(in_slices(sales, 4)) == expected
+    assert (
+        read_file(DataFile(sales, version=first))
+        == read_file(DataFile(sales, version="start"))
+        == rows(0, 10)
+    )
+    with pytest.raises(TableError, match="has no snapshot '7'"):
+        read_file(DataFile(sales, version=7))
+
+
+def test_appends_and_position_deletes_redo_only_their_partitions(project, sales, rows_read):
+    def committed():
+        rows_read.clear()
+        return project.commit(Stream(sales, partition_rows=8)).record.partitions
+
+    (oldest,) = sales.scan(row_filter="n < 10").plan_files()
+    first = committed()
+    sales.append(rows(30, 32))
+    appended = committed()
+    assert (appended[:-1], rows_read) == (first, {30, 31})
+    delete_from_iceberg(sales, pa.table({"file_path": [oldest.file.file_path] * 2, "pos": [0, 4]}))
+    assert (committed()[1:], rows_read) == (appended[1:], {1, 2, 3, 5, 6, 7})
+    assert in_slices(sales, 5) == by_n(sales.scan().to_arrow().to_pylist())
+
+
+def test_equality_deletes_are_refused(sales):
+    delete_from_iceberg(sales, pa.table({"n": [3]}), equality_ids=[1])
+    with pytest.raises(TableError, match="equality deletes"):
+        read_file(sales)
+
+
+def test_a_null_list_is_never_read_as_an_empty_one(catalog):
+    nested = pa.table({"items": [[{"a": 1}], [], None]})
+    table = catalog.create_table("shop.nested", nested.schema)
+    assert read_file(table).num_rows == 0
+    table.append(nested[:2])
+    assert read_file(table).to_pylist() == nested[:2].to_pylist()
+    pa.parquet.write_table(nested, path := folder_of(table) / "more.parquet")
+    table.add_files([str(path)])
+    with pytest.raises(TableError, match="null list"):
+        read_file(table)
+
+
+def test_an_ambiguous_folder_is_refused(sales):
+    with pytest.raises(TableError, match="is a part of a table in the Iceberg format"):
+        read_file(folder_of(sales) / "data")
+    newest = Path(sales.metadata_location.removeprefix("file://"))
+    shutil.copy(newest, newest.with_name(f"{newest.name[:6]}lost-a-race.metadata.json"))
+    with pytest.raises(TableError, match="does not show which version is current"):
+        read_file(folder_of(sales))

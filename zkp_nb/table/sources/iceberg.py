@@ -1,0 +1,236 @@
+"""Iceberg tables. pyiceberg plans the scan, decodes delete files and maps columns; data files are read by row group."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from functools import cache, partial
+from typing import Any
+
+import numpy as np
+import pyarrow as pa
+from pyiceberg.io import FileIO
+from pyiceberg.io import pyarrow as arrow_io
+from pyiceberg.manifest import DataFileContent, FileFormat, ManifestEntry
+from pyiceberg.schema import Schema
+from pyiceberg.serializers import FromInputFile
+from pyiceberg.table import ManifestGroupPlanner
+from pyiceberg.table.metadata import TableMetadata
+from pyiceberg.table.name_mapping import NameMapping
+from pyiceberg.table.refs import SnapshotRefType
+from pyiceberg.table.snapshots import Snapshot
+
+from zkp_nb.errors import TableError
+from zkp_nb.formats.records import TableVersion
+from zkp_nb.table.readers.options import DataFile, Reading
+from zkp_nb.table.sources.listings import Listing, StoredFile, identity_of
+from zkp_nb.table.sources.stores import S3_SCHEMES, Store
+from zkp_nb.util.addresses import CATALOG, is_iceberg_metadata, redacted, scheme_of
+
+
+def list_iceberg(reading: Reading, store: Store) -> Listing:
+    """The files of one snapshot, in the order of the commits that added them.
+
+    Raises:
+        TableError: there is no such snapshot, or the table has a feature that pyiceberg cannot read.
+    """
+    file = reading.file
+    metadata, io = _loaded(reading, store)
+    snapshot, schema = _snapshot(file, metadata)
+    arrow_schema = pa.schema(arrow_io.schema_to_pyarrow(schema, include_field_ids=False))
+    location = Store(metadata.location, {}).location
+    if snapshot is None:
+        return Listing([], arrow_schema, location)
+    times = {known.snapshot_id: known.timestamp_ms for known in metadata.snapshots}
+    order: dict[str, tuple[int, int, str]] = {}
+
+    def visit(entry: ManifestEntry) -> bool:
+        stored = entry.data_file
+        if stored.content == DataFileContent.EQUALITY_DELETES:
+            raise _unreadable(file, "equality deletes, which pyiceberg cannot apply")
+        if stored.content == DataFileContent.DATA and stored.file_format != FileFormat.PARQUET:
+            raise _unreadable(file, "data files that are not Parquet")
+        # Files of format version 1 have no sequence numbers.
+        time = 0 if entry.sequence_number else times.get(entry.snapshot_id or 0, 0)
+        order[stored.file_path] = entry.sequence_number or 0, time, stored.file_path
+        return True
+
+    tasks = ManifestGroupPlanner(metadata, io).plan_files(snapshot.manifests(io), visit)
+    read_deletes, mapping = cache(partial(arrow_io._read_deletes, io)), metadata.name_mapping()
+    files, columns = (
+        [],
+        identity_of(schema.as_struct().model_dump_json(), mapping and mapping.model_dump_json()),
+    )
+    for task in sorted(tasks, key=lambda task: order[task.file.file_path]):
+        path, size, spec = task.file.file_path, task.file.record_count, metadata.specs()[task.file.spec_id]
+        lists = [
+            deletes[path].to_numpy() for deletes in map(read_deletes, task.delete_files) if path in deletes
+        ]
+        deleted = np.unique(np.concatenate([np.zeros(0, np.int64), *lists]).astype(np.int64))
+        values = dict(arrow_io._get_column_projection_values(task.file, schema, schema, spec, set()))
+        files.append(
+            StoredFile(
+                partial(_open, io),
+                path,
+                size,
+                identity_of(redacted(path), task.file.file_size_in_bytes, sorted(values.items()), columns),
+                projection=_Projection(schema, mapping, metadata.format_version, values),
+                deleted=deleted[(deleted >= 0) & (deleted < size)],
+            )
+        )
+    version = TableVersion(format="iceberg", id=str(snapshot.snapshot_id))
+    return Listing([stored for stored in files if stored.n_rows], arrow_schema, location, version)
+
+
+def _loaded(reading: Reading, store: Store) -> tuple[TableMetadata, FileIO]:
+    file = reading.file
+    if file.table is not None:
+        return file.table.metadata, file.table.io
+    if store.address.startswith(CATALOG):
+        from pyiceberg.catalog import load_catalog
+
+        catalog, _, name = store.address.removeprefix(CATALOG).partition("/")
+        try:
+            loaded = load_catalog(catalog, **store.options)
+        except ValueError:
+            raise TableError(
+                f"The catalog of {file.name!r} is not configured.",
+                todo="Describe it in .pyiceberg.yaml, or give its properties, such as uri, as storage options.",
+            ) from None
+        with loaded:
+            table = loaded.load_table(name.replace("/", "."))
+        return table.metadata, table.io
+    io, path = _StoreIO(store), store.address
+    if store.is_folder:
+        path = f"{path.rstrip('/')}/metadata/{_newest_metadata(reading, store)}"
+    return FromInputFile.table_metadata(io.new_input(path)), io
+
+
+def _newest_metadata(reading: Reading, store: Store) -> str:
+    """The metadata file with the highest number, unless the folder shows signs of several histories."""
+    numbered: dict[int, list[str]] = {}
+    for name in filter(is_iceberg_metadata, store.names(f"{store.root}/metadata")):
+        if match := re.match(r"v?(\d+)[-.]", name):
+            numbered.setdefault(int(match[1]), []).append(name)
+    if not numbered or len(numbered[max(numbered)]) > 1 or len(numbered[min(numbered)]) > 1:
+        raise TableError(
+            f"The folder of the Iceberg table {reading.file.name!r} does not show which version is current.",
+            todo="Name its metadata file, or the table in its catalog: iceberg://CATALOG/NAMESPACE.TABLE.",
+        )
+    (name,) = numbered[max(numbered)]
+    if not name.startswith("v"):  # such names are given by atomic renames, which are the commits
+        reading.notes.append(
+            "Its newest metadata file was read. Only its catalog knows whether that is current."
+        )
+    return name
+
+
+def _snapshot(file: DataFile, metadata: TableMetadata) -> tuple[Snapshot | None, Schema]:
+    """A snapshot and its columns. The head of a branch has the table's current ones."""
+    if file.version is None:
+        return metadata.current_snapshot(), metadata.schema()
+    version = str(file.version)
+    ref = metadata.refs.get(version)
+    snapshot_id = ref.snapshot_id if ref else int(version) if re.fullmatch(r"-?\d+", version) else None
+    if snapshot_id is None or (snapshot := metadata.snapshot_by_id(snapshot_id)) is None:
+        raise TableError(
+            f"The Iceberg table {file.name!r} has no snapshot {version!r}.",
+            todo="Name a branch, a tag, or the id of a snapshot that has not expired.",
+        )
+    if snapshot.schema_id is None or (ref and ref.snapshot_ref_type == SnapshotRefType.BRANCH):
+        return snapshot, metadata.schema()
+    return snapshot, metadata.schema_by_id(snapshot.schema_id) or metadata.schema()
+
+
+def _unreadable(file: DataFile, feature: str) -> TableError:
+    return TableError(
+        f"The Iceberg table {file.name!r} cannot be read.",
+        why=f"It has {feature}.",
+        todo="Rewrite its data files as Parquet with the engine that wrote it, such as Spark's rewrite_data_files.",
+    )
+
+
+def _open(io: FileIO, path: str) -> Any:
+    return io.new_input(path).open()
+
+
+@dataclass(repr=False)
+class _Input:
+    """The part of pyiceberg's `InputFile` that reading needs."""
+
+    store: Store
+    location: str
+
+    def open(self, seekable: bool = True) -> Any:
+        return self.store.open(self.location)
+
+
+class _StoreIO(FileIO):
+    """Reads a table with the credentials of its address, which the table's own properties cannot redirect."""
+
+    def __init__(self, store: Store) -> None:
+        super().__init__()
+        self._options = store.options
+        self._stores = {_family(store.scheme): store}
+
+    def new_input(self, location: str) -> Any:
+        if (family := _family(scheme_of(location))) not in self._stores:
+            # Options go to another kind of store only if the metadata file is local.
+            self._stores[family] = Store(location, self._options if "" in self._stores else {})
+        return _Input(self._stores[family], location)
+
+    def new_output(self, location: str) -> Any:
+        raise PermissionError
+
+    def delete(self, location: Any) -> None:
+        raise PermissionError
+
+
+def _family(scheme: str) -> str:
+    return "s3" if scheme in S3_SCHEMES else "" if scheme == "file" else scheme
+
+
+@dataclass(frozen=True, repr=False)
+class _Projection:
+    """Gives the rows of one file the columns of the table, with the functions of pyiceberg's own scan.
+
+    Attributes:
+        values: of the identity partitions by field id, for files that do not store them.
+    """
+
+    schema: Schema
+    mapping: NameMapping | None
+    format_version: Any
+    values: dict[int, Any]
+
+    def __call__(self, rows: pa.Table) -> pa.Table:
+        has_microseconds = self.format_version <= 2
+        stored = arrow_io.pyarrow_to_schema(rows.schema, self.mapping, has_microseconds, self.format_version)
+        target = arrow_io.schema_to_pyarrow(self.schema, include_field_ids=False)
+        tables = []
+        for batch in rows.to_batches():
+            if any(map(_has_null_lists_of_structs, batch.columns)):
+                raise TableError(
+                    "A column of the Iceberg table has a null list or map of structs.",
+                    why="pyiceberg would read it as an empty one.",
+                    todo="Export the table to Parquet with the engine that wrote it.",
+                )
+            projected = arrow_io._to_requested_schema(
+                self.schema,
+                stored,
+                batch,
+                downcast_ns_timestamp_to_us=has_microseconds,
+                projected_missing_fields=self.values,
+                allow_timestamp_tz_mismatch=True,
+            )
+            tables.append(pa.Table.from_batches([projected]).cast(target))
+        return pa.concat_tables(tables)
+
+
+def _has_null_lists_of_structs(array: Any) -> bool:
+    if pa.types.is_struct(array.type):
+        return any(map(_has_null_lists_of_structs, array.flatten()))
+    if not pa.types.is_nested(array.type):
+        return False
+    values = array.items if pa.types.is_map(array.type) else array.values
+    return bool(array.null_count and pa.types.is_struct(values.type)) or _has_null_lists_of_structs(values)
