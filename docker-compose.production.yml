@@ -850,7 +850,8 @@ services:
       driver: local
     command:
     - --config=/opt/zkp-ledger/certs/jaeger.yml
-    environment: {}
+    environment:
+      GOMEMLIMIT: 400MiB
     volumes:
     - secrets-jaeger:/opt/zkp-ledger/certs:ro
     ports:

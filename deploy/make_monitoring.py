@@ -201,7 +201,7 @@ def database() -> Rows:
             number(
                 "Since the last verified backup",
                 "s",
-                "time() - max(zkp_backup_time_seconds)",
+                "time() - min(max by (repository) (zkp_backup_time_seconds))",
                 above=2 * 86400,
             ),
             number("WAL archiving fails", "bool_yes_no", "max(zkp_database_archive_fails)", above=1),

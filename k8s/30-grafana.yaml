@@ -52,10 +52,10 @@ spec:
             - ALL
         resources:
           requests:
-            memory: 128Mi
+            memory: 256Mi
             cpu: 50m
           limits:
-            memory: 512Mi
+            memory: 1Gi
             cpu: 1000m
         env:
         - name: ZKP_AUTHORITY
@@ -80,10 +80,10 @@ spec:
             - ALL
         resources:
           requests:
-            memory: 128Mi
+            memory: 256Mi
             cpu: 50m
           limits:
-            memory: 512Mi
+            memory: 1Gi
             cpu: 1000m
         env:
         - name: GF_PATHS_PROVISIONING

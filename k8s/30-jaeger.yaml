@@ -58,7 +58,9 @@ spec:
           limits:
             memory: 512Mi
             cpu: 1000m
-        env: []
+        env:
+        - name: GOMEMLIMIT
+          value: 400MiB
         ports:
         - name: http
           containerPort: 16686

@@ -190,7 +190,7 @@ def test_one_more_service_is_one_more_node(stack, client, checkout, environment)
     assert stack.stop(name) == [0]
 
 
-def test_everything_is_monitored_and_backed_up(stack):
+def test_everything_is_monitored_and_backed_up(stack, client):
     stack.start("prometheus", "alertmanager")
     wanted = {"ledger": "3", "patroni": "3", "etcd": "3", "backup": "3", "nginx": "1"}
 
@@ -202,7 +202,10 @@ def test_everything_is_monitored_and_backed_up(stack):
     assert found["data"]["activeAlertmanagers"] == [{"url": "https://alertmanager:9093/api/v2/alerts"}]
     assert len(metric(stack, 'zkp_disk_free_bytes{volume=~"data|backups"}')) == 6
     assert metric(stack, 'zkp_certificate_expiry_time_seconds{use="public"} > time()')
-    assert len(metric(stack, "zkp_quota_storage_away == 0")) == 3
+    until(
+        lambda: client.get("/api/v1/log") and len(metric(stack, "zkp_quota_storage_away == 0")) == 3,
+        "a node does not reach Valkey",
+    )
     until(lambda: metric(stack, "zkp_backup_time_seconds > 0"), "no backup is made")
     stack.stop("prometheus", "alertmanager")
 

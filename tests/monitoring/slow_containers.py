@@ -161,11 +161,13 @@ def test_a_nodes_own_5xx_is_not_counted_again(stack):
         )
         return [b"answered 1\n"]
 
-    node = stack.container(layout.PRIMARY.name)
+    node = stack.container(layout.SECONDARY.members[0])
     tls = tls_context(
         *(node.path(layout.CERTS / name) for name in ("server.crt", "server.key", "authority.pem"))
     )
-    servers = [MetricsServer(HERE, port, tls, plain_anywhere=False) for port in layout.PRIMARY.ports.values()]
+    servers = [
+        MetricsServer(HERE, port, tls, plain_anywhere=False) for port in layout.SECONDARY.ports.values()
+    ]
     for server in servers:
         server.set_app(fail)
         threading.Thread(target=server.serve_forever, daemon=True).start()
@@ -213,7 +215,7 @@ def test_a_full_volume_of_the_database_raises_disk_full(stack):
         assert "DiskFull" not in stack.alerts()
         (volumes[1] / "large").write_bytes(bytes(950_000))
         until(lambda: "The disk backups of postgres-" in stack.alerts().get("DiskFull", ""), "DiskFull", 60)
-        assert set(stack.values('zkp_disk_used_bytes{volume="data"} < 100000')) != set()
+        assert stack.values('zkp_disk_free_bytes{volume="data"} > 900000')
     finally:
         for volume in volumes:
             run("umount", "--lazy", volume)

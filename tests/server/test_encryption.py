@@ -15,7 +15,8 @@ import yaml
 
 from tests.server import services
 from zkp_nb.server.deploy.configuration import Configuration
-from zkp_nb.server.deploy.containers import compose, layout, nodes, provisioning
+from zkp_nb.server.deploy.containers import compose, kubernetes, layout, nodes, provisioning
+from zkp_nb.server.deploy.containers.__main__ import run
 from zkp_nb.server.deploy.containers.context import Container
 from zkp_nb.server.deploy.credentials import make
 from zkp_nb.server.deploy.topology import Member, Topology
@@ -120,3 +121,22 @@ def test_an_existing_deployment_gains_the_certificates_for_monitoring(tmp_path: 
         shutil.rmtree(tmp_path / group)
     assert provisioning.provide(store, "compose") == ["alertmanager", "jaeger"]
     assert store.read("jaeger")["authority.pem"] == store.read("node")["authority.pem"]
+
+
+def test_grafana_on_kubernetes_verifies_its_data_sources(tmp_path: Path) -> None:
+    store = provisioning.Volumes(tmp_path)
+    provisioning.provide(store, "kubernetes")
+    _, workload = kubernetes.files()["30-grafana.yaml"]
+    (writer,) = workload["spec"]["template"]["spec"]["initContainers"]
+    references = {entry["name"]: entry["valueFrom"]["secretKeyRef"] for entry in writer["env"]}
+    variables = {
+        name: store.read(reference["name"].removeprefix("zkp-ledger-"))[reference["key"]]
+        for name, reference in references.items()
+    }
+    container = Container(variables, tmp_path)
+    assert run(container, writer["args"]) == 0
+    written = container.path(layout.PROVISIONING / "provisioning/datasources/prometheus.yml").read_text()
+    assert [
+        (source["url"].rpartition(":")[0], source["secureJsonData"]["tlsCACert"])
+        for source in yaml.safe_load(written)["datasources"]
+    ] == [(f"https://{name}", store.read(name)["authority.pem"]) for name in ("prometheus", "jaeger")]

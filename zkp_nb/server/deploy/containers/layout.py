@@ -330,6 +330,7 @@ SERVICES: Final = (
         volumes={PurePosixPath("/var/lib/grafana"): "1Gi"},
         calls={"prometheus": ("http",), "jaeger": ("http",)},
         published={"http": f"127.0.0.1:{GRAFANA}"},
+        resources=("256Mi", "1Gi", "50m", "1000m"),  # each bundled data source is a process of its own
     ),
     Service(
         "jaeger",
@@ -339,6 +340,7 @@ SERVICES: Final = (
         live=Probe(JAEGER_HEALTH, "/status"),
         image="docker.io/jaegertracing/jaeger:2.20.0",
         certs="jaeger",
+        environment={"GOMEMLIMIT": "400MiB"},  # Go collects garbage before it reaches the pod's limit
         published={"http": f"127.0.0.1:{JAEGER}"},
     ),
 )
