@@ -121,12 +121,20 @@ groups:
         for: 900s
         labels: {severity: ticket}
         annotations:
-          summary: The write-ahead log does not reach the backup, and fills the disk meanwhile.
+          summary: The write-ahead log reaches no repository of backups, and fills the disk meanwhile.
           todo: Read pgBackRest's error in PostgreSQL's log, and check that the S3 server accepts the key.
+
+      - alert: ArchiveBehind
+        expr: max by (repository) (zkp_backup_wal_behind) == 1
+        for: 900s
+        labels: {severity: ticket}
+        annotations:
+          summary: "The repository {{ $labels.repository }} lacks the newest write-ahead log, and so would a restore from it."
+          todo: Read the backup scheduler's log. Once the repository works, it catches up by itself.
 
       - alert: BackupOld
         expr: >-
-          time() - max(zkp_backup_time_seconds) > 2 * 86400
+          time() - max by (repository) (zkp_backup_time_seconds) > 2 * 86400
           or absent(zkp_backup_time_seconds) and on() count(patroni_primary)
         for: 3600s
         labels: {severity: ticket}
@@ -135,11 +143,26 @@ groups:
           todo: Read the backup scheduler's log (journalctl -u zkp-backup); see docs/backups.md.
 
       - alert: BackupFailed
-        expr: max(zkp_backup_failed) == 1
+        expr: max by (repository) (zkp_backup_failed) == 1
         labels: {severity: ticket}
         annotations:
-          summary: The last backup, or its verification, failed.
+          summary: "The last backup, verification or copy of WAL failed in the repository {{ $labels.repository }}."
           todo: Read the backup scheduler's log (journalctl -u zkp-backup); see docs/backups.md.
+
+      - alert: BackupDamaged
+        expr: time() - max by (repository) (zkp_backup_damaged_time_seconds) < 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "A backup in the repository {{ $labels.repository }} was found damaged within the last day."
+          todo: A new full backup follows by itself. Examine that storage, and try older backups with zkp backups check.
+
+      - alert: RestoredDatabaseFenced
+        expr: max(zkp_backup_fenced) == 1
+        for: 300s # the first node lifts the fence if etcd shows that nothing is missing
+        labels: {severity: page}
+        annotations:
+          summary: The database was restored from a backup, and accepts no entries.
+          todo: Run zkp backups resume with your readers' newest checkpoints; see docs/backups.md.
 
       - alert: SigningSlow
         expr: histogram_quantile(0.99, sum by (le) (rate(zkp_log_signing_seconds_bucket[300s]))) > 5

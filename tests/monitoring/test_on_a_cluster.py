@@ -135,7 +135,10 @@ def submit(client: httpx.Client) -> httpx.Response:
 def test_every_dashboard_query_returns_data(watched: Watched, project: Project) -> None:
     # The local cluster takes no backups, so this stands in for the file that the scheduler writes.
     exported = watched.cluster.folder / "ledger-1/state/prometheus-node-exporter/zkp-backup.prom"
-    exported.write_text(f"zkp_backup_time_seconds {time.time():.0f}\nzkp_backup_failed 0\n")
+    zeros = "".join(
+        f"zkp_backup_{name} 0\n" for name in ("failed", "wal_behind", "damaged_time_seconds", "fenced")
+    )
+    exported.write_text(f"zkp_backup_time_seconds {time.time():.0f}\n{zeros}")
     panels = [panel for file in DASHBOARDS.glob("*.json") for panel in json.loads(file.read_text())["panels"]]
     queries = {target["expr"] for panel in panels for target in panel.get("targets", ())}
     rules = [rule for group in watched.ask("rules")["groups"] for rule in group["rules"]]

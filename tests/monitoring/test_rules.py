@@ -142,6 +142,14 @@ CASES: list[tuple[str, int, Series, Series]] = [
     ("ArchiveFails", 15, held("zkp_database_archive_fails", 1), held("zkp_database_archive_fails", 0)),
     ("BackupOld", 60, *(held("zkp_backup_time_seconds", end) for end in (-3 * DAY, -DAY))),
     ("BackupOld", 60, held("patroni_primary", 1), held("zkp_node_ready", 1)),
+    ("BackupOld", 60, *(
+        held('zkp_backup_time_seconds{repository="local"}', 0) | held('zkp_backup_time_seconds{repository="s3"}', end)
+        for end in (-3 * DAY, -DAY)
+    )),
+    ("ArchiveBehind", 15, held("zkp_backup_wal_behind", 1), {"zkp_backup_wal_behind": "1+0x10 0+0x200"}),
+    ("BackupDamaged", 1, {"zkp_backup_damaged_time_seconds": "_ 60+0x200"},
+        held("zkp_backup_damaged_time_seconds", -DAY)),
+    ("RestoredDatabaseFenced", 5, held("zkp_backup_fenced", 1), {"zkp_backup_fenced": "1 1 0+0x200"}),
     ("BackupFailed", 1, {"zkp_backup_failed": "0 1+0x200"}, held("zkp_backup_failed", 0)),
     ("JobsWait", 5, held("zkp_jobs_queued_seconds", 901), held("zkp_jobs_queued_seconds", 900)),
     ("QuotaAlone", 10, held("zkp_quota_storage_away", 1), held("zkp_quota_storage_away", 0)),
