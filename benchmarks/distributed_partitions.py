@@ -6,7 +6,8 @@ Commits the table of out_of_core.py and proves one claim, with one worker and wi
 have as many partitions with an eighth of the rows: one shows whether the client's memory and traffic depend on the
 rows, and in the other a worker is killed while it proves. Every receipt is verified, and its result checked.
 
-Each run has a new client, scheduler and workers, each in a process of its own. Starting them, importing modules,
+Each run has a new client, scheduler and workers, each in a process of its own; the scheduler's has the nannies too.
+The client's time includes verifying the entry before it is logged. Starting the processes, importing modules,
 writing the files and generating the trusted setup are not timed; loading the setup is. The workers share this
 machine's setup, so it is not sent. Needs the extra `distributed`, and Linux.
 """

@@ -63,6 +63,8 @@ class Cluster:
             WorkersError: the function cannot use the worker's disk.
         """
         try:
+            if not self.client.nthreads([worker]):  # The scheduler would try to connect for half a minute.
+                raise WorkerLost
             return self.client.run(function, *arguments, workers=[worker])[worker]
         except (OSError, CancelledError) as error:
             time.sleep(POLL_S)  # The scheduler may not have noticed yet.

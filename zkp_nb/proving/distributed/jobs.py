@@ -35,8 +35,8 @@ from zkp_nb.table import Table
 
 T = TypeVar("T")
 
-_CHECK_S: Final = 2.0
-"""Time between two checks that the cluster has a worker."""
+_CHECK_S: Final = 5.0
+"""After this long without a message, the client checks that the cluster still has a worker."""
 
 _inboxes: Final[dict[str, SimpleQueue[tuple[str, Sequence[Any]]]]] = {}
 """By the name of the call. Dask has one handler for each client and topic."""
@@ -78,6 +78,7 @@ class Batch(Generic[T]):
         self._tables: dict[int, Table] = {}
         self._holders: set[str] = set()
         self._shares_done = [0.0] * len(jobs)
+        self._heard = time.monotonic()
 
     def results(self) -> Generator[tuple[int, T], None, None]:
         """The index and result of each job as it finishes. Closing the generator stops the others.
@@ -100,7 +101,6 @@ class Batch(Generic[T]):
             )
             for future in pending.values():
                 future.add_done_callback(lambda _: self._inbox.put(("done", ())))
-            checked = time.monotonic()
             while pending:
                 self._report()
                 self._serve()
@@ -109,9 +109,9 @@ class Batch(Generic[T]):
                         outcome = _fetched(pending[index])
                         pending.pop(index).release()
                         yield index, self._result(index, outcome)
-                if pending and time.monotonic() - checked > _CHECK_S:
+                if pending and time.monotonic() - self._heard > _CHECK_S:
                     self._cluster.wait_unless_busy(self._here.progress)
-                    checked = time.monotonic()
+                    self._heard = time.monotonic()
             self._report()
         finally:
             del _inboxes[name]
@@ -134,6 +134,7 @@ class Batch(Generic[T]):
         """Waits a moment for messages of the jobs, and answers them."""
         with suppress(Empty):
             message = self._inbox.get(timeout=POLL_S)
+            self._heard = time.monotonic()
             while True:
                 kind, details = message
                 if kind == "progress":

@@ -5,7 +5,6 @@ from __future__ import annotations
 import io
 import pickle
 import secrets
-import time
 import traceback
 from collections.abc import Callable
 from contextlib import closing, suppress
@@ -35,7 +34,8 @@ from zkp_nb.table import Table
 TOPIC: Final = "zkp-nb"
 """Of the Dask events by which jobs report progress and make requests. These have no secrets."""
 
-_REPORT_S: Final = 1.0
+_REPORT_STEP: Final = 0.02
+"""The least progress that is reported, so that the number of events does not grow with the rows."""
 
 
 @dataclass(frozen=True)
@@ -91,20 +91,22 @@ class _Link:
 
     def __init__(self, call: Call, index: int) -> None:
         self.worker = distributed.get_worker()
-        self._call, self._index, self._reported = call, index, time.monotonic()
+        self._call, self._index, self._reported = call, index, 0.0
+        self.is_cancelled = False
         self._task = self.worker.state.tasks[self.worker.get_current_task()]
 
     def check(self) -> None:
         """Dask cannot stop a running task, and only marks it."""
-        if self._task.state == "cancelled":
+        self.is_cancelled |= self._task.state == "cancelled" or self.worker.status.name == "closed"
+        if self.is_cancelled:
             raise _Cancelled
 
     def progress(self, stage: str, done: int, total: int) -> None:
         """The job's progress callback."""
         self.check()
-        if stage == self._call.stage and total and time.monotonic() - self._reported > _REPORT_S:
-            self._reported = time.monotonic()
-            self._send("progress", self._index, done / total)
+        if stage == self._call.stage and total and done / total >= self._reported + _REPORT_STEP:
+            self._reported = done / total
+            self._send("progress", self._index, self._reported)
 
     def ask(self, kind: str, *details: object) -> Sealed | None:
         """Waits for the client's `reply`."""
@@ -188,6 +190,8 @@ def run_job(index: int, job: Sealed, call: Call) -> Sealed:
                 Site(prover, link.progress, shared.type_proofs)
             )
     except Exception as error:  # noqa: BLE001 - the client raises it
+        if link.is_cancelled:  # Dask drops the task, or runs it anew if it wants the result after all.
+            raise distributed.Reschedule from None
         result = Failure(error, "".join(traceback.format_tb(error.__traceback__)))
     return Sealed(cloudpickle.dumps(result))
 
