@@ -5,14 +5,26 @@ from __future__ import annotations
 from contextlib import closing
 from datetime import date, datetime
 from decimal import Decimal
+from fractions import Fraction
 
 import duckdb
+import numpy as np
 import pyarrow as pa
 import pytest
 
 import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions
+from tests.partitions.test_datasets import Counting
+from tests.partitions.test_forgeries import UNSATISFIED, check, unchecked
+from zkp_nb.circuits.partitions import buckets, statement
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.statement import parse
+from zkp_nb.errors import ProofRejected, StatementError, StatementFalse, TableError
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.partitions import proofs
+from zkp_nb.proving.project.partitions.buckets import Spill
+from zkp_nb.table import ColumnType
 
 ORDERS = pa.table(
     {
@@ -72,11 +84,234 @@ QUERIES = [
 ]
 
 
-@pytest.mark.parametrize("sql", QUERIES)
+@pytest.mark.parametrize("sql", QUERIES, ids=range(len(QUERIES)))
 def test_a_query_has_the_result_of_duckdb(tables, sql):
     project, *parents = tables
     receipt = project.prove(result_of(sql), [zkp.query(sql)], parents=parents, name="result")
-    verdict = zkp.verify(receipt.to_bytes())
+    verdict = zkp.verify(receipt.to_bytes(), query=sql)
     assert verdict.exact, verdict.failure
-    assert receipt.file.version == 5
+    assert "exchange" not in verdict.sentence
     assert not [*project.folder.glob("exchange-*")]
+
+
+JOIN = QUERIES[0]
+CITIES = "SELECT COUNT(DISTINCT city) AS n FROM orders"
+
+
+@pytest.fixture(scope="module")
+def joined(tables):
+    project, *parents = tables
+    return project.prove(result_of(JOIN), [zkp.query(JOIN)], parents=parents, name="joined")
+
+
+def exchanges_of(receipt):
+    return [record for record in receipt.file.records().values() if record.partitions and record.labels]
+
+
+def test_a_join_reads_as_for_one_table(joined, project):
+    assert joined.verify(verifier="both").exact
+    assert joined.file.version == joined.file.entry.version == 5
+    with project.dry_run() as dry:
+        parents = [dry.commit(table, name) for name, table in (("orders", ORDERS), ("buyers", BUYERS))]
+        expected = dry.prove(result_of(JOIN), [zkp.query(JOIN)], parents=parents, name="joined")
+    assert joined.sentence == expected.sentence
+    assert {*joined.verify().tables} == {"orders", "buyers", "joined"}
+    trace = str(zkp.trace([joined]))
+    assert "buyers" in trace
+    assert "exchange" not in trace
+
+
+def test_buckets_disclose_one_size_and_the_same_choices(joined):
+    left, right = exchanges_of(joined)
+    assert [len({(it.n_rows, it.created) for it in table.partitions}) for table in (left, right)] == [1, 1]
+    assert [len(table.columns) for table in (left, right)] == [
+        3,
+        3,
+    ]  # the key, one column that is read, `live`
+    parts = joined.file.entry.parts[: len(left.partitions)]
+    assert len({str(part.statement["parameters"]["choices"]) for part in parts}) == 1
+    assert any("the second key is unique" in line for line in joined.disclosed.properties)
+    assert "exchange 1" in str(joined.disclosed)
+
+
+def test_a_false_result_is_refused(tables):
+    project, *parents = tables
+    with pytest.raises(StatementFalse, match="exactly the rows"):
+        project.prove(result_of(JOIN).slice(1), [zkp.query(JOIN)], parents=parents)
+    assert not [*project.folder.glob("exchange-*")]
+
+
+@pytest.mark.parametrize(
+    ("sql", "words"),
+    [
+        ("SELECT id FROM orders JOIN buyers ON buyer < number", "needs an equality"),
+        ("SELECT id FROM orders WHERE buyer NOT IN (SELECT number FROM buyers)", "NOT EXISTS"),
+        ("SELECT id FROM orders JOIN buyers ON weight = number", "different kinds"),
+        ("SELECT id FROM orders JOIN (SELECT * FROM buyers ORDER BY home LIMIT 2) ON city = home", "a limit"),
+    ],
+)
+def test_what_has_no_proof_is_named(tables, sql, words):
+    project, *parents = tables
+    with pytest.raises(StatementError, match=words):
+        project.prove(pa.table({"id": [1]}), [zkp.query(sql)], parents=parents)
+
+
+def test_frequent_keys_grow_the_buckets_until_they_are_refused(project, monkeypatch):
+    table = pa.table({"k": [7] * 190 + [*range(10, 20)], "empty": pa.array([None] * 199 + [7], pa.int64())})
+    semi = "SELECT COUNT(*) AS n FROM t a WHERE EXISTS (SELECT 1 FROM t b WHERE a.{0} = b.{0})"
+
+    def sizes(sql, n):
+        receipt = dry.prove(pa.table({"n": [n]}), [zkp.query(sql, t=parent)], name="n")
+        return [record.partitions[0].n_rows for record in exchanges_of(receipt)]
+
+    with project.dry_run() as dry:
+        parent = dry.commit(in_partitions(table, 70), "t")
+        assert min(sizes(semi.format("k"), 200)) >= 190
+        monkeypatch.setattr("zkp_nb.proving.project.partitions.exchanges.MAX_SMALL_ROWS", 0)
+        with pytest.raises(StatementError, match="too unevenly spread"):
+            sizes(semi.format("k"), 200)
+        # Nulls lie anywhere, and a distinct count moves each value once for each partition.
+        assert max(sizes(semi.format("empty"), 1)) < 70
+        assert sizes("SELECT COUNT(DISTINCT k) AS n FROM t", 11) == [67 + 4 + 32]
+
+
+def test_scratch_files_go_where_the_user_says(tables, monkeypatch, tmp_path):
+    fsspec = pytest.importorskip("fsspec")
+    project, orders, _ = tables
+    files, written, write = fsspec.filesystem("memory"), [], Spill.write
+    monkeypatch.setattr(Spill, "write", lambda *args: written.append(write(*args)) or written[-1])
+    with project.dry_run() as dry:
+        monkeypatch.setenv("ZKP_NB_SCRATCH", "memory://scratch")
+        dry.prove(result_of(CITIES), [zkp.query(CITIES)], parents=orders)
+        assert {file.path.partition("-")[0] for file in written} == {"memory://scratch/exchange"}
+        assert not files.find("/scratch")
+        (tmp_path / "file").touch()
+        monkeypatch.setenv("ZKP_NB_SCRATCH", str(tmp_path / "file"))
+        with pytest.raises(TableError, match="Set ZKP_NB_SCRATCH"):
+            dry.prove(result_of(CITIES), [zkp.query(CITIES)], parents=orders)
+
+
+def test_a_failed_proof_logs_nothing_and_resumes(tmp_path):
+    sql = "SELECT city FROM orders GROUP BY city HAVING COUNT(DISTINCT buyer) > 1"
+
+    def attempt(prover):
+        with closing(Project(tmp_path / "project", prover)) as project:
+            orders = project.commit(in_partitions(ORDERS, 4), "orders")
+            size = project.ledger.size
+            try:
+                return project.prove(result_of(sql), [zkp.query(sql)], parents=orders, name="cities")
+            except KeyboardInterrupt:
+                assert project.ledger.size == size
+                return None
+
+    assert attempt(Counting("exchange-checksum")) is None
+    assert attempt(resumed := Counting()).verify().exact
+    assert [resumed.done.count(kind) for kind in ("rows-checksum", "exchange-checksum")] == [0, 2]
+
+
+@pytest.fixture
+def lying(tmp_path, monkeypatch):
+    """Claims a number of cities, with a prover that skips its own checks and has kept no honest parts."""
+    monkeypatch.setattr(Rows, "_check_range", unchecked(Rows._check_range))
+    with closing(Project(tmp_path / "project")) as project:
+        orders = project.commit(in_partitions(ORDERS, 4), "orders")
+        yield lambda n: project.prove(pa.table({"n": [n]}), [zkp.query(CITIES)], parents=orders)
+
+
+def test_a_duplicate_in_two_buckets_has_no_proof(lying, monkeypatch):
+    """Each partition fills a bucket of its own, so Rome counts twice. All checksums are right."""
+    numbers = iter(range(2))
+    monkeypatch.setattr(Spill, "_buckets", lambda _, keys: np.full(len(keys[0].number), next(numbers)))
+    with pytest.raises(StatementFalse, match=UNSATISFIED):
+        lying(4)
+
+
+@pytest.mark.parametrize("hides", [False, True], ids=["true checksums", "checksums that cancel"])
+def test_a_dropped_row_has_no_proof(lying, monkeypatch, hides):
+    write, sides = Spill.write, proofs.PartitionedProof._exchange_sides
+    bern = ColumnType("text").encode_scalar("Bern")[0]
+
+    def without_bern(spill, circuit, columns):
+        (city,) = columns
+        kept = city.number != bern
+        return write(spill, circuit, [type(city)(*city[:2], *(cells[kept] for cells in city[2:]))])
+
+    def cancelling(*arguments):
+        (first, *others), after = sides(*arguments)
+        result = sum(own.result for own in after) - sum(own.result for own in others)
+        return [first._replace(result=result % proofs.FIELD_MODULUS), *others], after
+
+    monkeypatch.setattr(Spill, "write", without_bern)
+    if hides:
+        monkeypatch.setattr(proofs.PartitionedProof, "_exchange_sides", cancelling)
+    with pytest.raises(StatementFalse, match=UNSATISFIED):
+        lying(2)
+
+
+def test_every_part_is_needed_in_its_place(joined):
+    parts = joined.file.entry.parts
+    for at in range(len(parts)):
+        with pytest.raises(StatementError, match="not those of its claim"):
+            check(joined, parts=parts[:at] + parts[at + 1 :])
+    with pytest.raises(StatementError, match="not those of its claim"):
+        check(joined, parts=(*parts[:-2], parts[-1], parts[-2]))
+
+
+@pytest.mark.parametrize(
+    "change", [None, {"number": 0}, {"count": 1}, {"keys": [1]}, {"nulls": [True]}], ids=str
+)
+def test_a_bucket_must_prove_its_own_hashes(joined, change):
+    *others, last = joined.file.entry.parts
+    last = last.model_copy(deep=True)
+    parameters = last.statement["parameters"]
+    parameters["bucket"] = change and parameters["bucket"] | change
+    with pytest.raises(StatementError, match="not those of its claim"):
+        check(joined, parts=(*others, last))
+
+
+@pytest.mark.parametrize("verifier", ["native", "reference"])
+def test_the_proof_of_one_bucket_is_not_that_of_another(joined, verifier):
+    first, second, *others = joined.file.entry.parts
+    with pytest.raises(ProofRejected):
+        check(joined, verifier, parts=(first.model_copy(update={"proofs": second.proofs}), second, *others))
+
+
+def test_the_exchanges_are_those_of_the_plan(joined):
+    (proof,) = parse(joined.file.entry.statement).claims
+    left, right = proof.exchanges
+    for exchanges in (
+        (),
+        (left,),
+        (right, left),
+        (left, left),
+        (left, right.model_copy(update={"sides": (3, 2)})),
+    ):
+        forged = statement.Partitioned.of([proof.model_copy(update={"exchanges": exchanges})])
+        with pytest.raises(StatementError, match="not those of its claim"):
+            check(joined, statement=forged.document())
+
+
+def test_both_sides_have_as_many_buckets(joined):
+    (claim,) = parse(joined.file.entry.statement).parts
+    outline, (left, right) = statement.Outline(claim, joined.file.records()), exchanges_of(joined)
+    with pytest.raises(StatementError, match="does not fit its plan"):
+        outline.bind(outline.exchanges[0], [left, DatasetRecord.of_partitions("fewer", right.partitions[1:])])
+
+
+def test_an_exchange_keeps_the_kinds_of_its_columns(joined):
+    """A number that came back as a flag would mean something else to later operators."""
+    part = next(
+        parse(it.statement) for it in joined.file.entry.parts if it.statement["kind"] == "exchange-checksum"
+    )
+    forged = part.model_copy(update={"types": (part.types[0], ColumnType("bool").to_json()), "copied": ()})
+    records = joined.file.records()
+    with pytest.raises(StatementError, match="another kind"):
+        forged.layouts(records | {it.id: it for record in records.values() for it in record.partitions})
+
+
+def test_equal_values_have_equal_hashes_in_any_unit():
+    for position, unit in enumerate([Fraction(1, 100), Fraction(1, 10**9), Fraction(1, 86_400)]):
+        cell = -7 * unit.denominator
+        assert (
+            cell * buckets.coefficient(position, unit) + 7 * buckets.coefficient(position, Fraction(1))
+        ) % buckets.PRIME == 0

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import random
 from collections.abc import Iterator
@@ -17,6 +18,7 @@ import pytest
 
 from tests.compatibility.examples import EXAMPLES, VARIANTS
 from tests.legacy.examples import RETIRED_EXAMPLES
+from tests.soundness.search.buckets import BucketTarget
 from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.declarations import with_null_flags
 from tests.soundness.search.forger import Search
@@ -159,15 +161,32 @@ def test_no_proof_of_null_flags_is_forged() -> None:
     assert_no_forgery(TypeTarget(typed_table("int64", nullable=True), flags_only=True), "flags")
 
 
+@pytest.mark.parametrize("nulls", [False, True])
+def test_no_row_hides_in_another_bucket(nulls: bool, either_limbs: None) -> None:
+    assert_no_forgery(BucketTarget(nulls=nulls), f"bucket/{nulls}")
+
+
+@pytest.mark.parametrize("missing", range(3), ids=["quotient", "lower end", "upper end"])
+def test_a_missing_bound_of_a_bucket_is_found(
+    missing: int, compiled_anew: None, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    within_limbs, calls = row_gadgets.Rows.within_limbs, itertools.count()
+    monkeypatch.setattr(
+        row_gadgets.Rows, "within_limbs", lambda *args: next(calls) % 3 == missing or within_limbs(*args)
+    )
+    assert Search("bucket", 400).run(BucketTarget(nulls=True))
+
+
 def test_every_kind_is_searched() -> None:
     """A new kind needs an example in tests/compatibility/examples.py."""
     targets = [
         TypeTarget(typed_table("bool", nullable=False)),
         *(target_of(name, "narrow") for name in EXAMPLES),
         Target(PLANS["filter"]),
+        BucketTarget(nulls=True),
     ]
     # These hold only together, so tests/partitions/test_forgeries.py attacks them.
-    partitioned = {"partitioned", "rows-checksum", "totals-checksum", "exchange-checksum"}
+    partitioned = {"partitioned", "rows-checksum", "totals-checksum"}
     # `trained` is a plan, whose witnesses tests/statements/test_training.py forges.
     assert {each.statement.kind for each in targets} == set(MODULE_OF) - partitioned - {"trained"}
 
