@@ -14,6 +14,7 @@ import httpx
 import pytest
 
 from tests.containers.stack import Stack, run, until
+from tests.containers.test_scripts import AWKWARD
 
 ROOT = Path(__file__).parents[2]
 NODES = ("zkp-ledger-primary", "zkp-ledger-secondary-1", "zkp-ledger-secondary-2")
@@ -40,7 +41,8 @@ def checkout(tmp_path_factory):
     folder = tmp_path_factory.mktemp("checkout")
     for name in ("deploy.sh", "docker-compose.production.yml"):
         shutil.copy(ROOT / name, folder)
-    shutil.copytree(ROOT / "config", folder / "config")
+    for name in ("config", "scripts"):
+        shutil.copytree(ROOT / name, folder / name)
     return folder
 
 
@@ -62,6 +64,7 @@ def stack(tmp_path_factory, checkout, environment):
         stack.resolve(files, environment)
         stack.resolve(files, environment | {"ZKP_PUBLIC_NAME": stack.addresses["nginx"]})
         stack.execute("setup")
+        stack.execute("backup-folder")
         stack.start("etcd-1", "etcd-2", "etcd-3", "valkey", "nginx", *POSTGRES)
         stack.start(*NODES)
         yield stack
@@ -73,8 +76,7 @@ class Client:
     def __init__(self, stack, folder):
         self.folder, self.authority = folder, folder / "authority.pem"
         self.authority.write_text(stack.execute("setup", "zkp-container", "authority"))
-        (port,) = stack.services["nginx"]["ports"]
-        assert port["published"] == "443"
+        (port,) = (port for port in stack.services["nginx"]["ports"] if port["published"] == "443")
         self.address = stack.addresses["nginx"], port["target"]
         self.url = "https://{}:{}".format(*self.address)
         roles = ("--role=reader", "--role=submitter", "--role=prover")
@@ -151,6 +153,23 @@ def test_deploy_sh_stops_only_at_the_engine(checkout, environment, tmp_path):
     assert (done.returncode, done.stderr.partition(".")[0]) == (1, "Error: The Docker engine does not answer")
 
 
+def test_compose_reads_a_saved_setting_as_it_was_given(checkout, environment, tmp_path):
+    copy = shutil.copytree(checkout, tmp_path / "copy", ignore=shutil.ignore_patterns("backups", ".env"))
+    functions = (copy / "deploy.sh").read_text().partition("\ncommand=")[0]
+    given = environment | {"S3_SECRET_KEY": AWKWARD}
+    run("bash", "-c", f"{functions}\nremember S3_SECRET_KEY", copy / "deploy.sh", env=given)
+    resolved = run(
+        "docker-compose",
+        "-f",
+        copy / "docker-compose.production.yml",
+        "config",
+        "--format=json",
+        env=environment,
+    )
+    services = json.loads(resolved.replace("$$", "$"))["services"]
+    assert services[POSTGRES[0]]["environment"]["S3_SECRET_KEY"] == AWKWARD
+
+
 def test_proofs_are_logged_through_nginx(stack, client):
     until(lambda: upstreams(stack) == [(8080, 3), (8081, 2), (8082, 2)], "nginx does not find the nodes")
     client.prove("first")
@@ -163,6 +182,19 @@ def test_proofs_are_logged_through_nginx(stack, client):
         pytest.raises(ssl.SSLError, match="PROTOCOL_VERSION"),
     ):
         old.wrap_socket(connection, server_hostname=client.address[0])
+
+
+def test_the_plain_port_serves_only_what_needs_no_token(stack, client):
+    (port,) = (port for port in stack.services["nginx"]["ports"] if port["published"] == "8080")
+    assert port["host_ip"] == "127.0.0.1"
+    url, headers = (
+        f"http://{stack.addresses['nginx']}:{port['target']}",
+        {"Authorization": f"Bearer {client.token}"},
+    )
+    with httpx.Client(base_url=url, headers=headers, trust_env=False, timeout=60) as plain:
+        assert plain.get("/health").status_code == 200
+        assert NODES[0] not in plain.get("/api/cluster/status").raise_for_status().text
+        assert plain.get("/api/v1/entries").status_code == 404
 
 
 def test_setup_again_changes_nothing(stack):
@@ -242,13 +274,16 @@ def test_the_database_fails_over(stack, client):
 
 
 def test_a_restore_with_another_password_keeps_the_log(stack, client, checkout, environment):
-    """The steps of `./deploy.sh restore`."""
+    """The steps of `./deploy.sh restore` from a folder of the host."""
     size = client.size()
     until(lambda: len(servers(stack, "streaming")) == 2, "the former primary does not follow")
+    mount = [f"{checkout / 'backups'}:/opt/zkp-ledger/restore:ro"]
+    source = "--restore-from=/opt/zkp-ledger/restore"
     assert stack.stop(*NODES) == [0, 0, 0]
     assert stack.stop(*POSTGRES) == [0, 0, 0]
     stack.resolve([checkout / "docker-compose.production.yml"], environment | {"DB_PASSWORD": "another"})
-    stack.execute(POSTGRES[0], "zkp-container", "restore", "--restore-from=/opt/zkp-ledger/backups")
+    for step in ("check-backup", "restore"):
+        stack.execute(POSTGRES[0], "zkp-container", step, source, volumes=mount)
     for name in POSTGRES[1:]:
         stack.execute(name, "zkp-container", "set-aside")
     stack.start(POSTGRES[0])

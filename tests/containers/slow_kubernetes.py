@@ -7,6 +7,7 @@ import os
 import secrets
 import shutil
 import subprocess
+import threading
 from pathlib import Path
 
 import pytest
@@ -21,6 +22,7 @@ from zkp_nb.server.deploy.containers.context import Container
 ROOT = Path(__file__).parents[2]
 PORT = 6443
 """The job has a network namespace of its own, so every port is free."""
+S3 = {"S3_ENDPOINT": "https://127.0.0.1:1", "S3_BUCKET": "b", "S3_ACCESS_KEY": "a", "S3_SECRET_KEY": "s"}
 PASSWORD = "it's a $ecret: 100% \\ @/"
 
 
@@ -151,7 +153,7 @@ def test_the_setup_job_may_create_every_secret_that_a_pod_needs(folder, monkeypa
 
 def test_deploy_sh_applies_the_operators_secrets_and_registry(folder, tmp_path):
     shutil.copy(ROOT / "deploy.sh", tmp_path)
-    for name in ("k8s", "config"):
+    for name in ("k8s", "config", "scripts"):
         shutil.copytree(ROOT / name, tmp_path / name)
     given = {"DB_PASSWORD": PASSWORD, "JWT_SECRET": "j" * 40, "GRAFANA_ADMIN_PASSWORD": "grafana"}
     given |= {
@@ -198,3 +200,112 @@ def test_deploy_sh_adds_updates_and_removes_the_dask_cluster(folder):
     assert deploy(ZKP_DASK_WORKERS="0") == []
     assert attempt(folder, "get", "configmap", "zkp-ledger-dask").returncode != 0
     until(lambda: pods() == [], "Dask's pods remain")
+
+
+def options(folder):
+    stored = stored_secrets(folder)["zkp-ledger-options"]
+    return {name: base64.b64decode(value).decode() for name, value in stored.items()}
+
+
+def test_deploy_sh_keeps_settings_until_they_are_unset(folder):
+    def deploy(*arguments, **variables):
+        return run(ROOT / "deploy.sh", "kubernetes", *arguments, env=environment(folder) | variables)
+
+    given = S3 | {"BACKUP_PASSPHRASE": PASSWORD, "SLACK_WEBHOOK_URL": "https://127.0.0.1:1/hook"}
+    assert "Added: S3_ENDPOINT" in deploy(**given)
+    printed = deploy("--unset", "SLACK_WEBHOOK_URL", S3_BUCKET="c")
+    assert "Changed: S3_BUCKET\nRemoved: SLACK_WEBHOOK_URL\nKept: ZKP_PUBLIC_NAME" in printed
+    del given["SLACK_WEBHOOK_URL"]
+    assert options(folder) == given | {"S3_BUCKET": "c", "ZKP_PUBLIC_NAME": "ledger.example.org"}
+    image = kubectl(
+        folder, "get", "statefulset/postgres", "-o", "jsonpath={.spec.template.spec.containers[0].image}"
+    )
+    assert image == "registry.example.org/team/zkp-dataset-ledger-services:2"
+
+
+def recover(folder, *arguments, failing="", **variables):
+    """Runs the script, and reports in a kubelet's place that its pods end or are ready.
+
+    Returns:
+        Its exit code, and for each job its pod and the number of database pods that existed beside it.
+    """
+    jobs, ending = [], threading.Event()
+
+    def report():
+        while not ending.wait(1):
+            pods = items(folder, "pods", "-l", "app.kubernetes.io/name in (restore, postgres)")
+            servers = [pod for pod in pods if "job-name" not in pod["metadata"]["labels"]]
+            for pod in pods:
+                if pod["status"]["phase"] != "Pending":
+                    continue
+                status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+                if pod not in servers:
+                    jobs.append((pod["spec"], len(servers)))
+                    code = int(pod["metadata"]["labels"]["job-name"] == failing)
+                    ended = {"name": "restore", "state": {"terminated": {"exitCode": code}}}
+                    status = {"phase": "Failed" if code else "Succeeded", "containerStatuses": [ended]}
+                name, patch = pod["metadata"]["name"], json.dumps({"status": status})
+                attempt(folder, "patch", "pod", name, "--subresource=status", "--patch", patch)
+
+    kubelet = threading.Thread(target=report)
+    kubelet.start()
+    try:
+        command = [ROOT / "scripts/disaster-recovery.sh", "--kubernetes", *arguments]
+        return subprocess.run(command, env=environment(folder) | variables, timeout=400).returncode, jobs
+    finally:
+        ending.set()
+        kubelet.join()
+
+
+def claims(pod):
+    volumes = (volume for volume in pod["volumes"] if "persistentVolumeClaim" in volume)
+    return sorted(volume["persistentVolumeClaim"]["claimName"] for volume in volumes)
+
+
+def replicas(folder):
+    names = ("statefulset/postgres", "deployment/zkp-ledger-primary", "deployment/zkp-ledger-secondary")
+    return [workload["spec"]["replicas"] for workload in items(folder, *names)]
+
+
+def test_a_restore_from_a_backup_volume_runs_its_jobs_in_order(folder):
+    strict = ("--validate=strict", "--warnings-as-errors", "--dry-run=server")
+    kubectl(folder, "apply", *strict, "--server-side", "--force-conflicts", "-f", ROOT / "k8s" / "restore")
+    source, time = "--restore-from=pvc://backups-postgres-1", "--to-time=2027-01-31T14:05:00Z"
+    code, jobs = recover(folder, source, failing="check-backup")
+    assert (code, len(jobs), replicas(folder)) == (1, 1, [3, 1, 5])
+    code, jobs = recover(folder, source, time)
+    assert (code, replicas(folder)) == (0, [3, 1, 5])
+    given = [time, "--restore-from=/opt/zkp-ledger/backups"]
+    assert [(pod["containers"][0]["args"], claims(pod), servers) for pod, servers in jobs] == [
+        (["check-backup", *given], ["backups-postgres-1"], 3),
+        (["restore", *given], ["backups-postgres-1", "data-postgres-1"], 0),
+        (["set-aside"], ["data-postgres-0"], 0),
+        (["set-aside"], ["data-postgres-2"], 0),
+    ]
+    (container,) = jobs[1][0]["containers"]
+    assert container["image"] == "registry.example.org/team/zkp-dataset-ledger-services:2"
+    assert {"name": "backups", "mountPath": "/opt/zkp-ledger/backups", "readOnly": True} in container[
+        "volumeMounts"
+    ]
+
+
+def test_a_new_cluster_starts_no_database_before_it_is_restored(folder):
+    deploy, source = (ROOT / "deploy.sh", "kubernetes"), "--restore-from=s3://c"
+    exported, before = run(*deploy, "export-secrets", env=environment(folder)), stored_secrets(folder)
+    kubectl(folder, "delete", "statefulset,deployment,job,secret", "--all", "--cascade=foreground")
+    for claim in items(folder, "pvc"):  # no controller here lifts their protection
+        kubectl(
+            folder, "patch", "pvc", claim["metadata"]["name"], "--patch", '{"metadata": {"finalizers": null}}'
+        )
+    kubectl(folder, "delete", "pvc", "--all")
+    assert recover(folder, source) == (1, [])
+    run(*deploy, "import-secrets", env=environment(folder), input=exported)
+    for name in ("zkp-ledger-authority", "zkp-ledger-options"):
+        assert stored_secrets(folder)[name] == before[name]
+    code, _ = recover(folder, source, failing="restore")
+    assert (code, replicas(folder)) == (1, [0, 0, 0])
+    code, jobs = recover(folder, source)
+    assert (code, replicas(folder)) == (0, [3, 1, 2])
+    assert [(pod["containers"][0]["args"], claims(pod), servers) for pod, servers in jobs] == [
+        (["restore", source], ["data-postgres-0"], 0)
+    ]

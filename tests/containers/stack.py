@@ -14,6 +14,11 @@ from pathlib import Path
 import psutil
 
 NETWORK = "10.213.0"
+CAPABILITIES = {
+    *("AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE"),
+    *("NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"),
+}
+"""Those that a container has by default."""
 
 
 def run(*command, **options):
@@ -76,31 +81,40 @@ class Stack:
     def volume(self, name):
         return self.folder / "volumes" / name
 
-    def command(self, name, *arguments):
+    def command(self, name, *arguments, volumes=()):
         service = self.services[name]
         container, root, config = self._image(service["image"])
         temporary = self.folder / "tmp" / name
         temporary.mkdir(parents=True, exist_ok=True)
         temporary.chmod(0o1777)
-        mounts = [f"{self.hosts}:/etc/hosts:ro", f"{temporary}:/tmp"]
+        mounts = [f"{self.hosts}:/etc/hosts:ro", f"{temporary}:/tmp", *volumes]
         for mount in service["volumes"]:
             source = Path(mount["source"]) if mount["type"] == "bind" else self.volume(mount["source"])
-            if not source.exists():  # as in Docker, a new volume gets the owner of its mount point
+            if mount["type"] == "bind":  # Docker creates a missing folder for root
+                source.mkdir(exist_ok=True)
+            elif not source.exists():  # as in Docker, a new volume gets the owner of its mount point
                 source.mkdir(parents=True)
                 owner = (root / mount["target"].lstrip("/")).stat()
                 os.chown(source, owner.st_uid, owner.st_gid)
             mounts.append(f"{source}:{mount['target']}" + (":ro" if mount.get("read_only") else ""))
-        assert config["User"] == service["user"]
+        if kept := service.get("cap_add"):  # with --cap-drop=ALL, buildah ignores --cap-add
+            rights = [
+                f"--user={service['user']}",
+                *(f"--cap-drop=CAP_{cap}" for cap in CAPABILITIES - set(kept)),
+            ]
+        else:
+            assert config["User"] == service["user"]
+            rights = [f"--cap-drop={cap}" for cap in service["cap_drop"]]
         return [
             *("ip", "netns", "exec", self._space(name), *map(str, self.buildah), "run", "--isolation=chroot"),
-            *("--no-hosts", f"--hostname={name}", *(f"--cap-drop={each}" for each in service["cap_drop"])),
+            *("--no-hosts", f"--hostname={name}", *rights),
             *(f"--volume={mount}" for mount in mounts),
             *(f"--env={key}={value}" for key, value in service["environment"].items() if value is not None),
             *(container, "--", *(arguments or (*config["Entrypoint"], *service["command"]))),
         ]
 
-    def execute(self, name, *arguments, **options):
-        return run(*self.command(name, *arguments), **options)
+    def execute(self, name, *arguments, volumes=(), **options):
+        return run(*self.command(name, *arguments, volumes=volumes), **options)
 
     def start(self, *names):
         for name in names:
