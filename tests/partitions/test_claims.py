@@ -140,8 +140,8 @@ def test_a_false_claim_is_refused(shared, claim, frame):
 @pytest.mark.parametrize(
     ("claim", "words"),
     [
-        (zkp.unique("units"), "Supported are"),
-        (zkp.same_rows(), "Supported are"),
+        (zkp.sorted_by("units"), "order of rows"),
+        (zkp.same_rows(), "Write it in SQL"),
         (zkp.query("SELECT units FROM sales ORDER BY units LIMIT 3"), "a limit"),
         (zkp.query("SELECT MEDIAN(units) AS units FROM sales"), "quantile"),
         (

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING
+from functools import wraps
+from types import GeneratorType
+from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
 from zkp_nb.circuits.expressions.formula import Formula, Predicate
 from zkp_nb.circuits.statement import Statement
@@ -14,6 +16,9 @@ from zkp_nb.proving.bound_table import BoundTable
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.expressions import Expr
     from zkp_nb.proving.planner.composition import Composition
+
+P = ParamSpec("P")
+T = TypeVar("T")
 
 Keys = str | Sequence[str]
 """One column name, or several."""
@@ -37,6 +42,8 @@ class Claim:
         others: frames other than the parents that supply columns; those columns keep their types.
         sql: the text of a query, and the names that it gives to `others`.
         allows_empty: it can be stated where the frame, or one of `others`, has no rows.
+        called: the name and the arguments of the public function that made it. A fact about partitions is stated
+            from these, since its rows are not in memory.
     """
 
     text: str
@@ -51,6 +58,7 @@ class Claim:
     sql: tuple[str, tuple[str, ...]] | None = None
     extends: Callable[[Composition], Composition] | None = None
     allows_empty: bool = False
+    called: tuple[str, tuple[object, ...], Mapping[str, object]] | None = field(default=None, compare=False)
 
     def state(self, subject: BoundTable) -> Statement:
         """The statement, with its results computed from the data.
@@ -112,6 +120,25 @@ def call(name: str, /, *values: object, **words: object) -> str:
     """The text of a claim, as a user would write it."""
     given = [repr(value) for value in values] + [f"{word}={value!r}" for word, value in words.items()]
     return f"{name}({', '.join(given)})"
+
+
+def recording(function: Callable[P, T]) -> Callable[P, T]:
+    """The function, whose claim remembers how it was called."""
+
+    @wraps(function)
+    def recorded(*args: Any, **kwargs: Any) -> Any:
+        args, kwargs = tuple(map(_reusable, args)), {name: _reusable(it) for name, it in kwargs.items()}
+        claim = function(*args, **kwargs)
+        return replace(claim, called=(function.__name__, args, kwargs)) if isinstance(claim, Claim) else claim
+
+    return recorded
+
+
+def _reusable(argument: object) -> object:
+    """An argument whose generators, also among the values of a dict, can be read twice."""
+    if type(argument) is dict:
+        return {name: _reusable(value) for name, value in argument.items()}
+    return [*argument] if isinstance(argument, GeneratorType | map) else argument
 
 
 def resolved(subject: BoundTable, frame: object) -> BoundTable:

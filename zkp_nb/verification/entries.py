@@ -126,6 +126,8 @@ def _parts(
     if statement.kind != "partitioned":
         if entry.parts:
             raise StatementError("The entry has parts, and its statement takes none.")
+        if any(getattr(part, "decimals", ()) for part in statement.parts):
+            raise StatementError("Only a fact about a partitioned dataset can round its floats itself.")
         return []
     # Imported on first use: building the classes of plans takes time.
     from zkp_nb.circuits.partitions.statement import Partitioned

@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from decimal import Decimal
 from typing import Annotated, ClassVar, Final
 
 from pydantic import Field
 
-from zkp_nb.circuits.decimals import decimal_number, decimal_text
+from zkp_nb.circuits.decimals import ROUNDING_REACH, decimal_number, decimal_text, reach_text
+from zkp_nb.circuits.expressions.number_format import unit_text
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import FloatColumn, Source, SourceColumn
-from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.statement import FormatVersion, Records, Statement
+from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.types import MAX_SCALE, ColumnType
 
 SUM_BITS: Final = 253
 """A sum of at most this many bits stays below r."""
@@ -21,9 +26,39 @@ Names = Annotated[tuple[Name, ...], Field(min_length=1)]
 
 
 class Fact(Statement):
-    """A statement about columns of its one input, each named in one result."""
+    """A statement about columns of its one input, each named in one result.
+
+    Attributes:
+        decimals: of a partitioned dataset, the float64 columns that it calculates with, in the table's order, and
+            the decimal places to which it rounds each of their values first.
+    """
 
     result_fields: ClassVar[frozenset[str]] = frozenset({"columns"})
+
+    decimals: tuple[tuple[Name, Annotated[int, Field(ge=0, le=MAX_SCALE)]], ...] = Field(
+        default=(), exclude_if=lambda decimals: not decimals
+    )
+
+    @property
+    def format_version(self) -> FormatVersion:
+        return 5 if self.decimals else 1
+
+    @property
+    def rounding(self) -> Decimal | None:
+        return max((Decimal(f"1e-{scale}") for _, scale in self.decimals), default=None)
+
+    def sentence_for(self, records: Records, names: Mapping[str, str]) -> str:
+        return self.sentence(names) + "".join(
+            f" Each value of {quoted(name)} is first rounded to a multiple of {unit_text(scale)}, "
+            f"to within {reach_text(ROUNDING_REACH[2], scale)}."
+            for name, scale in self.decimals
+        )
+
+    def as_decimals(self, column: SourceColumn) -> SourceColumn:
+        """The column, with the type of its rounded values if it is among the `decimals`."""
+        if (scale := dict(self.decimals).get(column.name)) is None:
+            return column
+        return replace(column, type=ColumnType.rounded_to(scale))
 
     def columns_of(self, builder: Builder, names: Sequence[str]) -> tuple[Source, list[SourceColumn]]:
         """The table and the named columns.

@@ -13,13 +13,13 @@ from typing import Literal as OneOf
 from pydantic import model_validator
 
 from zkp_nb.circuits.decimals import RESULT_LIMIT
-from zkp_nb.circuits.expressions.columns import Name, check_numeric
+from zkp_nb.circuits.expressions.columns import Fact, Name, check_numeric
 from zkp_nb.circuits.expressions.literals import exact_number
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
@@ -30,7 +30,7 @@ HIDDEN = ColumnType.decimal(0, 128)
 
 
 @register
-class Within(Statement):
+class Within(Fact):
     """The sum or mean of a column's non-null values lies between two constants, inclusive.
 
     Attributes:
@@ -40,6 +40,7 @@ class Within(Statement):
     """
 
     kind: ClassVar[str] = "total-between"
+    result_fields: ClassVar[frozenset[str]] = frozenset()
 
     measure: Measure
     column: Name
@@ -50,8 +51,6 @@ class Within(Statement):
     def _bounded(self) -> Within:
         if exact_number(self.low) > exact_number(self.high):
             raise StatementError("The bounds are in the wrong order.")
-        if len(self.witnesses) != 1:
-            raise StatementError("The statement needs exactly one witness table.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -66,7 +65,7 @@ class Within(Statement):
         Raises:
             StatementError: the column has no exact sum, or the interval is empty or too wide.
         """
-        column = summable(source, self.column, self.measure)
+        column = summable(self.as_decimals(source.column(self.column)), self.measure)
         rows = source.extent.rows if self.measure == "mean" else 1
         least, greatest = (exact_number(each) * column.unit * rows for each in (self.low, self.high))
         low, high = -(-least.numerator // least.denominator), greatest.numerator // greatest.denominator
@@ -80,6 +79,8 @@ class Within(Statement):
         return {self.column: table.total(self.column, result=str(max(abs(low), abs(high))))}
 
     def compile(self, builder: Builder) -> None:
+        if len(self.witnesses) != 1:
+            raise StatementError("The statement needs exactly one witness table.")
         source, hidden = builder.table(self.inputs[0]), builder.table(self.witnesses[0])
         column, low, high = self.limits(source)
         if hidden.extent.rows != 1 or len(hidden.columns) != 1 or hidden.columns[0].nullable:
@@ -99,8 +100,7 @@ class Within(Statement):
             builder.range(hidden, builder.constant(high) - value, width)
 
 
-def summable(source: Source, name: str, measure: Measure) -> SourceColumn:
-    column = source.column(name)
+def summable(column: SourceColumn, measure: Measure) -> SourceColumn:
     check_numeric(column)
     if column.type.kind == "duration":
         raise StatementError(f"Column {column.name!r} holds durations.", todo="Name a column of numbers.")

@@ -105,7 +105,7 @@ class _Summed(Fact):
 
     @property
     def format_version(self) -> FormatVersion:
-        return 5 if self.floats else 1
+        return 5 if self.floats else super().format_version
 
     @property
     def has_size_classes(self) -> bool:
@@ -117,7 +117,7 @@ class _Summed(Fact):
 
     @property
     def rounding(self) -> Decimal | None:
-        return max(filter(None, map(self.rounding_of, self.columns)), default=None)
+        return max(filter(None, (super().rounding, *map(self.rounding_of, self.columns))), default=None)
 
     def rounding_of(self, result: Total | Average) -> Decimal | None:
         """The unit to which one of its sums is rounded; None if it is exact."""

@@ -1,111 +1,37 @@
-"""Facts of the catalogue as aggregates with public totals."""
+"""Facts of the catalogue as aggregates whose totals the statement fixes or bounds."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from zkp_nb.circuits.expressions.columns import (
-    check_numeric,
-    check_squares,
-    distinct,
-    square_cell,
-    square_text,
-)
-from zkp_nb.circuits.expressions.literals import number_cell, number_text
-from zkp_nb.circuits.expressions.values import cell_of, key_members, published
-from zkp_nb.circuits.facts.bounds import Between
-from zkp_nb.circuits.facts.distribution import Share, ValueCount, ValueCounts
-from zkp_nb.circuits.facts.extremes import Maximum, Minimum, MinMax
-from zkp_nb.circuits.facts.schema import NotNull
-from zkp_nb.circuits.facts.sums import Means, NullCounts, Sums, Variances
-from zkp_nb.circuits.groups.published import Group, Grouped
-from zkp_nb.circuits.operations.formulas import constant_of, of_predicate
-from zkp_nb.circuits.partitions.splitting import SIZE
-from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.expressions.values import document_of, key_members
+from zkp_nb.circuits.facts.distribution import ValueCounts
+from zkp_nb.circuits.partitions.recipes import ROWS, Limit, Total, check_defined, recipe_of
+from zkp_nb.circuits.partitions.recipes import unsupported_claim as unsupported_claim
+from zkp_nb.circuits.partitions.splitting import EXTREMES, SIZE
+from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, Expr, call
+from zkp_nb.formats.plan.expressions import Column, Expr
 
 TABLE: Final = "table"
 """The table name in the aggregate of a fact."""
 
-CLAIMS: Final = (
-    "sum", "mean", "variance", "std", "count", "nulls", "not_null", "min", "minimum", "max", "maximum", "min_max",
-    "between", "share", "value_counts", "group_by",
-)  # fmt: skip
-"""The functions whose claims are such facts."""
-
-Totals: TypeAlias = Mapping[tuple[int, ...], Sequence[int | None]]
-"""For the slots of each key, the cells of the measures."""
-
-_Columns: TypeAlias = Sums | Means | Variances | NullCounts | Minimum | Maximum | MinMax
-
-_FIELDS: Final[Mapping[str, Mapping[str, str]]] = {
-    "sum": {"sum": "sum"},
-    "mean": {"sum": "sum", "count": "count"},
-    "variance": {"sum": "sum", "count": "count", "squares": "squares"},
-    "null-count": {"nulls": "nulls"},
-    "minimum": {"value": "min"},
-    "maximum": {"value": "max"},
-    "min-max": {"minimum": "min", "maximum": "max"},
-}
-"""For facts with one result per column: the aggregate that each field of a result holds."""
+_Interval: TypeAlias = tuple[int, int] | None
+"""The least and the greatest cell that a total may have; None if it is null."""
 
 
-class Total(NamedTuple):
-    """`count`, `nulls`, `sum`, `squares`, `min` or `max` of a column."""
+class Group(NamedTuple):
+    """A row of the totals: its key as a statement writes it, and the cells of its measures, with None for null."""
 
-    function: str
-    column: SourceColumn
-
-    def measure(self, name: str) -> op.Measure:
-        """As a measure of a plan."""
-        arg: Expr = Column(name=self.column.name)
-        if self.function in ("sum", "squares"):
-            (check_numeric if self.function == "sum" else check_squares)(self.column)
-        function = {"nulls": "count", "squares": "sum"}.get(self.function, self.function)
-        arg = call("*", arg, arg) if self.function == "squares" else arg
-        return SIZE.model_copy(update={"name": name, "function": function, "arg": arg})
-
-    @property
-    def type(self) -> ColumnType:
-        """The type of its column in the totals."""
-        own = self.column.type
-        if self.function in ("count", "nulls"):
-            return ColumnType.integer()
-        if self.function in ("min", "max") or own.kind == "duration":
-            return own
-        return ColumnType.decimal((own.scale or 0) * (2 if self.function == "squares" else 1), 128)
-
-    def cell(self, result: object) -> int:
-        """The cell of a result as a statement writes it."""
-        if self.function in ("min", "max"):
-            return cell_of(result, self.column)
-        if isinstance(result, int):
-            return self.column.source.record.n_rows - result if self.function == "nulls" else result
-        if self.function == "squares":
-            return square_cell(str(result), self.column)
-        return number_cell(str(result), self.column.type)
-
-    def result(self, cell: int | None) -> object:
-        """The inverse of `cell`."""
-        if cell is None:
-            raise StatementFalse(f"Column {self.column.name!r} has no values.", why="All of it is null.")
-        match self.function:
-            case "count" | "nulls":
-                return self.cell(cell)
-            case "sum":
-                return number_text(cell, self.column.type)
-            case "squares":
-                return square_text(cell, self.column)
-        return published(cell, self.column)
+    key: Sequence[object]
+    cells: Sequence[int | None]
 
 
 class Aggregated:
-    """A fact about a table, as an aggregate.
+    """A fact about a table, as an aggregate. Only `listed` and `bounds` read the fact's results.
 
     Raises:
         StatementError: it is of another kind, or does not fit the table.
@@ -113,115 +39,129 @@ class Aggregated:
 
     def __init__(self, fact: Statement, source: Source) -> None:
         self._fact, self._source = fact, source
-        self.keys: list[SourceColumn] = []
-        self._totals: list[Total] = []
+        self._recipe = recipe = recipe_of(fact, source)
+        self.keys, self._limits = recipe.keys, [*recipe.limits]
+        if recipe.where is None and not recipe.keys:
+            self._limits.append(Limit(ROWS, source.record.n_rows, source.record.n_rows, str))
+        totals: dict[tuple[str, Expr | None], Total] = {}
+        for total in (ROWS, *_totals_in(recipe.results), *(limit.total for limit in recipe.limits)):
+            totals.setdefault((total.function, total.arg), total)
+        self._places = {measure: at for at, measure in enumerate(totals)}
         rows: op.Plan = op.Scan(table=TABLE)
-        if isinstance(fact, _Columns) and fact.rounding is None:
-            columns = distinct(source, [each.column for each in fact.columns])
-            self._totals = [Total(it, each) for each in columns for it in _FIELDS[fact.kind].values()]
-        elif isinstance(fact, NotNull):
-            self._totals = [Total("nulls", each) for each in distinct(source, fact.columns)]
-        elif isinstance(fact, Grouped):
-            self.keys, values = (
-                distinct(source, fact.by),
-                distinct(source, fact.values) if fact.values else [],
-            )
-            self._totals = [Total(function, each) for function in ("sum", "count") for each in values]
-        elif isinstance(fact, ValueCounts):
-            self.keys = [source.column(fact.column)]
-        elif isinstance(fact, Share):
-            rows = op.Filter(input=rows, predicate=of_predicate(fact.predicate, source))
-        elif isinstance(fact, Between):
-            column, ends = source.column(fact.column), {"<": fact.low, ">": fact.high}.items()
-            beyond = [
-                call(at, Column(name=column.name), constant_of(it, column))
-                for at, it in ends
-                if it is not None
-            ]
-            rows = op.Filter(input=rows, predicate=call("or", *beyond) if len(beyond) > 1 else beyond[0])
-        else:
-            raise unsupported_claim()
         keys = (op.Named(name=f"key {at}", expr=Column(name=it.name)) for at, it in enumerate(self.keys, 1))
-        measures = (each.measure(f"total {at}") for at, each in enumerate(self._totals, 1))
-        self.plan = op.Aggregate(input=rows, keys=tuple(keys), measures=(SIZE, *measures))
-        self.types = [*(it.type for it in self.keys), ColumnType.integer(), *(it.type for it in self._totals)]
+        measures = [
+            SIZE.model_copy(update={"name": f"total {at}", "function": function, "arg": arg})
+            for at, (function, arg) in enumerate(totals)
+        ]
+        self.plan = op.Aggregate(
+            input=rows if recipe.where is None else op.Filter(input=rows, predicate=recipe.where),
+            keys=tuple(keys),
+            measures=(SIZE, *measures[1:]),
+        )
+        self.types = [*(key.type for key in self.keys), *(total.type for total in totals.values())]
 
-    def listed(self) -> tuple[tuple[int, ...], ...]:
-        """The rows that the fact states, as the slots of the keys and measures."""
+    def listed(self) -> tuple[tuple[int, ...], ...] | None:
+        """The rows that the fact states, as the slots of the keys and measures; None if it has `bounds`."""
+        if self.bounds():
+            return None
         return tuple(
-            (*self._slots(key), *(slot for cell in (size, *cells) for slot in (cell, 0, 0)))
-            for key, size, results in self._stated()
-            for cells in [[total.cell(it) for total, it in zip(self._totals, results, strict=True)]]
+            (*self._slots(key), *(slot for ends in own for slot in ((ends[0], 0, 0) if ends else (0, 0, 1))))
+            for key, own in self._stated()
         )
 
-    def _stated(self) -> Sequence[tuple[Sequence[object], int, Sequence[object]]]:
-        """The key, the size and the results of each group."""
-        fact, rows = self._fact, self._source.record.n_rows
-        if isinstance(fact, Variances) and any(each.count <= fact.ddof for each in fact.columns):
-            raise StatementError("There are too few values: a variance needs more values than `ddof`.")
-        if isinstance(fact, _Columns):
-            return [((), rows, [getattr(each, name) for each in fact.columns for name in _FIELDS[fact.kind]])]
-        if isinstance(fact, Grouped):
-            if any(not len(it.sums) == len(it.counts) == len(fact.values) for it in fact.groups):
-                raise StatementError("A group of the statement has other results than its columns.")
-            return [(each.key, each.rows, (*each.sums, *each.counts)) for each in fact.groups]
+    def bounds(self) -> tuple[tuple[int, int], ...]:
+        """The interval of each measure, if the fact does not fix all. Such a fact has no keys and no extremes."""
+        intervals = [] if self.keys else [*filter(None, next(self._stated())[1])]
+        return tuple(intervals) if any(low != high for low, high in intervals) else ()
+
+    def _stated(self) -> Iterator[tuple[Sequence[object], list[_Interval]]]:
+        """The key of each group, and what the fact says of each of its measures."""
+        fact = self._fact
+        fields = fact.model_dump(mode="json")
+        check_defined(fact, self._source)
         if isinstance(fact, ValueCounts):
             if any(each.value is None for each in fact.values):
                 raise StatementError("The statement lists null among the values.")
             counts = [*((each.value, each.count) for each in fact.values), (None, fact.nulls)]
-            return [((value,), count, ()) for value, count in counts if count]
-        if isinstance(fact, Share):
-            if fact.rows != rows:
-                raise StatementError("The statement counts other rows than those of its table.")
-            return [((), fact.count, ())]
-        return [((), rows, [0] * len(self._totals))] if isinstance(fact, NotNull) else [((), 0, ())]
+            fields["groups"] = [{"key": [value], "rows": count} for value, count in counts if count]
+        for group in fields[self._recipe.groups] if self.keys else [fields]:
+            found: dict[int, _Interval] = {}
+            limits = ((limit.total, (limit.low, limit.high)) for limit in self._limits)
+            for total, ends in (*self._read(self._recipe.results, group), *limits):
+                known = found.setdefault(at := self._place(total), ends)
+                if known and ends:
+                    found[at] = low, high = max(known[0], ends[0]), min(known[1], ends[1])
+                    if low > high:
+                        raise StatementError("The results of the statement contradict each other.")
+            yield group["key"] if self.keys else (), [found[at] for at in range(len(self._places))]
+
+    def _read(self, shape: object, document: Any) -> Iterator[tuple[Total, _Interval]]:
+        """The totals in a part of the recipe's results, each with what that part of the statement says of it."""
+        if isinstance(shape, Total):
+            if document is None and self.keys and shape.function in EXTREMES:
+                yield shape, None
+            else:
+                low = shape.cell(document) * shape.step - shape.step // 2
+                yield shape, (low, low + shape.step - 1)
+        elif isinstance(shape, Mapping):
+            for name, part in shape.items():
+                yield from self._read(part, document[name])
+        elif isinstance(shape, list) and len(shape) == len(document):
+            for pair in zip(shape, document, strict=True):
+                yield from self._read(*pair)
+        elif isinstance(shape, list) or shape != document:
+            raise StatementError("The statement has other results than its columns and its table give.")
+
+    def _place(self, total: Total) -> int:
+        return self._places[total.function, total.arg]
 
     def _slots(self, key: Sequence[object]) -> tuple[int, ...]:
         members = key_members(self.keys, key)
+        for value, column in zip(key, self.keys, strict=True):
+            # Otherwise one float could look like two classes of a confusion matrix.
+            is_spelled = column.type.kind == "float64" and isinstance(value, str)
+            if is_spelled and value != document_of(float(str(value)), column):
+                raise StatementError("A key of the statement has a float that is not in canonical form.")
         return tuple(slot for it in members for slot in ((0, 0, 1) if it is None else (*it, 0, 0)[:3]))
 
-    def with_results(self, totals: Totals) -> Statement:
-        """The fact about the whole table, for the prover. It must name every key already.
+    def results(self, groups: Sequence[Group]) -> dict[str, Any]:
+        """The fields of the fact that hold results, for the prover.
 
         Raises:
-            StatementFalse: it has no results, and does not hold.
+            StatementFalse: the fact does not hold for these totals.
         """
-        fact, source = self._fact, self._source
+        if not self.keys:
+            cells = [(limit, groups[0].cells[self._place(limit.total)] or 0) for limit in self._limits]
+            failures = [limit.failure(cell) for limit, cell in cells if not limit.low <= cell <= limit.high]
+            if len(failures) > 1:
+                raise StatementFalse(f"{len(failures):,} checks fail.", why=" ".join(failures))
+            if failures:
+                raise StatementFalse(failures[0])
+            return {**self._written(self._recipe.results, groups[0])}
+        listed = [{"key": group.key, **self._written(self._recipe.results, group)} for group in groups]
+        if not isinstance(self._fact, ValueCounts):
+            return {self._recipe.groups: listed}
+        values = [{"value": it["key"][0], "count": it["rows"]} for it in listed if it["key"][0] is not None]
+        nulls = self._source.record.n_rows - sum(each["count"] for each in values)
+        return {"values": sorted(values, key=lambda each: -each["count"]), "nulls": nulls}
 
-        def results(key: Sequence[object] = ()) -> tuple[int, list[Any]]:
-            size, *cells = totals[self._slots(key)]
-            return size or 0, [total.result(cell) for total, cell in zip(self._totals, cells, strict=True)]
-
-        update: dict[str, object] = {}
-        if isinstance(fact, _Columns):
-            found = iter(results()[1])
-            update["columns"] = tuple(
-                each.model_copy(update={name: next(found) for name in _FIELDS[fact.kind]})
-                for each in fact.columns
-            )
-        elif isinstance(fact, Grouped):
-            half = len(fact.values)
-            update["groups"] = tuple(
-                Group(key=each.key, rows=size, sums=tuple(own[:half]), counts=tuple(own[half:]))
-                for each in fact.groups
-                for size, own in [results(each.key)]
-            )
-        elif isinstance(fact, ValueCounts):
-            values = (ValueCount(value=each.value, count=results([each.value])[0]) for each in fact.values)
-            update["values"] = tuple(sorted(values, key=lambda each: -each.count))
-            update["nulls"] = results([None])[0] if fact.nulls else 0
-        elif isinstance(fact, Share):
-            update = {"count": results()[0], "rows": source.record.n_rows}
-        elif any(results()[1]) if isinstance(fact, NotNull) else results()[0]:
-            what = "has nulls" if isinstance(fact, NotNull) else "has values outside of the bounds"
-            raise StatementFalse(f"The claim does not hold: `{source.record.name}` {what}.")
-        return fact.model_copy(update={**update, "inputs": (source.dataset,), "witnesses": ()})
+    def _written(self, shape: object, group: Group) -> Any:
+        if isinstance(shape, Mapping):
+            return {name: self._written(part, group) for name, part in shape.items()}
+        if isinstance(shape, list):
+            return [self._written(part, group) for part in shape]
+        if not isinstance(shape, Total):
+            return shape
+        if (cell := group.cells[self._place(shape)]) is not None:
+            return shape.result((cell + shape.step // 2) // shape.step)
+        if not self.keys and isinstance(shape.arg, Column):
+            raise StatementFalse(f"Column {shape.arg.name!r} has no values.", why="All of it is null.")
+        return None
 
 
-def unsupported_claim() -> StatementError:
-    """The error for a claim that has no proof over partitions."""
-    return StatementError(
-        "This claim cannot be proven about a partitioned dataset.",
-        why=f"Supported are {', '.join(CLAIMS)}, filter and query.",
-        todo="Write it in SQL with zkp.query, or prove it about a filtered or grouped table that fits in memory.",
-    )
+def _totals_in(shape: object) -> Iterator[Total]:
+    if isinstance(shape, Total):
+        yield shape
+    elif isinstance(shape, Mapping | list):
+        for part in shape.values() if isinstance(shape, Mapping) else shape:
+            yield from _totals_in(part)

@@ -20,6 +20,7 @@ from zkp_nb.circuits.plans.constraints import (
     rows_of,
     wires_of,
 )
+from zkp_nb.circuits.plans.floats.gadgets import ranged
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import Key, chain, key_ranks, look_up
@@ -357,6 +358,7 @@ class TotalsChecksum(Part):
         keys: the number of its key columns.
         extremes: for each of its measures, whether it is an extreme.
         listed: the slots of the keys and measures of all rows, if they are public.
+        limits: the least and the greatest cell of each measure, if the totals are hidden but limited.
     """
 
     kind: ClassVar[str] = "totals-checksum"
@@ -364,6 +366,7 @@ class TotalsChecksum(Part):
     keys: Natural
     extremes: Annotated[tuple[bool, ...], Field(min_length=1)]
     listed: tuple[tuple[BigInt, ...], ...] | None
+    limits: tuple[tuple[BigInt, BigInt], ...] = Field(default=(), exclude_if=lambda limits: not limits)
 
     def scans(self, sources: Sequence[Source]) -> tuple[op.Plan, dict[str, Source]]:
         return op.Scan(table="totals"), {"totals": sources[0]}
@@ -386,6 +389,11 @@ class TotalsChecksum(Part):
         for at, is_extreme in enumerate(self.extremes, self.keys):
             for _ in range(2 * is_extreme):
                 rows.zero(rows.is_zero(next(counts).number) - slots[at].null)
+        if self.limits and (self.version == 1 or len(self.limits) != len(self.extremes)):
+            raise StatementError("The limits of the totals do not fit their aggregate.")
+        for total, (low, high) in zip(slots[self.keys :], self.limits, strict=False):
+            for distance in (total.number - low, high - total.number):
+                ranged(rows, distance, max(high - low, 1).bit_length())
         if self.listed is not None:
             if any(len(each) != 3 * end or max(map(abs, each)) >= LIMIT for each in self.listed):
                 raise too_large()

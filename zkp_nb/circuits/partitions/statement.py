@@ -201,6 +201,7 @@ class Outline:
                 extremes = tuple(it.function in EXTREMES for it in plan.measures)
                 listed = self.fact.listed() if self.fact else None
                 own: dict[str, Any] = {"keys": len(plan.keys), "extremes": extremes, "listed": listed}
+                own["limits"] = self.fact.bounds() if self.fact else ()
                 parts.append(TotalsChecksum(inputs=(each.id,), row=at, **own, **shared))
             else:
                 parts.append(rows(inputs=(each.id,), row=at, plan=op.Scan(table=TABLE)))

@@ -100,6 +100,7 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "floor_mod": Function(2, sql="fmod", numpy="mod"),
     "quantize_div": Function(4, discrete=True, keeps_null=True, settings=slice(2, None)),
     "quantize_sqrt": Function(3, discrete=True, keeps_null=True, settings=_AFTER_FIRST),
+    "float_units": Function(3, discrete=True, keeps_null=True, settings=_AFTER_FIRST),
     # Real functions
     "sqrt": Function(1, "float64", sql="sqrt", numpy="sqrt", keeps_null=True),
     "ln": Function(1, "float64", sql="ln", numpy="log", keeps_null=True),

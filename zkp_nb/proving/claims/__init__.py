@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from zkp_nb.circuits.arguments import checked
 from zkp_nb.proving.claim import Claim as Claim
+from zkp_nb.proving.claim import recording
 from zkp_nb.proving.claims.auditing import (
     contains,
     determines,
@@ -233,4 +234,4 @@ ALIASES = {"min": "minimum", "max": "maximum"}
 """Other names of claims. They work, but the reference and error messages do not list them."""
 
 # Wrapped in one place, so that every claim checks its arguments.
-globals().update({_name: checked(globals()[_name]) for _name in __all__})
+globals().update({_name: checked(recording(globals()[_name])) for _name in __all__})

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from zkp_nb.circuits.expressions.formula import col
+from zkp_nb.circuits.expressions.formula import Predicate, col
+from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, Keys, call, column_names, resolved
@@ -52,14 +53,16 @@ def count(*what: str) -> Claim:
     """
 
     def state(subject: BoundTable) -> Statement:
-        columns = subject.source.columns
-        # Every sentence gives the number of rows; that of a column without nulls discloses nothing else.
-        given = what or [next((each for each in columns if not each.nullable), columns[0]).name]
-        named = [each in subject.source.names or each.isidentifier() for each in given]
-        predicates = [col(each).not_null() if name else each for each, name in zip(given, named, strict=True)]
-        return conjunction([share(each).state(subject) for each in predicates])
+        return conjunction([share(each).state(subject) for each in counted_predicates(subject.source, what)])
 
     return Claim(call("count", *what), state)
+
+
+def counted_predicates(source: Source, what: Sequence[str]) -> list[str | Predicate]:
+    """The predicates whose rows `count` counts."""
+    # Every sentence gives the number of rows; that of a column without nulls discloses nothing else.
+    given = what or [next((each for each in source.columns if not each.nullable), source.columns[0]).name]
+    return [col(each).not_null() if each in source.names or each.isidentifier() else each for each in given]
 
 
 def accuracy(label: str, predicted: str, *, known: Mapping[str, Iterable[object]] | None = None) -> Claim:

@@ -7,13 +7,14 @@ pandera is never imported here: whoever has a schema has loaded it.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import reduce
 from operator import and_
-from typing import Any, Final, Protocol, runtime_checkable
+from typing import Any, Final, NamedTuple, Protocol, runtime_checkable
 
 from zkp_nb.circuits.expressions.formula import Predicate, col
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.facts.distribution import Share
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import StatementError, StatementFalse
@@ -70,15 +71,41 @@ def state_schema(subject: BoundTable, given: PanderaSchema, *, partial: bool) ->
         StatementFalse: it does not.
         StatementError: the schema has checks that cannot be proven, and `partial` is not set.
     """
+    failures, others = Failures(), list[Statement]()
+    rules, requirements = requirements_of(subject.source, given, failures, partial=partial)
+    for names, predicate in requirements:
+        with failures.collected():
+            if predicate is None:
+                others.append(state_unique(subject, names))
+            else:
+                others.append(share := state_share(subject, predicate))
+                check_everywhere(share, subject.source.column(names[0]))
+    return conjunction([state_conforms(subject, rules, failures), *others])
+
+
+class Requirement(NamedTuple):
+    """Every row satisfies a predicate of one column; without a predicate, the columns are a key."""
+
+    columns: Sequence[str]
+    predicate: Predicate | None = None
+
+
+def requirements_of(
+    source: Source, given: PanderaSchema, failures: Failures, *, partial: bool
+) -> tuple[Mapping[str, object] | None, list[Requirement]]:
+    """The rules for `conforms`, and what else a schema requires. No row is read.
+
+    Args:
+        failures: gets the checks that fail by the table's record alone.
+    """
     whole: Any = given.to_schema() if hasattr(given, "to_schema") else given
     if not isinstance(getattr(whole, "columns", None), Mapping):
         raise StatementError(
             "The schema is not one of a table.", todo="Pass a DataFrameSchema or a DataFrameModel."
         )
-    failures = Failures()
-    columns = [*_matched(subject, whole, failures)]
+    columns = [*_matched(source, whole, failures)]
     with failures.collected():
-        _check_names(subject, whole, [*dict.fromkeys(each.name for each, _ in columns)])
+        _check_names(source, whole, [*dict.fromkeys(each.name for each, _ in columns)])
     unprovable = [f"{_name(each)} of the whole table" for each in whole.checks]
     unprovable += ["the index"] if whole.index is not None else []
     unprovable += [
@@ -91,60 +118,59 @@ def state_schema(subject: BoundTable, given: PanderaSchema, *, partial: bool) ->
         )
 
     rules: dict[str, dict[str, Any]] = {}
-    others: list[Statement] = []
+    others: list[Requirement] = []
     for column, rule in columns:
         checks, fields = [*filter(_provable, rule.checks)], rules.setdefault(column.name, {})
         if not rule.nullable or any(not check.ignore_na for check in checks):
             fields["nullable"] = False
         with failures.collected():  # values of the wrong type cannot be compared
-            _check_type(subject, column, whole.dtype or rule.dtype)
+            _check_type(source, column, whole.dtype or rule.dtype)
             if terms := [term for check in checks for term in _apply(check, column, fields)]:
-                others.append(_everywhere(subject, column, reduce(and_, terms)))
+                predicate = reduce(and_, terms)
+                predicate = predicate | col(column.name).is_null() if column.nullable else predicate
+                others.append(Requirement([column.name], predicate))
         if rule.unique:
-            with failures.collected():
-                others.append(state_unique(subject, [column.name]))
+            others.append(Requirement([column.name]))
     if unique := whole.unique:
         names = [unique] if isinstance(unique, str) else unique
         several = all(isinstance(each, str) for each in names)
-        for key in [names] if several else names:
-            with failures.collected():
-                others.append(state_unique(subject, key))
-    return conjunction([state_conforms(subject, rules or None, failures), *others])
+        others += map(Requirement, [names] if several else names)
+    return rules or None, others
 
 
-def _matched(subject: BoundTable, whole: Any, failures: Failures) -> Iterator[tuple[SourceColumn, Any]]:
+def _matched(source: Source, whole: Any, failures: Failures) -> Iterator[tuple[SourceColumn, Any]]:
     """Each column that the schema describes, with its description. Without columns, `dtype` describes them all."""
-    source = subject.source
     for name, rule in whole.columns.items():
         found = [it for it in source.names if re.match(name, it)] if rule.regex else [str(name)]
         found = [column for column in found if column in source.names]
         with failures.collected():
             if rule.required and not found:
                 raise StatementFalse(
-                    f"No column of `{subject.name}` matches {name!r}, which the schema requires."
+                    f"No column of `{source.record.name}` matches {name!r}, which the schema requires."
                 )
         yield from ((source.column(column), rule) for column in found)
     if not whole.columns:
         for column in source.columns:
             with failures.collected():
-                _check_type(subject, column, whole.dtype)
+                _check_type(source, column, whole.dtype)
 
 
-def _check_names(subject: BoundTable, whole: Any, described: list[str]) -> None:
+def _check_names(source: Source, whole: Any, described: list[str]) -> None:
     """Names and their order are in the table's public record, so they need no proof."""
-    names = subject.source.names
+    names = source.names
     if whole.strict is True and (extra := [repr(each) for each in names if each not in described]):
-        raise StatementFalse(f"The schema is strict, and `{subject.name}` also has {listed(extra)}.")
+        raise StatementFalse(f"The schema is strict, and `{source.record.name}` also has {listed(extra)}.")
     if whole.ordered and [each for each in names if each in described] != described:
-        raise StatementFalse(f"The columns of `{subject.name}` are not in the order of the schema.")
+        raise StatementFalse(f"The columns of `{source.record.name}` are not in the order of the schema.")
 
 
-def _check_type(subject: BoundTable, column: SourceColumn, dtype: object) -> None:
+def _check_type(source: Source, column: SourceColumn, dtype: object) -> None:
     bases = [each.__name__ for each in type(dtype).__mro__ if each.__module__ == "pandera.dtypes"]
     kinds = next((_KINDS[each] for each in bases if each in _KINDS), None)
     if kinds is not None and column.type.kind not in kinds:
         raise StatementFalse(
-            f"Column {column.name!r} of `{subject.name}` is {column.type.describe()}, and the schema says {dtype}.",
+            f"Column {column.name!r} of `{source.record.name}` is {column.type.describe()}, "
+            f"and the schema says {dtype}.",
             todo="If the schema coerces types, prove the frame that schema.validate(df) returns.",
         )
 
@@ -186,12 +212,10 @@ def _apply(check: Any, column: SourceColumn, fields: dict[str, Any]) -> Iterator
             fields["high"] = min(high, fields.get("high", high))
 
 
-def _everywhere(subject: BoundTable, column: SourceColumn, predicate: Predicate) -> Statement:
-    """States that every row has a null or satisfies the predicate."""
-    share = state_share(subject, predicate | col(column.name).is_null() if column.nullable else predicate)
+def check_everywhere(share: Share, column: SourceColumn) -> None:
+    """Raises `StatementFalse` unless the predicate of a column holds on every row."""
     if wrong := share.rows - share.count:
         raise StatementFalse(
-            f"{count_of(wrong, 'value')} of column {column.name!r} of `{subject.name}` "
+            f"{count_of(wrong, 'value')} of column {column.name!r} of `{column.source.record.name}` "
             f"{'is' if wrong == 1 else 'are'} not what the schema allows."
         )
-    return share

@@ -89,6 +89,7 @@ def check_claim(
                     fitting.append(found)
                 elif unit > coarse:
                     what = "of a copy whose floats are" if copy_unit else "with a sum that is"
+                    what = "whose floats are" if getattr(edge.statement, "decimals", ()) else what
                     what = "step to within" if edge.outputs else f"fact {what} rounded to"
                     coarse, hint = unit, f" A receipt states such a {what} {unit:e}. "
     matches = [match for match in fitting if policy.allow.accepts(match.edge.freedoms)]

@@ -62,11 +62,11 @@ _FIELDS: Final = {
         Melt.kept Melt.value Melt.variable PlaceLag.place PlanStatement.renamed Quotient.left Quotient.right
         Predict.model
         Regression.target Scan.position Scan.table Stratified.label Unstack.value WeightedMeans.weight""",
-    Role.RESULT: "TotalsChecksum.listed",
+    Role.RESULT: "TotalsChecksum.limits TotalsChecksum.listed",
     Role.CHOICE: """Filter.near FloatTerms.compact FloatTerms.floating FloatTerms.margins
         FloatTerms.relative FloatTerms.tolerances Part.choices Part.narrow Part.width PlanStatement.choices
         PlanStatement.narrow PlanStatement.ties PlanStatement.total_order PlanStatement.width Quotient.narrow
-        Trained.tolerance _Summed.floats""",
+        Trained.tolerance Fact.decimals _Summed.floats""",
     Role.LABEL: """Across.value Compare.value Flag.value IsIn.values OneHot.others Parsed.missing Replacement.old
         Row.values Rule.allowed Rule.high Rule.low Within.high Within.low""",
     Role.NUMBER: """AsofJoin.tolerance Between.high Between.low Clipped.high Clipped.low Constant.value Cut.edges

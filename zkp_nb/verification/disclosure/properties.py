@@ -47,8 +47,12 @@ def _float_sums(columns: Sequence[str]) -> Iterator[str]:
     for name in columns:
         yield (
             f"the digits of the sum of {quoted(name)} follow from its largest magnitude, "
-            "and its values that are not 0 lie within 64 binary orders of magnitude"
+            "and its values that are not 0 lie within 64 binary orders of magnitude, unless they are partitioned"
         )
+
+
+def _decimals(columns: Sequence[tuple[str, int]]) -> Iterator[str]:
+    return (f"the unit of {quoted(name)} follows from its largest magnitude" for name, _ in columns)
 
 
 def _if_set(clause: str) -> Callable[[object], list[str]]:
@@ -56,6 +60,7 @@ def _if_set(clause: str) -> Callable[[object], list[str]]:
 
 
 DESCRIPTIONS: Final[Mapping[str, Callable[[Any], Iterable[str]] | None]] = {
+    "Fact.decimals": _decimals,
     "Filter.near": None,  # among the results
     "FloatTerms.compact": None,  # only allows further `choices`
     "FloatTerms.floating": _if_set("some value in floating point differs from that in exact arithmetic"),
@@ -119,6 +124,7 @@ def _statements(
     if not entry.parts:
         yield from (((part.outputs or part.inputs)[0], part, records) for part in statement.parts)
         return
+    yield from ((claim.inputs[0], claim, records) for claim in statement.parts if not claim.outputs)
     known = {**records, **{part.id: part for record in records.values() for part in record.partitions}}
     seen = set[str]()
     for part in entry.parts:

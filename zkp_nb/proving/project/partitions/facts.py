@@ -1,106 +1,350 @@
-"""Facts about a partitioned dataset. A claim is stated about a few rows, and then given the results of all."""
+"""States facts about a partitioned dataset: the parameters from a claim's arguments, the results from the totals."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import inspect
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
-from typing import Final
+from functools import partial
+from math import ceil, floor
+from types import SimpleNamespace
+from typing import Any, Final
 
 import numpy as np
 import pyarrow as pa
+from pydantic import ValidationError
+from pydantic_core import to_json
 
-from zkp_nb.circuits.facts.distribution import MAX_LISTED
-from zkp_nb.circuits.partitions.facts import CLAIMS, Aggregated, unsupported_claim
+from zkp_nb.circuits.conjunctions import MAX_CLAIMS
+from zkp_nb.circuits.decimals import decimal_text
+from zkp_nb.circuits.expressions.columns import check_squares, distinct
+from zkp_nb.circuits.expressions.formula import Predicate
+from zkp_nb.circuits.expressions.literals import number_literal
+from zkp_nb.circuits.expressions.resolved import interval, literals
+from zkp_nb.circuits.expressions.values import document_of, published
+from zkp_nb.circuits.facts.aggregate_bounds import Within
+from zkp_nb.circuits.facts.association import Correlations, Covariances
+from zkp_nb.circuits.facts.bounds import Between, bounds_of
+from zkp_nb.circuits.facts.distribution import MAX_LISTED, Histogram, Share, ValueCounts
+from zkp_nb.circuits.facts.extremes import Maximum, Minimum, MinMax
+from zkp_nb.circuits.facts.moments import Kurtosis, Skewness
+from zkp_nb.circuits.facts.presence import Contains, Lacks
+from zkp_nb.circuits.facts.quantiles import Method, Quantiles
+from zkp_nb.circuits.facts.schema import Conforms, NotNull
+from zkp_nb.circuits.facts.sums import Means, NullCounts, Sums, Variances
+from zkp_nb.circuits.facts.weighted import WeightedMeans
+from zkp_nb.circuits.groups.extremes import GroupExtremes
+from zkp_nb.circuits.groups.published import Grouped
+from zkp_nb.circuits.groups.rates import GroupRates
+from zkp_nb.circuits.models.contingency import ChiSquared, Confusion
+from zkp_nb.circuits.models.regression import Regression
+from zkp_nb.circuits.models.residuals import PredictionErrors
+from zkp_nb.circuits.models.t_test import TTest
+from zkp_nb.circuits.partitions.facts import Aggregated, Group, unsupported_claim
 from zkp_nb.circuits.partitions.statement import Outline
-from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.programs.sources import FloatColumn, Source, SourceColumn
 from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.formats.cells.encoding import float_codes
+from zkp_nb.formats.cells.types import MAX_SCALE
+from zkp_nb.formats.records import DatasetRecord, first_complaint
+from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
-from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.claim import Claim, column_names
+from zkp_nb.proving.claims.familiar import counted_predicates
+from zkp_nb.proving.claims.pandera_schemas import PanderaSchema, check_everywhere, requirements_of
 from zkp_nb.proving.project.partitions.proofs import PartitionedProof
-from zkp_nb.proving.project.partitions.tables import Partition, in_schema, schema_of
-from zkp_nb.proving.project.partitions.totals import Extreme
-from zkp_nb.proving.runner import Job, Site
-from zkp_nb.table import Column, Table, from_frame
+from zkp_nb.proving.project.partitions.surveys import largest_floats, values_by_rank
+from zkp_nb.proving.project.partitions.totals import Extreme, Totals
+from zkp_nb.proving.statements.expressions.parser import read_predicate
+from zkp_nb.proving.statements.facts.presence import named_rows
+from zkp_nb.proving.statements.facts.quantiles import points_of
+from zkp_nb.proving.statements.facts.schema import Failures, rules_of
+from zkp_nb.proving.statements.groups.published import Known, by_key, published_keys
+from zkp_nb.proving.statements.plans.fixed_point import as_decimals, scale_for
+from zkp_nb.table import Column, ColumnType, Table
 
-_SAMPLE: Final = 1_000
+_BY_COLUMN: Final[Mapping[str, type[Statement]]] = {
+    "sum": Sums, "mean": Means, "variance": Variances, "std": Variances, "nulls": NullCounts, "min": Minimum,
+    "minimum": Minimum, "max": Maximum, "maximum": Maximum, "min_max": MinMax, "skewness": Skewness,
+    "kurtosis": Kurtosis, "weighted_mean": WeightedMeans,
+}  # fmt: skip
+"""The claims with one result for each column. Their other arguments are fields of the same name."""
+
+_NO_ROWS: Final = "Prove with zkp.query that this has no rows: "
+
+_INSTEAD: Final = {
+    "in_key": _NO_ROWS
+    + "SELECT k FROM t WHERE k IS NOT NULL AND NOT EXISTS (SELECT 1 FROM u WHERE u.k = t.k).",
+    "disjoint": _NO_ROWS + "SELECT k FROM t WHERE EXISTS (SELECT 1 FROM u WHERE u.k = t.k).",
+    "disjoint_keys": _NO_ROWS + "SELECT k FROM t WHERE EXISTS (SELECT 1 FROM u WHERE u.k = t.k).",
+    "determines": _NO_ROWS + "SELECT k FROM (SELECT DISTINCT k, v FROM t) GROUP BY k HAVING COUNT(*) > 1.",
+    "class_balance": "Claim value_counts of each table.",
+    "opening": "Disclose a row with contains, or give the recipient the opening of the whole dataset.",
+    "sorted_by": "No proof over partitions reads the order of rows. Prove it of a table that fits in memory.",
+    "auc": "Prove the counts that determine it with zkp.query: SELECT score, y, COUNT(*) FROM t GROUP BY score, y.",
+}
+"""What to do in place of a fact that has no proof over partitions."""
 
 
 def add_fact(proof: PartitionedProof, claim: Claim, record: DatasetRecord) -> None:
-    """Adds a fact about a dataset to a proof.
+    """Adds the facts of a claim about a dataset to a proof.
 
     Raises:
         StatementError: it does not hold, or has no proof over partitions.
     """
-    if claim.text.partition("(")[0] not in CLAIMS:
+    if claim.called is None:
         raise unsupported_claim()
-    first = proof.partitions[record.partitions[0].id]
+    name, args, kwargs = claim.called
+    given = inspect.signature(getattr(claims, name)).bind(*args, **kwargs)
+    given.apply_defaults()
+    if given.arguments.get("ddof", 0) not in (0, 1):
+        raise StatementError("ddof must be 1 for a sample or 0 for a population.")
+    _Facts(proof, record).add_claim(name, given.arguments)
 
-    def stated(keys: Sequence[Column] = ()) -> Statement:
-        (statement,) = proof.runner.results("read", [Job(_SAMPLE, _stated, claim, record.name, first, keys)])
-        return statement.model_copy(update={"inputs": (record.id,)})
 
-    fact = stated()
-    outline = Outline(fact, proof.records)
-    assert outline.fact is not None
-    measured = proof.measured(outline, outline.fact.types)
-    totals, partials, table = proof.totals(outline, measured)
-    if keys := outline.fact.keys:
+class _Facts:
+    """Adds facts about one dataset to a proof."""
+
+    def __init__(self, proof: PartitionedProof, record: DatasetRecord) -> None:
+        self._proof, self._record, self._source = proof, record, Source(record.id, record)
+        self._partitions = [proof.partitions[each.id] for each in record.partitions]
+        self._count = 0
+
+    def add_claim(self, name: str, given: Mapping[str, Any]) -> None:
+        """Adds the facts of the claim that has this name and these arguments."""
+        source, inputs = self._source, (self._record.id,)
+        add = partial(self._add, known=given.get("known") or {})
+        match name, SimpleNamespace(**given):
+            case _, it if name in _BY_COLUMN:
+                measure = {"variance": {"measure": "variance"}, "std": {"measure": "standard deviation"}}
+                columns = it.columns or (source.names if name == "nulls" else ())
+                self._add_by_column(
+                    _BY_COLUMN[name], **{**given, "columns": columns}, **measure.get(name, {})
+                )
+            case "not_null", it:
+                add(NotNull, columns=it.columns or source.names)
+            case "between", it:
+                column = source.column(it.column)
+                low, high = (None if end is None else document_of(end, column) for end in (it.low, it.high))
+                bounds_of(column, low, high)
+                add(Between, **dict(Between(inputs=inputs, column=it.column, low=low, high=high)))
+            case "share", it:
+                add(Share, predicate=self._predicate(it.predicate))
+            case "count", it:
+                for predicate in counted_predicates(source, it.what):
+                    add(Share, predicate=self._predicate(predicate))
+            case "value_counts", it:
+                add(ValueCounts, known={} if it.values is None else {it.column: it.values}, column=it.column)
+            case "histogram", it:
+                if not 2 <= len(it.edges) <= MAX_LISTED:
+                    raise StatementError(
+                        f"A histogram must have 2 to {MAX_LISTED:,} edges.", todo="Name them."
+                    )
+                edges = tuple(document_of(edge, source.column(it.column)) for edge in it.edges)
+                add(Histogram, column=it.column, edges=edges)
+            case "median", it:
+                self._add_quantiles(source.column(it.column), (0.5,), "linear")
+            case "quantile", it:
+                self._add_quantiles(source.column(it.column), it.shares, it.method)
+            case "group_by" | "group_extremes", it:
+                kind = Grouped if name == "group_by" else GroupExtremes
+                add(kind, by=column_names(it.by), values=column_names(it.values))
+            case "group_rates", it:
+                add(GroupRates, by=column_names(it.by), predicate=self._predicate(it.outcome))
+            case "covariance" | "correlation", it:
+                if len(it.columns) < 2:
+                    raise StatementError("Fewer than two columns are given.", todo=f'Write {name}("x", "y").')
+                add(Covariances if name == "covariance" else Correlations, **given)
+            case "prediction_errors", it:
+                add(
+                    PredictionErrors, columns=(it.actual, it.predicted), absolute="0" if it.absolute else None
+                )
+            case "confusion" | "accuracy", it:
+                add(Confusion, columns=(it.label, it.predicted))
+            case "chi_squared", it:
+                add(ChiSquared, columns=(it.first, it.second))
+            case "t_test", it:
+                add(TTest, column=it.column, by=it.by)
+            case "regression", it:
+                add(Regression, target=it.target, on=column_names(it.on))
+            case "sum_between" | "mean_between", it:
+                ends = {"low": number_literal(it.low), "high": number_literal(it.high)}
+                add(Within, measure=name.removesuffix("_between"), column=it.column, **ends)
+            case "contains" | "lacks", it:
+                rows = (*it.rows, it.values) if it.values else it.rows
+                named = named_rows(Contains if name == "contains" else Lacks, source, rows)
+                add(type(named), **dict(named))
+            case "unique", it:
+                self._add_unique(it.columns)
+            case "conforms", it:
+                self._add_schema(it.rules, partial=it.partial)
+            case "profile", it:
+                self._add_profile(distinct(source, it.columns or source.names))
+            case _:
+                raise unsupported_claim(*[_INSTEAD[name]] if name in _INSTEAD else ())
+
+    def _predicate(self, given: str | Predicate) -> Predicate:
+        return literals(read_predicate(given) if isinstance(given, str) else given, self._source)
+
+    def _add_by_column(self, kind: type[Statement], columns: Sequence[str], **fields: Any) -> Any:
+        return self._add(kind, columns=[SimpleNamespace(column=name) for name in columns], **fields)
+
+    def _add_unique(self, names: Sequence[str]) -> None:
+        distinct(self._source, names)
+        raise unsupported_claim()
+
+    def _add_quantiles(self, column: SourceColumn, shares: Sequence[object], method: Method) -> None:
+        points = points_of(shares, method)
+
+        def ranks_of(count: int) -> set[int]:
+            if not count:
+                raise StatementFalse(f"Column {column.name!r} has no values.", why="All of it is null.")
+            return {end(point.position(method, count)) for point in points for end in (floor, ceil)}
+
+        runner = self._proof.runner
+        count, cells = values_by_rank(runner, self._partitions, column.name, interval(column), ranks_of)
+        found = []
+        for point in points:
+            lower, upper = (
+                published(cells[end(point.position(method, count))], column) for end in (floor, ceil)
+            )
+            found.append(point.model_copy(update={"lower": lower, "upper": upper}))
+        inputs = (self._record.id,)
+        fact = Quantiles(inputs=inputs, column=column.name, method=method, count=count, points=tuple(found))
+        self._add(Quantiles, **dict(fact))
+
+    def _add_schema(self, schema: Mapping[str, object] | PanderaSchema | None, *, partial: bool) -> None:
+        failures, source = Failures(), self._source
+        rules, others = (
+            requirements_of(source, schema, failures, partial=partial)
+            if isinstance(schema, PanderaSchema)
+            else (schema, [])
+        )
+        with failures.collected():
+            self._add(Conforms, **dict(Conforms(inputs=(source.dataset,), rules=rules_of(source, rules))))
+        for names, predicate in others:
+            with failures.collected():
+                if predicate is None:
+                    self._add_unique(names)
+                else:
+                    share = self._add(Share, predicate=self._predicate(predicate))
+                    check_everywhere(share, source.column(names[0]))
+        failures.raise_if_any()
+
+    def _add_profile(self, columns: Sequence[SourceColumn]) -> None:
+        """The facts of `state_profile`, each where it is defined or holds."""
+        nulls = self._add_by_column(NullCounts, [column.name for column in columns])
+        counts = {each.column: self._record.n_rows - each.nulls for each in nulls.columns}
+        ordered, exact, floats = list[str](), list[str](), list[str]()
+        for column in (each for each in columns if counts[each.name]):
+            with suppress(StatementError):
+                interval(column)
+                ordered.append(column.name)
+            with suppress(StatementError):
+                if counts[column.name] > 1 and column.type.kind == "float64":
+                    floats.append(column.name)
+                elif counts[column.name] > 1 and column.type.kind != "bool":
+                    check_squares(column)
+                    exact.append(column.name)
+        rounded = []
+        for largest in self._largest(floats):
+            with suppress(StatementError):
+                rounded.append(as_decimals(largest).name)
+        if ordered:
+            self._add_by_column(MinMax, ordered)
+        for names in filter(None, (exact, rounded)):
+            self._add_by_column(Variances, names, ddof=1, measure="standard deviation")
+        for column in columns:
+            if self._count < MAX_CLAIMS:
+                with suppress(StatementError):
+                    self._add_unique([column.name])
+
+    def _largest(self, names: Sequence[str]) -> Iterator[Column]:
+        """Float columns that hold only their greatest magnitude, which decides how they are rounded."""
+        found = largest_floats(self._proof.runner, self._partitions, names) if names else []
+        for name, largest in zip(names, found, strict=True):
+            yield Column.of(name, ColumnType("float64"), [float_codes(np.array([largest]))], None)
+
+    def _rounding(self, draft: Statement) -> Statement:
+        """The draft, with the units to which it rounds the floats that it calculates with."""
+        names: list[str] = []
+        while True:
+            names.sort(key=self._source.names.index)
+            try:
+                Aggregated(draft.model_copy(update={"decimals": [(it, 0) for it in names]}), self._source)
+                break
+            except FloatColumn as error:
+                if error.name in names:
+                    raise
+                names.append(error.name)
+            except StatementError:  # If it is not due to the provisional scale, it is raised again later.
+                break
+        if not names:
+            return draft
+        largest = [*self._largest(names)]
+        decimals = tuple((column.name, as_decimals(column).type.scale) for column in largest)
+        scales = {column.name: scale_for(column) for column in largest}
+        if not isinstance(draft, Sums | Means) or not all(0 <= it <= MAX_SCALE for it in scales.values()):
+            return draft.model_copy(update={"decimals": decimals})
+        # The digits with which a sum is written are its unit.
+        order = [each.column for each in draft.columns]
+        sums = [SimpleNamespace(column=name, sum=decimal_text(0, scales.get(name, 0))) for name in order]
+        return draft.model_copy(update={"columns": sums, "floats": [it for it in order if it in scales]})
+
+    def _add(self, kind: type[Statement], *, known: Known | None = None, **parameters: Any) -> Any:
+        """Computes the results of a fact, adds it, and returns it.
+
+        Args:
+            known: the values that key columns may have.
+        """
+        proof = self._proof
+        draft = self._rounding(kind.model_construct(**{**parameters, "inputs": (self._record.id,)}))
+        outline = Outline(draft, proof.records)
+        assert outline.fact is not None
+        measured = proof.measured(outline, outline.fact.types)
+        totals, partials, table = proof.totals(outline, measured)
+        groups = self._groups(outline.fact.keys, totals, table, known or {})
+        if kind is TTest and len(groups) != 2:
+            raise StatementFalse(
+                f"Column {parameters['by']!r} of `{self._record.name}` makes {count_of(len(groups), 'group')}.",
+                why="A t-test compares two groups of two values at least.",
+            )
+        results = outline.fact.results(groups if kind is ValueCounts else by_key(groups))
+        try:
+            fact = kind.model_validate_json(to_json({**vars(draft), **results}))
+        except ValidationError as error:
+            raise StatementError("The claim cannot be stated.", why=first_complaint(error)) from None
+        Aggregated(fact, self._source).listed()  # Refuses undefined results before the totals are committed.
+        logged = proof.logged_totals(outline, table, self._record.id)
+        proof.add_totals(fact, measured, partials, totals, logged, None)
+        self._count += 1
+        return fact
+
+    def _groups(
+        self, keys: Sequence[SourceColumn], totals: Totals, table: Table, known: Known
+    ) -> list[Group]:
+        """The rows of the totals, in the order of their cells."""
+        if not totals.rows:
+            raise StatementFalse(f"No group of `{self._record.name}` has a value.", why="All of it is null.")
         if totals.rows > MAX_LISTED:
             raise StatementError(
                 f"There are {totals.rows:,} groups; a statement lists at most {MAX_LISTED:,}.",
                 todo="Prove the grouped table with zkp.query.",
             )
-        fact = stated(
-            [replace(column, name=key.name) for key, column in zip(keys, table.columns, strict=False)]
+        measures = (
+            [value if count else None for value, count in zip(it.value.tolist(), it.present, strict=True)]
+            if isinstance(it, Extreme)
+            else it.tolist()
+            for it in totals.measures
         )
-    cells = (
-        [None if count == 0 else value for value, count in zip(it.value.tolist(), it.present, strict=True)]
-        if isinstance(it, Extreme)
-        else it.tolist()
-        for it in totals.measures
-    )
-    slots = zip(*(each.tolist() for each in totals.key), strict=True) if keys else [()]
-    found = dict(zip(slots, zip(*cells, strict=True), strict=True))
-    fact = Aggregated(fact, Source(record.id, record)).with_results(found)
-    proof.add_totals(fact, measured, partials, totals, proof.logged_totals(outline, table, record.id), None)
-
-
-def _stated(_: Site, claim: Claim, name: str, partition: Partition, keys: Sequence[Column]) -> Statement:
-    """The claim's statement about some rows of a partition.
-
-    Args:
-        keys: if given, there is one row for each of these groups, so that the claim names their keys or refuses them.
-    """
-    fact, sample = _template(claim, name, partition)
-    if not keys:
-        return fact
-    groups, by_name = len(keys[0].parts[0].cells), {key.name: key for key in keys}
-    rows = sample.table.take(np.zeros(groups, np.int64))
-    rows = Table(groups, tuple(by_name.get(column.name, column) for column in rows.columns))
-    texts = {key.name: pa.array(key.texts, pa.string()) for key in keys if key.type.kind == "text"}
-    return claim.state(replace(uncommitted(rows, name, sample), frame=texts))
-
-
-def _template(claim: Claim, name: str, partition: Partition) -> tuple[Statement, BoundTable]:
-    """The claim's statement with the results of the first rows, and these rows."""
-    frame = partition.rows.head(_SAMPLE // 2).read()
-    frame = frame.take(np.arange(_SAMPLE) // 2 % len(frame))  # each twice, for a variance
-    table = in_schema(from_frame(frame), schema_of(partition.record))
-    like = BoundTable(partition.record.id, partition.record, table)
-
-    def commit(table: Table, name: str) -> BoundTable:
-        return uncommitted(table, name, like)
-
-    # With 0 in place of nulls, a claim such as a mean has the values that other partitions may hold.
-    filled = (it.never_null() if it.null is not None and it.null.all() else it for it in table.columns)
-    numbers = {it.name: it for it in filled if not it.type.is_hashed}
-    failures = []
-    for candidate in (table, Table(_SAMPLE, tuple(numbers.get(it.name, it) for it in table.columns))):
-        rows = replace(commit(candidate, name), frame=frame, commit=commit)
-        try:
-            return claim.state(rows), rows
-        except StatementFalse as error:
-            failures.append(error)
-    raise StatementFalse(f"{claim.text} does not hold for the first rows of `{name}`.", why=failures[0].why)
+        names: Sequence[Sequence[object]] = [()]
+        if keys:
+            columns = tuple(replace(it, name=key.name) for key, it in zip(keys, table.columns, strict=False))
+            texts = {it.name: pa.array(it.texts, pa.string()) for it in columns if it.type.kind == "text"}
+            like = BoundTable(self._record.id, self._record, table)
+            subject = replace(uncommitted(Table(totals.rows, columns), like.name, like), frame=texts)
+            names = published_keys(subject, subject.source.columns, np.arange(totals.rows), known)
+        return [*map(Group, names, zip(*measures, strict=True))]

@@ -26,7 +26,7 @@ def state_within(subject: BoundTable, measure: Measure, name: str, low: object, 
         StatementError: the column has no exact sum, or nothing can commit the sum.
     """
     source = source_of(subject)
-    column = summable(source, name, measure)
+    column = summable(source.column(name), measure)
     total = integer_sum(cells_of(column))
     least, greatest = number_literal(low), number_literal(high)
     exact = Fraction(total, column.unit * (source.extent.rows if measure == "mean" else 1))

@@ -11,7 +11,7 @@ from zkp_nb.circuits.expressions.values import (
 )
 from zkp_nb.circuits.facts.distribution import MAX_LISTED
 from zkp_nb.circuits.facts.presence import MAX_ABSENT, Contains, Lacks, Row, first_rows
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.scalars import is_null
@@ -31,6 +31,21 @@ def state_rows(cls: type[R], subject: BoundTable, given: Sequence[Mapping[str, o
         StatementError: a value does not fit its column's type.
     """
     source = source_of(subject)
+    statement = named_rows(cls, source, given)
+    columns = distinct(source, statement.columns)
+    statement.programs(records_of(subject))
+    wrong = sum((row is None) == (cls is Contains) for row in first_rows(columns, statement.members(columns)))
+    if wrong:
+        raise StatementFalse(
+            f"{count_of(wrong, 'row')} of those named {'is' if wrong == 1 else 'are'} "
+            f"{'' if cls is Lacks else 'not '}in `{subject.name}`.",
+            why=f"The claim needs {'none' if cls is Lacks else 'each'} of them to be there.",
+        )
+    return statement
+
+
+def named_rows(cls: type[R], source: Source, given: Sequence[Mapping[str, object]]) -> R:
+    """The statement of `state_rows`, whether or not it holds."""
     if not given or any(set(row) != set(given[0]) for row in given):
         raise StatementError(
             "No row is given, or the rows do not all name the same columns.", todo='Write {"id": 17}.'
@@ -46,16 +61,7 @@ def state_rows(cls: type[R], subject: BoundTable, given: Sequence[Mapping[str, o
         Row(values=tuple(_document(row[column.name], column) for column in columns)) for row in given
     )
     rows = tuple(dict.fromkeys(rows))
-    statement = cls(inputs=(subject.dataset_id,), columns=tuple(column.name for column in columns), rows=rows)
-    statement.programs(records_of(subject))
-    wrong = sum((row is None) == (cls is Contains) for row in first_rows(columns, statement.members(columns)))
-    if wrong:
-        raise StatementFalse(
-            f"{count_of(wrong, 'row')} of those named {'is' if wrong == 1 else 'are'} "
-            f"{'' if cls is Lacks else 'not '}in `{subject.name}`.",
-            why=f"The claim needs {'none' if cls is Lacks else 'each'} of them to be there.",
-        )
-    return statement
+    return cls(inputs=(source.dataset,), columns=tuple(column.name for column in columns), rows=rows)
 
 
 def _document(value: object, column: SourceColumn) -> Any:

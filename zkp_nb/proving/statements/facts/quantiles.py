@@ -33,13 +33,9 @@ def state_quantiles(subject: BoundTable, name: str, shares: Sequence[object], me
     subject.check_order([name])
     column = source_of(subject).column(name)
     interval(column)
-    if not shares or method not in ("linear", "nearest-rank"):
-        raise StatementError(
-            'Quantiles need at least one share between 0 and 1, and method "linear" or "nearest-rank".'
-        )
+    points = points_of(shares, method)
     cells = some_values(column)
     cells = cells.astype(np.uint8) if data_of(column).type.kind == "bool" else cells
-    points = [Point(p=share_text(share), lower=None, upper=None) for share in dict.fromkeys(shares)]
     wanted = {point.p: point.position(method, len(cells)) for point in points}
     ranks = sorted({rank for at in wanted.values() for rank in (floor(at), ceil(at))})
     ordered = np.partition(cells, [rank - 1 for rank in ranks])
@@ -51,6 +47,15 @@ def state_quantiles(subject: BoundTable, name: str, shares: Sequence[object], me
         count=len(cells),
         points=tuple(Point(p=p, lower=values[floor(at)], upper=values[ceil(at)]) for p, at in wanted.items()),
     )
+
+
+def points_of(shares: Sequence[object], method: Method) -> list[Point]:
+    """The quantiles that are asked for, without their values. Raises `StatementError` if they are not valid."""
+    if not shares or method not in ("linear", "nearest-rank"):
+        raise StatementError(
+            'Quantiles need at least one share between 0 and 1, and method "linear" or "nearest-rank".'
+        )
+    return [Point(p=p, lower=None, upper=None) for p in dict.fromkeys(map(share_text, shares))]
 
 
 def share_text(share: object) -> str:

@@ -13,7 +13,7 @@ from zkp_nb.circuits.expressions.values import cells_of, document_of, present_of
 from zkp_nb.circuits.facts.bounds import bounds_of
 from zkp_nb.circuits.facts.schema import Conforms, NotNull, Rule, is_one, member_groups
 from zkp_nb.circuits.programs.program import ProgramTooLarge
-from zkp_nb.circuits.programs.sources import SourceColumn, data_of
+from zkp_nb.circuits.programs.sources import Source, SourceColumn, data_of
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
@@ -76,8 +76,7 @@ def state_conforms(
         StatementError: the schema is malformed or does not fit into proofs of 1,024 bytes.
     """
     source = source_of(subject)
-    given = schema if schema is not None else dict.fromkeys(source.names)
-    rules = tuple(_rule(column, given[column.name]) for column in distinct(source, list(given)))
+    rules = rules_of(source, schema)
     statement = Conforms(inputs=(subject.dataset_id,), rules=rules)
     try:
         statement.programs(records_of(subject))
@@ -96,6 +95,12 @@ def state_conforms(
             _check_values(source.column(rule.column), rule)
     failures.raise_if_any()
     return statement
+
+
+def rules_of(source: Source, schema: Mapping[str, object] | None) -> tuple[Rule, ...]:
+    """The rules of a schema, which is as in `state_conforms`."""
+    given = schema if schema is not None else dict.fromkeys(source.names)
+    return tuple(_rule(column, given[column.name]) for column in distinct(source, list(given)))
 
 
 def _rule(column: SourceColumn, given: object) -> Rule:

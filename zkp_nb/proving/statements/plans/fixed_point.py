@@ -88,14 +88,14 @@ def float_sums(subject: BoundTable, names: Collection[str]) -> dict[str, str]:
         return {}
     found = {}
     for column in (it for it in table.columns if it.name in names and it.type.kind == "float64"):
-        scale = _scale(column)
+        scale = scale_for(column)
         if not 0 <= scale <= MAX_SCALE or (total := rounded_sum(column, scale)) is None:
             return {}
         found[column.name] = decimal_text(total, scale)
     return found
 
 
-def _scale(column: Column) -> int:
+def scale_for(column: Column) -> int:
     """The decimal places that keep `DIGITS` digits of its largest float."""
     values = np.abs(float_values(column.data[0]))
     largest = float(values[np.isfinite(values)].max(initial=0)) or 1.0
@@ -104,7 +104,7 @@ def _scale(column: Column) -> int:
 
 def as_decimals(column: Column) -> Column:
     """A column of floats, rounded to `DIGITS` digits of its largest number."""
-    scale = _scale(column)
+    scale = scale_for(column)
     if scale - MAX_SCALE > DIGITS - _LEAST_DIGITS:
         raise StatementError(
             f"The numbers of column {column.name!r} are too small to be added up in a fact.",

@@ -1,0 +1,189 @@
+"""Facts about a partitioned dataset with nothing declared, compared with those about the same table in memory."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from fractions import Fraction
+
+import numpy as np
+import pandera.pandas as pandera
+import pyarrow as pa
+import pytest
+
+import zkp_nb as zkp
+from tests.partitions.conftest import in_partitions, sales_table
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.partitions import surveys
+from zkp_nb.proving.statements.plans import fixed_point
+
+ROWS = 20
+
+
+def measurements_table() -> pa.Table:
+    """In the first partition `x` looks like decimals, `y` is constant, and `late` has no value."""
+    rows, table = np.arange(ROWS), sales_table(5)
+    x = np.where(rows < 10, rows / 4 - 1, (rows - 14.5) * 100 / 7)
+    x[[3, 12]], x[13] = np.nan, 1e-300
+    columns = {
+        "x": x,
+        "y": np.where(rows < 10, 1, np.sqrt(rows)),
+        "late": pa.array([None if row < 10 else row % 3 for row in range(ROWS)]),
+        "wild": np.where(rows == 17, -np.inf, rows / 3),
+        "huge": rows * 1e13 / 3 + 0.25,
+        "arm": rows % 2,
+        "guess": rows // 7 % 2,
+        "empty": pa.nulls(ROWS, pa.int64()),
+    }
+    return pa.table({**{name: table[name] for name in ("units", "price", "city", "bonus", "day")}, **columns})
+
+
+@pytest.fixture(scope="module")
+def large(tmp_path_factory):
+    with closing(Project(tmp_path_factory.mktemp("facts") / "project")) as project:
+        yield project, project.commit(in_partitions(measurements_table()), "t")
+
+
+@pytest.fixture(scope="module")
+def small(tmp_path_factory):
+    """The same rows as one table, which takes the types of the partitions."""
+    with closing(Project(tmp_path_factory.mktemp("facts") / "project")) as project:
+        yield project, project.commit(measurements_table(), "t", widths={"units": 32})
+
+
+def stated(held, *claims):
+    project, dataset = held
+    with project.dry_run() as dry:
+        return dry.prove(dataset, claims)
+
+
+SCHEMA = pandera.DataFrameSchema(
+    {
+        "units": pandera.Column(int, pandera.Check.gt(-10)),
+        "city": pandera.Column(str, pandera.Check.isin(["Oslo", "Rome"]), nullable=True),
+    }
+)
+
+EXACT = [
+    zkp.sum("x", "units", "y"),
+    zkp.mean("x"),
+    zkp.min_max("x", "wild"),
+    zkp.between("x", -100, 64.3),
+    zkp.share("x > 0.1 or wild < 0"),
+    zkp.count("late", "arm == 1"),
+    zkp.value_counts("y"),
+    zkp.median("x"),
+    zkp.quantile("late", 0, 0.3, 1, method="nearest-rank"),
+    zkp.quantile("wild", 0, 0.9),
+    zkp.median("day"),
+    zkp.histogram("x", [-50, 0, 0.25, 50]),
+    zkp.histogram("bonus", [3.5, 10, 20]),
+    zkp.conforms(),
+    zkp.conforms({"units": (-9, 40), "city": ["Oslo", "Rome"], "arm": [*range(8)], "x": {"high": 65}}),
+    zkp.conforms(SCHEMA),
+    zkp.contains({"city": None, "arm": 0}, {"city": "Oslo", "arm": 1}),
+    zkp.lacks(units=1000),
+    zkp.sum_between("price", 100, 1000),
+    zkp.mean_between("units", -3.5, 40),
+    zkp.group_rates("city", "bonus > 10"),
+    zkp.group_extremes("arm", "late"),
+    zkp.group_extremes("city", ["late", "y"]),
+    zkp.weighted_mean("bonus", "price", "late"),
+    zkp.skewness("late"),
+    zkp.kurtosis("price", bias=True),
+    zkp.covariance("late", "bonus", "units"),
+    zkp.correlation("late", "price"),
+    zkp.prediction_errors("price", "bonus", absolute=True),
+    zkp.regression("price", on=["late", "units"]),
+    zkp.t_test("bonus", by="city"),
+    zkp.accuracy("arm", "guess"),
+    zkp.chi_squared("city", "late"),
+]
+
+
+@pytest.mark.parametrize("claim", EXACT, ids=repr)
+def test_a_fact_reads_as_for_one_table(large, small, claim, monkeypatch):
+    monkeypatch.setattr(fixed_point, "DIRECT_ROWS", 1)
+    # One table takes a copy for floats that lie far apart.
+    table = measurements_table().to_pandas().assign(x=lambda frame: frame.x.replace(1e-300, 0))
+    if claim.text.startswith(("sum('x'", "mean('x'")):
+        with small[0].dry_run() as dry:
+            expected = dry.prove(table, [claim], name="t").sentence.replace("t, version 2", "t")
+        assert stated(large, claim).sentence == expected
+        return
+    found, expected = stated(large, claim), stated(small, claim)
+    assert found.sentence == expected.sentence
+    assert found.results.to_dict() == expected.results.to_dict()
+
+
+ROUNDED = [
+    zkp.std("x", "units", "y"),
+    zkp.mean("huge"),
+    zkp.group_by("city", ["x", "bonus"]),
+    zkp.correlation("y", "x"),
+    zkp.prediction_errors("x", "price", absolute=True),
+    zkp.regression("y", on="x"),
+    zkp.sum_between("y", 47.1, 47.95),
+]
+
+
+@pytest.mark.parametrize("claim", ROUNDED, ids=repr)
+def test_floats_are_rounded_as_in_the_copy_of_one_table(large, small, claim):
+    found, expected = stated(large, claim), stated(small, claim)
+    assert [(it.name, it.value) for it in found.results] == [(it.name, it.value) for it in expected.results]
+    assert "is first rounded to a multiple of" in found.sentence
+    assert any("follows from its largest magnitude" in line for line in found.disclosed.properties)
+
+
+def test_both_verifiers_accept_floats_and_hidden_totals(large):
+    project, dataset = large
+    receipt = project.prove(dataset, [zkp.mean("x"), zkp.variance("y"), zkp.median("late")])
+    verdict = zkp.verify(receipt.to_bytes(), verifier="both")
+    assert verdict.exact, verdict.failure
+    values = [value for value in measurements_table()["x"].to_pylist() if not np.isnan(value)]
+    mean, _, _ = verdict.results.statements[0].parts
+    assert abs(Fraction(mean.columns[0].sum) - sum(map(Fraction, values))) <= Fraction(51, 10**12)
+    assert verdict.results["variance"] == pytest.approx(np.var(measurements_table()["y"], ddof=1), rel=1e-10)
+    # The number of values that equal the median stays hidden.
+    assert receipt.file.entry.parts[-1].statement["parameters"]["listed"] is None
+
+
+def test_every_exact_fact_has_a_proof(large):
+    project, dataset = large
+    verdict = zkp.verify(project.prove(dataset, EXACT[11:]).to_bytes())
+    assert verdict.exact, verdict.failure
+
+
+@pytest.mark.parametrize(
+    ("claim", "error", "words"),
+    [
+        (zkp.sum("wild"), StatementError, "infinite values"),
+        (zkp.std("wild"), StatementError, "infinite values"),
+        (zkp.mean("empty"), StatementFalse, "at least 1 row"),
+        (zkp.median("empty"), StatementFalse, "no values"),
+        (zkp.maximum("empty"), StatementFalse, "no values"),
+        (zkp.median("city"), StatementError, "too wide to compare"),
+        (zkp.quantile("x", 2), StatementError, "between 0 and 1"),
+        (zkp.variance("x", ddof=2), StatementError, "ddof"),
+        (zkp.conforms({"x": {"high": 0, "nullable": False}}), StatementFalse, "2 checks fail"),
+        (zkp.conforms({"city": ["Oslo"]}), StatementFalse, "9 values of column 'city'"),
+        (zkp.contains(units=1000), StatementFalse, "is not in"),
+        (zkp.lacks(late=2), StatementFalse, "is in"),
+        (zkp.sum_between("x", 0, 1), StatementFalse, "not between"),
+        (zkp.t_test("units", by="late"), StatementFalse, "3 groups"),
+        (zkp.value_counts("arm", (value for value in [0])), StatementFalse, "not among"),
+        (zkp.group_by("y", "y"), StatementError, "no keys"),
+        (zkp.group_extremes("arm", ["late", "bonus"]), StatementError, "one of these columns at a time"),
+        (zkp.auc("arm", "x"), StatementError, "GROUP BY score"),
+    ],
+    ids=lambda value: getattr(value, "text", ""),
+)
+def test_a_refusal_names_its_cause(large, claim, error, words):
+    with pytest.raises(error, match=words):
+        stated(large, claim)
+
+
+def test_quantiles_take_several_rounds_of_few_bins(large, small, monkeypatch):
+    monkeypatch.setattr(surveys, "_BINS", 2)
+    claim = zkp.quantile("units", 0.1, 0.33, 0.5, 0.8)
+    assert stated(large, claim).sentence == stated(small, claim).sentence
