@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import base64
 import os
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
+from typing import TYPE_CHECKING, Any, Literal, overload
 
 from zkp_nb.circuits.exactness import weaknesses
+from zkp_nb.errors import VaultError
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.files import save
@@ -18,6 +20,9 @@ from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import Origin, origin_of
 from zkp_nb.verification.verdict import Status, Verdict, Verifier, reason_of, sentence_of, status_of, verify
+
+if TYPE_CHECKING:
+    from zkp_nb.proving.claim import Claim
 
 
 @dataclass(frozen=True)
@@ -186,6 +191,7 @@ class Dataset:
         record: its public description: name, row count, schema and commitments.
         receipt: shows that the commitment is in the ledger.
         omitted: a note on any part of the frame that the commitment does not cover, or "".
+        prover: proves in the project that returned it; see `prove`. A pickled copy has none.
 
     Examples:
         >>> dataset = pd.DataFrame({"age": [17, 40, 65]}).zkp.commit("loans")
@@ -196,6 +202,47 @@ class Dataset:
     record: DatasetRecord = field(repr=False)
     receipt: Receipt = field(repr=False)
     omitted: str = field(default="", repr=False, compare=False)
+    prover: Callable[..., Any] | None = field(default=None, repr=False, compare=False)
+
+    def __getstate__(self) -> dict[str, object]:
+        return {**vars(self), "prover": None}
+
+    @overload
+    def prove(
+        self, *claims: Claim, parents: object = (), quiet: bool = False, dry_run: Literal[True]
+    ) -> Disclosure: ...
+
+    @overload
+    def prove(
+        self, *claims: Claim, parents: object = (), quiet: bool = False, dry_run: Literal[False] = False
+    ) -> Receipt: ...
+
+    def prove(
+        self, *claims: Claim, parents: object = (), quiet: bool = False, dry_run: bool = False
+    ) -> Receipt | Disclosure:
+        """Proves claims about it in the project that committed it. The arguments are those of `df.zkp.prove`.
+
+        Raises:
+            StatementFalse: a claim does not hold.
+            VaultError: it belongs to no open project, or its rows are not loaded any more.
+
+        Examples:
+            >>> dataset = pd.DataFrame({"age": [17, 40, 65]}).zkp.commit("loans")
+            >>> print(dataset.prove(zkp.sum("age")))
+            The sum of age in `loans` is 122. [proven]
+        """
+        if self.prover is None:
+            raise self.without_project()
+        proven: Receipt | Disclosure = self.prover(self, claims, parents, quiet=quiet, dry_run=dry_run)
+        return proven
+
+    def without_project(self) -> VaultError:
+        """The error for a dataset that was copied out of its project, or whose project is closed."""
+        return VaultError(
+            f"`{self.name}` belongs to no open project, so its rows are not known.",
+            todo="Commit its frame or path again, and prove the dataset that this returns. "
+            "In the same project folder that is the same dataset.",
+        )
 
     @property
     def id(self) -> str:

@@ -267,8 +267,6 @@ def test_the_command_line_and_the_readers_of_receipts(tmp_path, folder, monkeypa
 
 def test_what_needs_the_whole_table_is_refused(shared):
     project, sales = shared
-    with pytest.raises(StatementError, match="has no opening"):
-        project.opening(sales)
     with pytest.raises(StatementError, match="needs 1 to 32 claims"):
         project.prove(sales)
 

@@ -48,7 +48,7 @@ def large(tmp_path_factory):
 def small(tmp_path_factory):
     """The same rows as one table, which takes the types of the partitions."""
     with closing(Project(tmp_path_factory.mktemp("facts") / "project")) as project:
-        yield project, project.commit(measurements_table(), "t", widths={"units": 32})
+        yield project, project.commit(measurements_table(), "t", widths={"units": 32, "city": 0})
 
 
 def stated(held, *claims):
@@ -130,7 +130,8 @@ ROUNDED = [
 @pytest.mark.parametrize("claim", ROUNDED, ids=repr)
 def test_floats_are_rounded_as_in_the_copy_of_one_table(large, small, claim):
     found, expected = stated(large, claim), stated(small, claim)
-    assert [(it.name, it.value) for it in found.results] == [(it.name, it.value) for it in expected.results]
+    in_copy = expected.results.to_dict()
+    assert found.results.to_dict() == {name.replace(" as decimals", ""): in_copy[name] for name in in_copy}
     assert "is first rounded to a multiple of" in found.sentence
     assert any("follows from its largest magnitude" in line for line in found.disclosed.properties)
 

@@ -197,7 +197,7 @@ def dry_run(proving: Callable[[], Receipt]) -> Disclosure:
 
 def _read_by_code(opened: Project) -> Project:
     """Attaches the callbacks that give the project the notebook's variable names and their lineage."""
-    opened.variable_of = _variable_now
+    opened.variable_of, opened.watched = _variable_now, watched
     opened.written_of = lambda variable: written_for(variable.name, project().parentage.variables())
     opened.parentage.made_from = _made_from
     opened.parentage.chosen_from = partial(_made_from, chosen=True)

@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Any, Final
 
 import numpy as np
+import pyarrow as pa
 
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import hash_rows
@@ -99,6 +100,20 @@ class BoundTable:
         Used for error messages: of several possible parents, users mean the most similar one.
         """
         return {parent.dataset_id: _likeness(parent, self) for parent in self.parents}
+
+
+@dataclass(frozen=True)
+class KnownStrings:
+    """Stands for the frame of a table that is given only as a dataset: the strings that its columns remember."""
+
+    table: Table = field(repr=False)
+
+    def __getitem__(self, name: str) -> pa.Array[Any]:
+        column = self.table.column(name)
+        texts = column.known_texts() if column.type.kind == "text" else None
+        if texts is None:
+            raise KeyError(name)
+        return pa.array(texts, pa.large_string())
 
 
 def records_of(*subjects: BoundTable) -> dict[str, DatasetRecord]:

@@ -12,9 +12,10 @@ import os
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Final, Literal, TypeAlias
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING, Annotated, Final, Literal, Self, TypeAlias
 
-from pydantic import Field, ValidationError
+from pydantic import Field, ValidationError, model_validator
 
 from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, TableError
 from zkp_nb.formats.records import (
@@ -47,7 +48,11 @@ READ_AS_BEFORE: Final = (
 )
 """Said of a file that matches its commitment only through the frozen reader."""
 
-_MAX_BYTES: Final = 4096
+_MAX_BYTES: Final = 2**18
+"""Room for the seeds and proofs of a thousand partitions."""
+
+_SEED_DIGITS: Final = 64
+_PROOF_DIGITS: Final = 192
 _HEX: Final = r"^[0-9a-f]+$"
 
 
@@ -58,16 +63,24 @@ class Opening(Document):
     it only with those who may see the table.
 
     Attributes:
-        version: 2; or 1, where the table may be a file as the first release read it.
+        version: 2; or 1, where the table may be a file as the first release read it; or 3 for a
+            partitioned dataset, with the seeds and the proofs of all partitions, one after another.
         dataset: id of the dataset's record.
         seed: of the commitments' randomness, 32 bytes in hexadecimal.
         proof: 96 bytes in hexadecimal.
     """
 
-    version: Literal[1, 2] = 2
+    version: Literal[1, 2, 3] = 2
     dataset: Annotated[str, Field(pattern=_HEX, min_length=64, max_length=64)]
-    seed: Annotated[str, Field(pattern=_HEX, min_length=64, max_length=64, repr=False)]
-    proof: Annotated[str, Field(pattern=_HEX, min_length=192, max_length=192, repr=False)]
+    seed: Annotated[str, Field(pattern=_HEX, min_length=_SEED_DIGITS, repr=False)]
+    proof: Annotated[str, Field(pattern=_HEX, min_length=_PROOF_DIGITS, repr=False)]
+
+    @model_validator(mode="after")
+    def _whole(self) -> Self:
+        count = len(self.seed) // _SEED_DIGITS if self.version == 3 else 1
+        if (len(self.seed), len(self.proof)) != (count * _SEED_DIGITS, count * _PROOF_DIGITS):
+            raise ValueError("the seed or the proof has the wrong length")
+        return self
 
     @classmethod
     def read(cls, source: AnyOpening) -> Opening:
@@ -125,14 +138,62 @@ class Opening(Document):
 
         if record.id != self.dataset:
             raise ProofRejected(f"The opening is not of {_called(record)}, but of another table.")
-        if record.partitions:
-            raise ProofRejected(f"{_called(record)} is partitioned, and has no opening.")
+        if len(record.partitions) != (len(self.seed) // _SEED_DIGITS if self.version == 3 else 0):
+            raise ProofRejected(
+                f"The opening does not have one proof for each partition of {_called(record)}."
+            )
         # If no proof names the table, its record has not been validated: its depth may be any number.
         Source(record.id, record)
+        if record.partitions:
+            return self._check_partitioned(table, record, verification_key, verifier)
         if isinstance(table, (str, os.PathLike)):
             return self._check_file(table, record, verification_key, verifier)
         self._check_frame(table, record, verification_key, verifier)
         return ""
+
+    def _check_partitioned(
+        self, table: object, record: DatasetRecord, verification_key: bytes, verifier: Verifier
+    ) -> str:
+        """Parquet and queries are read one partition at a time, wherever their files end."""
+        import pyarrow as pa
+
+        from zkp_nb.table.exports import is_streamed
+        from zkp_nb.table.files import data_file
+        from zkp_nb.table.streams import Files, Stream, opened
+
+        sizes, omitted = [partition.n_rows for partition in record.partitions], list[str]()
+        stream = Stream(table.source if isinstance(table, Stream) else table, partition_rows=max(sizes))
+        source = stream.source
+        with TemporaryDirectory() as folder:
+            if isinstance(source, (str, os.PathLike)):
+                if (rows := Files.find(stream, data_file(source))) is None:
+                    return self._check_file(source, record, verification_key, verifier)
+            else:
+                rows = opened(stream, Path(folder)) if is_streamed(source) else source
+            if not isinstance(rows, Files):
+                self._check_frame(rows, record, verification_key, verifier)
+                return ""
+            _check_size(rows.n_rows, record)
+            for at, piece in enumerate(rows.cut(sizes)):
+                frame = piece.read(omitted)
+                # A column that the files of a partition lack is null there.
+                for column in record.columns:
+                    if column.nullable and column.name not in frame.column_names:
+                        frame = frame.append_column(column.name, pa.nulls(len(frame), pa.int64()))
+                self._check_partition(frame, record, at, verification_key, verifier)
+        return " ".join(dict.fromkeys(omitted))
+
+    def _check_partition(
+        self, frame: object, whole: DatasetRecord, at: int, verification_key: bytes, verifier: Verifier
+    ) -> None:
+        record, first = whole.partitions[at], sum(each.n_rows for each in whole.partitions[:at])
+        seed, proof = self.seed[at * _SEED_DIGITS :], self.proof[at * _PROOF_DIGITS :]
+        own = Opening(dataset=record.id, seed=seed[:_SEED_DIGITS], proof=proof[:_PROOF_DIGITS])
+        try:
+            own.check(frame, record, verification_key, verifier)
+        except ProofRejected as error:
+            rows = f"Rows {first + 1:,} to {first + record.n_rows:,} do not match their partition."
+            raise ProofRejected(f"Your table is not {_called(whole)}.", why=f"{rows} {error.why}") from None
 
     def _check_file(
         self, path: str | os.PathLike[str], record: DatasetRecord, verification_key: bytes, verifier: Verifier
@@ -169,7 +230,13 @@ class Opening(Document):
     def _check_frame(
         self, frame: object, record: DatasetRecord, verification_key: bytes, verifier: Verifier
     ) -> None:
-        held = opened_table(typed(frame, record), record, bytes.fromhex(self.seed))
+        table, first = typed(frame, record), 0
+        for at, partition in enumerate(record.partitions):
+            rows = table.take(np.arange(first, first := first + partition.n_rows))
+            self._check_partition(rows, record, at, verification_key, verifier)
+        if record.partitions:
+            return
+        held = opened_table(table, record, bytes.fromhex(self.seed))
         try:
             check_table(verification_key, held, bytes.fromhex(self.proof), verifier=verifier)
         except ProofRejected:
@@ -198,14 +265,20 @@ def typed(frame: object, record: DatasetRecord) -> Table:
     different = f"Your table is not {_called(record)}."
     try:
         found = as_recorded(frame if isinstance(frame, Table) else from_frame(frame), names)
-        if found.n_rows != record.n_rows:
-            raise ProofRejected(different, why=f"It has {found.n_rows:,} rows, and not {record.n_rows:,}.")
+        _check_size(found.n_rows, record)
         if sorted(found.names) != sorted(names):
             raise ProofRejected(different, why=f"Its columns are not {listed(map(quoted, names))}.")
         columns = (_as_recorded(found.column(column.name), column) for column in record.columns)
         return Table(found.n_rows, tuple(columns))
     except TableError as error:
         raise ProofRejected(different, why=error.what) from None
+
+
+def _check_size(rows: int, record: DatasetRecord) -> None:
+    if rows != record.n_rows:
+        raise ProofRejected(
+            f"Your table is not {_called(record)}.", why=f"It has {rows:,} rows, and not {record.n_rows:,}."
+        )
 
 
 def _readings(path: str | os.PathLike[str], record: DatasetRecord) -> list[Reading]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import copy
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict, Unpack, overload
@@ -82,6 +82,7 @@ class Project:
     Attributes:
         variable_of: returns the variable that holds a frame, or None. It names frames committed without a name.
         written_of: returns the literals that the user wrote in the code that produced a variable.
+        watched: surrounds `Dataset.prove`, given its `quiet`, and yields where to report progress.
         parentage: finds the tables that a frame may be derived from.
         endorser: signs the user's entries, and keeps signatures and stamps.
         published: the models that claims have disclosed since the project was opened.
@@ -118,6 +119,8 @@ class Project:
         )
         self.variable_of: Callable[[object], VariableAt | None] = lambda frame: None
         self.written_of: Callable[[VariableAt], Written] = lambda variable: Written()
+        self.watched: Callable[[bool], AbstractContextManager[Progress | None]] = lambda quiet: nullcontext()
+        self._is_closed = False
         self.parentage = Parentage(self._tables, self._ledger)
         self.published = set[str]()
         self._streams = Streams(folder, self._vault, self._prover)
@@ -244,6 +247,7 @@ class Project:
             >>> project.log()
             []
         """
+        self._is_closed = True
         for part in (self._streams, self._prover, self._ledger, self._vault, self._logs, self.endorser):
             part.close()
 
@@ -287,13 +291,23 @@ class Project:
         with self._streams.reading_once():
             if self._streams.is_large(frame):
                 large = self._streams.partitioned(self.workspace, frame, name, progress, (scales, widths))
-                return replace(
-                    self._recorder.dataset(large.record, large.seconds), omitted=" ".join(large.omitted)
-                )
+                dataset = self._recorder.dataset(large.record, large.seconds)
+                return self._owned(dataset, " ".join(large.omitted))
             committed = self.workspace.commit(frame, name, scales, widths, progress, written)
-            return replace(
-                self._recorder.dataset(*committed), omitted=omitted_index(self._streams.rows(frame))
-            )
+            return self._owned(self._recorder.dataset(*committed), omitted_index(self._streams.rows(frame)))
+
+    def _owned(self, dataset: Dataset, omitted: str = "") -> Dataset:
+        return replace(dataset, omitted=omitted, prover=self._prove_dataset)
+
+    def _prove_dataset(
+        self, dataset: Dataset, claims: Sequence[Claim], parents: object, *, quiet: bool, dry_run: bool
+    ) -> Receipt | Disclosure:
+        if self._is_closed:
+            raise dataset.without_project()
+        with self.watched(quiet) as progress:
+            if dry_run:
+                return self.prove(dataset, claims, parents=parents, dry_run=True)
+            return self.prove(dataset, claims, parents=parents, progress=progress)
 
     def commit_model(
         self,
@@ -324,7 +338,7 @@ class Project:
         record, seconds, note = commit_model(
             self.workspace, model, name, derivation, written or Written(), progress
         )
-        return replace(self._recorder.dataset(record, seconds), omitted=note)
+        return self._owned(self._recorder.dataset(record, seconds), note)
 
     def dataset(self, frame: object) -> Dataset | None:
         """Returns the committed dataset with this frame's content, or None.
@@ -340,7 +354,7 @@ class Project:
             True
         """
         record = self._streams.find(self.workspace, frame)
-        return None if record is None else self._recorder.dataset(record)
+        return None if record is None else self._owned(self._recorder.dataset(record))
 
     def opening(self, frame: object, progress: Progress | None = None) -> Opening:
         """Returns the opening of a frame or dataset, with which a recipient can check the table against its
@@ -376,7 +390,7 @@ class Project:
             >>> ours.adopt(df, dataset.receipt, theirs.opening(df)).id == dataset.id
             True
         """
-        return adopt_table(self.workspace, self._prover, frame, receipt, opening)
+        return self._owned(adopt_table(self.workspace, self._prover, frame, receipt, opening))
 
     def values(self, dataset_id: str, column: str) -> npt.NDArray[np.float64] | list[str | None] | None:
         """Returns a committed column: floats with NaN for null, or strings if it has few distinct ones.

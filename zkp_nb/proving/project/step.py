@@ -14,7 +14,7 @@ from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.errors import EntryTooLarge, OutOfMemory, ReceiptError, StatementError, TableError
 from zkp_nb.formats.records import MAX_LEAF_BYTES, AssertedEntry, ProofEntry
 from zkp_nb.progress import Progress
-from zkp_nb.proving.bound_table import BoundTable, uncommitted
+from zkp_nb.proving.bound_table import BoundTable, KnownStrings, uncommitted
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.claims import cast, conforms
 from zkp_nb.proving.claims.predicting import predictions
@@ -23,12 +23,13 @@ from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.inference.chance import NO_STATEMENT
 from zkp_nb.proving.inference.empty import check_provable
 from zkp_nb.proving.project.chains import unproven_origin
+from zkp_nb.proving.project.committed_tables import Content, Known
 from zkp_nb.proving.project.partitions.routing import file_name
 from zkp_nb.proving.project.row_order import open_orders, orders_read
 from zkp_nb.proving.statements.columns.flags import one_hot_claims
 from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.statements.sentences import stated
-from zkp_nb.receipt import Receipt
+from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table.frames import at_hand
 
 if TYPE_CHECKING:
@@ -64,8 +65,14 @@ class Step:
         self._named = [*map(workspace.resolve, parents if isinstance(parents, (list, tuple)) else [parents])]
         sources = self._named or workspace.parentage.said(self._variable)
         others = [workspace.resolve(other) for claim in claims for other in claim.others]
-        content = self._tables.read(self._frame, sources=[*sources, *others], variable=self._variable)
-        self._content = workspace.streams.versioned(content, frame)
+        self._dataset = frame.record if isinstance(frame, Dataset) else None
+        if self._dataset:
+            held = self._tables[workspace.resolve(self._dataset)]
+            self._frame = KnownStrings(held.table)
+            self._content = Content(held.table, [Known(held.record, held.seed)], b"")
+        else:
+            content = self._tables.read(self._frame, sources=[*sources, *others], variable=self._variable)
+            self._content = workspace.streams.versioned(content, frame)
         self._name = name or (None if self._content.known else file_name(frame))
         self._sources = [source for source in sources if self._tables[source].table.n_rows]
         if written is None and self._content.table.is_remote and claims:
@@ -240,10 +247,11 @@ class Step:
     def _committed(self) -> tuple[BoundTable, Sequence[str]]:
         """The committed table with its possible parents, and the ids of those that it is known to come from."""
         workspace, parentage = self._workspace, self._workspace.parentage
-        content = workspace.rounded(self._content, self._sources, self._claims, self._hints)
-        independent = self._code[1] if self._code else ()
-        content = workspace.screened(content, self._sources, self._written, self._claims, independent)
-        record = workspace.commit_with_step(content, self._name, self._variable, self._progress)
+        if (record := self._dataset) is None:
+            content = workspace.rounded(self._content, self._sources, self._claims, self._hints)
+            independent = self._code[1] if self._code else ()
+            content = workspace.screened(content, self._sources, self._written, self._claims, independent)
+            record = workspace.commit_with_step(content, self._name, self._variable, self._progress)
         sources = self._named or parentage.tracked(record.id).parents or self._sources
         origins = [source for source in sources if source != record.id]
         candidates = origins or ([] if self._named else parentage.possible(record.id))

@@ -130,7 +130,7 @@ class Streams:
             if not self.is_large(frame):
                 return self._opened(frame)
             raise StatementError(
-                "A partitioned dataset has no opening, and is never held in memory.",
+                "A partitioned dataset is never held in memory.",
                 todo="Use a filtered or grouped table that fits in memory.",
             )
 
