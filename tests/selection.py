@@ -52,6 +52,8 @@ RULES: dict[str, dict[str, int]] = {
         "soundness/test_statements_forgeries.py::test_no_value_makes": 4,
         "partitions/test_claims.py": 3,
         "partitions/test_exchanges.py": 8,
+        "partitions/test_facts.py::test_every_exact_fact": NONE,
+        "partitions/test_facts.py": 4,
         "statements/facts/": 6,
         "statements/": 3,
         "verifiers/test_pairing.py::test_products_are_those_of_py_ecc": NONE,

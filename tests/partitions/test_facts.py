@@ -59,7 +59,7 @@ def stated(held, *claims):
 
 SCHEMA = pandera.DataFrameSchema(
     {
-        "units": pandera.Column(int, pandera.Check.gt(-10)),
+        "units": pandera.Column(int, pandera.Check.gt(-10), unique=True),
         "city": pandera.Column(str, pandera.Check.isin(["Oslo", "Rome"]), nullable=True),
     }
 )
@@ -83,6 +83,7 @@ EXACT = [
     zkp.conforms(SCHEMA),
     zkp.contains({"city": None, "arm": 0}, {"city": "Oslo", "arm": 1}),
     zkp.lacks(units=1000),
+    zkp.profile("units", "city", "empty"),
     zkp.sum_between("price", 100, 1000),
     zkp.mean_between("units", -3.5, 40),
     zkp.group_rates("city", "bonus > 10"),

@@ -147,16 +147,6 @@ class Slice:
         """The number of its rows."""
         return sum(len(each.rows) for each in self.ranges)
 
-    def head(self, n_rows: int) -> Slice:
-        """At most that many of its first rows."""
-        starts = accumulate((len(whole.rows) for whole in self.ranges), initial=0)
-        ranges = (
-            whole._replace(rows=whole.rows[: n_rows - start])
-            for whole, start in zip(self.ranges, starts, strict=False)
-            if start < n_rows
-        )
-        return Slice(self.file, tuple(ranges))
-
     def read(self, omitted: list[str] | None = None) -> pa.Table:
         """Its rows. Sentences about what is left out are added to `omitted`.
 

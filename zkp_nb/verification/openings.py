@@ -164,6 +164,7 @@ class Opening(Document):
         sizes, omitted = [partition.n_rows for partition in record.partitions], list[str]()
         stream = Stream(table.source if isinstance(table, Stream) else table, partition_rows=max(sizes))
         source = stream.source
+        rows: object
         with TemporaryDirectory() as folder:
             if isinstance(source, (str, os.PathLike)):
                 if (rows := Files.find(stream, data_file(source))) is None:

@@ -7,6 +7,7 @@ from zkp_nb.circuits.facts.keys import Unique
 from zkp_nb.circuits.partitions.facts import TABLE
 from zkp_nb.circuits.partitions.splitting import SIZE
 from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, all_of, call
@@ -16,6 +17,8 @@ class Repeats:
     """Has what `Outline` reads of an `Aggregated`."""
 
     def __init__(self, fact: Unique, source: Source) -> None:
+        if getattr(fact, "decimals", ()):
+            raise StatementError("A fact can round only the floats that it calculates with, and no keys.")
         columns = [Column(name=column.name) for column in distinct(source, fact.columns)]
         present = all_of(call("not", call("is_null", column)) for column in columns)
         groups = op.Aggregate(
@@ -30,3 +33,7 @@ class Repeats:
     def listed(self) -> tuple[tuple[int, ...], ...]:
         """The one row of the totals."""
         return ((0, 0, 0),)
+
+    def bounds(self) -> tuple[tuple[int, int], ...]:
+        """There are none, since the totals are listed."""
+        return ()

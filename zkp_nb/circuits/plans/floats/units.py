@@ -51,8 +51,9 @@ def float_units(rows: Rows, value: Value, places: Value, digits: Value) -> Value
     source, (key, *columns) = constants(rows.circuit, table)
 
     def found() -> Places:
-        at = rows.values(head) - table[0][0]
-        if ((at < 0) | (at >= len(table)))[rows.mask].any():
+        heads, listed = rows.values(head), np.array([row[0] for row in table])
+        at = np.searchsorted(listed[:-1], heads)
+        if (listed[at] != heads)[rows.mask].any():
             raise StatementFalse("A float is too large for its number of decimal places.")
         return np.where(rows.mask, at, -1)
 

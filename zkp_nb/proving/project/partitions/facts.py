@@ -28,6 +28,7 @@ from zkp_nb.circuits.facts.association import Correlations, Covariances
 from zkp_nb.circuits.facts.bounds import Between, bounds_of
 from zkp_nb.circuits.facts.distribution import MAX_LISTED, Histogram, Share, ValueCounts
 from zkp_nb.circuits.facts.extremes import Maximum, Minimum, MinMax
+from zkp_nb.circuits.facts.keys import Unique
 from zkp_nb.circuits.facts.moments import Kurtosis, Skewness
 from zkp_nb.circuits.facts.presence import Contains, Lacks
 from zkp_nb.circuits.facts.quantiles import Method, Quantiles
@@ -194,7 +195,8 @@ class _Facts:
 
     def _add_unique(self, names: Sequence[str]) -> None:
         distinct(self._source, names)
-        raise unsupported_claim()
+        self._proof.add_unique(Unique(inputs=(self._record.id,), columns=tuple(names)))
+        self._count += 1
 
     def _add_quantiles(self, column: SourceColumn, shares: Sequence[object], method: Method) -> None:
         points = points_of(shares, method)
@@ -303,7 +305,7 @@ class _Facts:
         proof = self._proof
         draft = self._rounding(kind.model_construct(**{**parameters, "inputs": (self._record.id,)}))
         outline = Outline(draft, proof.records)
-        assert outline.fact is not None
+        assert isinstance(outline.fact, Aggregated)
         measured = proof.measured(outline, outline.fact.types)
         totals, partials, table = proof.totals(outline, measured)
         groups = self._groups(outline.fact.keys, totals, table, known or {})
