@@ -16,6 +16,7 @@ from tests.partitions.conftest import ROWS, in_partitions, sales_table, write_sa
 from zkp_nb.errors import ProvingInterrupted, StatementFalse, TableError, WorkersError
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.distributed import cluster, jobs
+from zkp_nb.proving.project.partitions.buckets import BucketRows
 from zkp_nb.proving.runner import Job, Runner
 from zkp_nb.table import from_frame
 from zkp_nb.table.streams import Slice
@@ -56,6 +57,14 @@ def test_workers_prove_facts_and_joins_with_the_setup_that_they_are_sent(
     assert project.prove(pd.DataFrame({"n": [22]}), [claim], name="n").verify().exact
     with pytest.raises(StatementFalse):
         project.prove(pd.DataFrame({"n": [ROWS]}), [claim], name="wrong")
+
+
+def test_rows_are_exchanged_between_workers(project, tmp_path, nothing_read, monkeypatch):
+    monkeypatch.setattr(BucketRows, "read", lambda _: pytest.fail("the client has read a bucket"))
+    pd.DataFrame({"id": range(20)}).to_parquet(tmp_path / "ids.parquet")
+    ids = project.commit(in_partitions(tmp_path / "ids.parquet"), "ids")
+    claim = zkp.query("SELECT COUNT(*) AS n FROM ids a JOIN ids b ON a.id = b.id", ids=ids)
+    assert project.prove(pd.DataFrame({"n": [20]}), [claim], name="n").verify().exact
 
 
 def test_a_deep_partition_is_proven_in_place(project, loans, tmp_path, nothing_read):
