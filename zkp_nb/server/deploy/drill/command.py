@@ -14,7 +14,7 @@ import click
     help="Entries for each log before the restore point, and again after it.",
 )
 def drill(entries: int) -> None:
-    """Rehearse a total loss: back up a temporary local cluster to S3, destroy it, and restore it."""
+    """Rehearse an S3 outage, a damaged backup, a total loss and a restore, on a temporary local cluster."""
     from zkp_nb.server.deploy.drill import run
 
     run.drill(entries, click.echo)

@@ -7,18 +7,21 @@ import shutil
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
 
 from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.backups.programs import find
-from zkp_nb.server.deploy.drill.s3 import s3_server
-from zkp_nb.server.deploy.drill.site import Site
+from zkp_nb.server.deploy.drill import alerts
+from zkp_nb.server.deploy.drill.s3 import frozen, s3_server
+from zkp_nb.server.deploy.drill.site import Site, until
 from zkp_nb.server.deploy.drill.team import Team
+from zkp_nb.server.deploy.local import programs
 
 NAMESPACES = ("default", "team")
+_ALERTS = ("BackupFailed", "ArchiveBehind", "BackupDamaged", "RestoredDatabaseFenced")
 
 
 def drill(entries: int, say: Callable[[str], object]) -> None:
@@ -52,29 +55,31 @@ class _Drill:
         for name in NAMESPACES:
             words = ("keys", "create", "drill", "--role=reader", "--role=submitter", f"--namespace={name}")
             self._teams.append(Team(site.cluster, _output(site.on_node(*words)).strip()))
-        site.wait_for_backup()
+        healthy = site.wait_for_metrics(_is_healthy, "a backup in both repositories")
         self._say("The first backup is made and verified, locally and in S3.")
+        self._alerts(healthy, dict.fromkeys(_ALERTS, ()))
         self._log(entries)
         then = datetime.now(UTC)
-        segment = site.archive()
-        self._log(entries)
-        site.archive()
+        segment = self._archive_to_s3()
+        self._outage(entries)
         self._say(
             f"Logged {2 * entries} entries in each of {len(self._teams)} logs, half of them before {then}"
         )
+        self._damage()
         newest = self._save_checkpoints()
         self._destroy()
+        self._damage_all_but_the_first()  # the scheduler may have made another by now
         self._without_wal(segment)
 
-        self._recover(datetime.now(UTC))
+        self._recover_by_job()
         self._refuses("without the high-water marks")
         _output(site.on_node("backups", "resume", *newest))
         self._log(1)
         self._say("Given the readers' newest checkpoints, the logs resumed and took new entries.")
-        site.archive()
+        self._archive_to_s3()
         self._destroy()
 
-        self._recover(then, "--to-time", then.isoformat())
+        self._recover_to(then)
         self._refuses("at an earlier time")
         forced = site.on_node("backups", "resume", "--unchecked")
         self._claim("would fork" in forced.stderr, "Even `resume --unchecked` is refused")
@@ -85,6 +90,58 @@ class _Drill:
         for team in self._teams * entries:
             if not (answer := team.submit()).is_success:
                 raise BackupError("The cluster refuses an entry.", why=answer.text)
+
+    def _archive_to_s3(self) -> str:
+        segment = self._site.archive()
+        until(lambda: any((self._folder / "s3/objects").rglob(f"{segment}-*")), "the WAL to reach S3")
+        return segment
+
+    def _outage(self, entries: int) -> None:
+        site, segments = self._site, []
+        with frozen(self._folder / "s3"):
+            for count in (entries - entries // 2, entries // 2):
+                self._log(count)
+                segments.append(site.archive())
+            self._claim(
+                all(map(site.is_archived_locally, segments)),
+                "With S3 frozen, entries are logged, and their WAL is archived locally and released.",
+            )
+            failing = site.wait_for_metrics(
+                lambda metrics: metrics[_of("failed", "s3")], "S3 to count as failed"
+            )
+        self._alerts(failing, {"BackupFailed": ["s3"], "ArchiveBehind": ["s3"]})
+        site.wait_for_metrics(_is_healthy, "S3 to catch up")
+        self._say("S3 answers again, and has caught up.")
+
+    def _damage(self) -> None:
+        _output(self._site.take())
+        self._damage_all_but_the_first()
+        ended = self._site.take("--incremental")
+        self._claim(
+            ended.returncode == 1 and "is damaged" in ended.stderr and "local is verified" in ended.stdout,
+            "Damaged the newest backup in S3. The next incremental one fails there, and succeeds locally.",
+        )
+        series = _of("damaged_time_seconds", "s3")
+        metrics = self._site.wait_for_metrics(lambda metrics: series in metrics, "the damage to be reported")
+        self._alerts(metrics, {"BackupDamaged": ["s3"]})
+
+    def _damage_all_but_the_first(self) -> None:
+        for backup in self._backups_in_s3()[1:]:
+            for bundle in backup.glob("bundle/*"):
+                bundle.write_bytes(bytes(bundle.stat().st_size))
+
+    def _backups_in_s3(self) -> list[Path]:
+        return sorted((self._folder / "s3/objects/ledger/pgbackrest/backup/ledger").glob("2*"))
+
+    def _alerts(self, metrics: Mapping[str, float], expected: Mapping[str, Sequence[str]]) -> None:
+        if programs.find("promtool") is None:
+            self._say("The alerts are not checked, because promtool is missing.")
+            return
+        firing = [" for ".join(filter(None, (alert, name))) for alert in expected for name in expected[alert]]
+        report = alerts.mismatch(metrics, expected)
+        self._claim(
+            not report, report or f"On these metrics promtool fires: {', '.join(firing) or 'nothing'}."
+        )
 
     def _save_checkpoints(self) -> list[str]:
         files = [self._folder / f"checkpoint-{name}" for name in NAMESPACES]
@@ -109,15 +166,32 @@ class _Drill:
             f"With a WAL file missing, the restore exits with {ended.returncode}: {ended.stderr.strip()}",
         )
 
-    def _recover(self, before: datetime, *options: str) -> None:
+    def _recover_by_job(self) -> None:
+        site, started, first = self._site, time.monotonic(), self._backups_in_s3()[0].name
+        ended = site.restore_by_job(self._folder / "job")
+        _output(ended)
+        self._claim(
+            f"Falling back to the older backup {first}." in ended.stderr,
+            f"The Kubernetes Job's command warned of the damage, and restored {first} and the WAL since"
+            f" from S3 in {time.monotonic() - started:.0f} s.",
+        )
+        site.cluster.start()  # all servers at once, as Kubernetes does
+        self._count(datetime.now(UTC))
+        metrics = site.wait_for_metrics(lambda metrics: "zkp_backup_fenced" in metrics, "the fence's metric")
+        self._alerts(metrics, {"RestoredDatabaseFenced": [""]})
+
+    def _recover_to(self, then: datetime) -> None:
         started = time.monotonic()
-        _output(self._site.restore(*options))
+        _output(self._site.restore("--to-time", then.isoformat()))
         restored = time.monotonic()
         self._site.start_restored()
         self._say(
-            f"Restored {'to that time' if options else 'everything'} from S3 in {restored - started:.0f} s;"
+            f"Restored to that time from S3 in {restored - started:.0f} s;"
             f" the cluster was ready {time.monotonic() - restored:.0f} s later."
         )
+        self._count(then)
+
+    def _count(self, before: datetime) -> None:
         wanted = sum(each.time <= before for team in self._teams for each in team.acknowledged)
         lost = sum(team.lost(before) for team in self._teams)
         size = sum(team.notes[team.checkpoint()].size for team in self._teams)
@@ -135,6 +209,18 @@ class _Drill:
         if not holds:
             raise BackupError("The drill failed.", why=what, todo=f"The logs are in {self._folder}.")
         self._say(what)
+
+
+def _of(metric: str, repository: str) -> str:
+    return f'zkp_backup_{metric}{{repository="{repository}"}}'
+
+
+def _is_healthy(metrics: Mapping[str, float]) -> bool:
+    return all(
+        _of("time_seconds", name) in metrics
+        and not metrics[_of("failed", name)] + metrics[_of("wal_behind", name)]
+        for name in ("local", "s3")
+    )
 
 
 def _output(ended: subprocess.CompletedProcess[str]) -> str:
