@@ -12,7 +12,8 @@ import pytest
 from tests.backups.conftest import running
 from tests.backups.test_restore import pgbackrest, replaced
 from zkp_nb.cli import run
-from zkp_nb.server.backups.config import BackupError
+from zkp_nb.server.backups.config import BackupError, load, parse_location
+from zkp_nb.server.backups.restore import open_archives
 from zkp_nb.server.backups.scheduler import Scheduler
 from zkp_nb.server.deploy.drill.s3 import frozen
 
@@ -139,6 +140,13 @@ def test_the_passphrase_is_needed_and_stays_private(site, folder, capsys, monkey
             assert "horse" not in error.lower()
         pgbackrest(folder)  # as `zkp backups take` with that passphrase does, beside the scheduler
         assert all(PASSPHRASE in file.read_text() for file in holders)
+
+
+def test_an_untrusted_certificate_is_not_taken_for_a_wrong_passphrase(site, monkeypatch):
+    monkeypatch.delenv("ZKP_LEDGER_BACKUP__S3_AUTHORITY")
+    location = parse_location("s3://ledger", load(None))
+    with pytest.raises(BackupError, match="certificate"), open_archives(location, print) as archives:
+        next(archives)
 
 
 def test_a_gap_that_cannot_be_closed_makes_a_full_backup_due(site, folder):

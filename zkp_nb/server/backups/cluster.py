@@ -195,8 +195,9 @@ class _RepositoryPlan:
             return running.result()
 
     def _catch_up(self, more_starts: Sequence[str] = ()) -> None:
-        was_behind = self.is_behind
-        owed = self._mark.read_text().split() if was_behind else []
+        was_behind, owed = False, []
+        with suppress(FileNotFoundError):
+            was_behind, owed = True, self._mark.read_text().split()
         starts = [backup.first_segment for backup in self._own.backups()]
         starts += more_starts
         is_usable = bool(starts)

@@ -222,7 +222,7 @@ class Repository:
         if self.encrypted and "cipher header invalid" in message:
             raise NotEncrypted(self.location)
         # A wrong key gives noise, which fails to unpad or to parse. "Salted__" begins an encrypted file.
-        if re.search("CryptoError|FormatError" if self.encrypted else "Salted__", message):
+        if re.search("unable to flush|FormatError" if self.encrypted else "Salted__", message):
             raise wrong_passphrase(self.location, given=self.encrypted)
         raise BackupError(
             f"The backups in {self.location} cannot be read.", why=f"pgBackRest: {message[:500]}"
