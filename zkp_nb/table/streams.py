@@ -9,7 +9,7 @@ from bisect import bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import accumulate, chain, pairwise, zip_longest
+from itertools import accumulate, chain, pairwise, repeat
 from pathlib import Path
 from tempfile import mkdtemp
 from typing import Any, Final, NamedTuple
@@ -251,7 +251,7 @@ class Files:
             ends.extend(min(start + size, stop) for start in range(ends[-1], stop, size))
             changed.clear()
 
-        for n_rows, place in zip_longest(earlier, places):
+        for n_rows, place in zip(earlier, chain(places, repeat(None)), strict=False):
             start = self._start_of(place, n_rows) if place and n_rows <= limit else None
             if start is None or start < ends[-1]:
                 changed.append(n_rows)

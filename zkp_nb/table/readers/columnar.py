@@ -93,7 +93,7 @@ def list_parquet(reading: Reading, store: Store) -> Listing:
         for relative in relatives
     ]
     with ThreadPoolExecutor(_FOOTER_THREADS) as threads:
-        footers = [*(threads.map if store.scheme else map)(partial(_footer, store, name), paths)]
+        footers = [*threads.map(partial(_footer, store, name), paths)]
     schemas = [footer.schema.to_arrow_schema() for footer in footers]
     if len({frozenset([*schema.names, *keys]) for schema, keys in zip(schemas, named, strict=True)}) > 1:
         reading.notes.append("Some files of the folder lack columns that others have; these are null there.")
@@ -166,15 +166,16 @@ def _parts(store: Store, name: str) -> dict[str, str]:
     """The stamps of the data files, by path."""
     stamps = {}
     for path, stamp in sorted(store.stamps().items()):
-        parts = path.removeprefix(store.root).split("/")[1:]
-        if "_delta_log" in parts or ".hoodie" in parts:
+        # Writers keep markers and checksums in names like _SUCCESS and .part.crc.
+        parts = path.removeprefix(store.root).split("/")
+        hidden = next((part for part in parts if part.startswith((".", "_")) and "=" not in part), None)
+        if hidden in ("_delta_log", ".hoodie"):
             raise TableError(
                 f"The folder {name!r} holds a Delta or Hudi table.",
                 why="Its Parquet files may hold rows that were deleted.",
                 todo="Name the folder of a Delta table itself. Export a Hudi table to Parquet.",
             )
-        # Writers keep markers and checksums in names like _SUCCESS and .part.crc.
-        if not any(part.startswith((".", "_")) and "=" not in part for part in parts):
+        if hidden is None:
             stamps[path] = stamp
     if not stamps:
         raise TableError(f"{name!r} is a folder without Parquet files.", todo="Name a data file.")

@@ -143,9 +143,10 @@ def _unreadable(file: DataFile, feature: str) -> TableError:
 
 def _deleted(table: DeltaTable) -> dict[str, npt.NDArray[np.int64]]:
     """The positions of deleted rows, by the address of their file."""
+    batches: Any = pa.RecordBatchReader.from_stream(table.deletion_vectors())
     return {
         unquote(path.as_py()): np.flatnonzero(~kept.values.to_numpy(zero_copy_only=False))
-        for batch in pa.RecordBatchReader.from_stream(table.deletion_vectors())
+        for batch in batches
         for path, kept in zip(batch["filepath"], batch["selection_vector"], strict=True)
     }
 
@@ -168,7 +169,7 @@ class _Projection:
     def __call__(self, rows: pa.Table) -> pa.Table:
         return pa.concat_tables(map(self._batch, rows.to_batches()))
 
-    def _batch(self, batch: pa.RecordBatch) -> pa.Table:
+    def _batch(self, batch: Any) -> pa.Table:
         stored = batch.to_struct_array()
         columns = {
             field.name: pa.repeat(pa.scalar(self.values[field.name], field.type), len(batch))

@@ -165,7 +165,7 @@ class _Input:
         return self.store.open(self.location)
 
 
-class _StoreIO(FileIO):
+class _StoreIO(FileIO):  # type: ignore[misc]
     """Reads a table with the credentials of its address, which the table's own properties cannot redirect."""
 
     def __init__(self, store: Store) -> None:

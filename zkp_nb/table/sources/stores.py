@@ -53,7 +53,7 @@ class Store:
         self.scheme, self.options = scheme_of(path), dict(options)
         self.address = address = os.fspath(path)
         if self.scheme in ("", "file"):
-            self.scheme, self.address = "", os.path.abspath(_local_path(address))
+            self.scheme, self.address = "", os.fspath(Path(_local_path(address)).absolute())
         elif self.scheme in S3_SCHEMES and address.startswith(self.scheme):
             if login := re.match(r"\w+://([^/:@]*):([^@]*)@", address):
                 self.options |= {"key": unquote(login[1]), "secret": unquote(login[2])}
@@ -143,7 +143,7 @@ class Store:
 
 
 def _local_path(path: str) -> str:
-    if not path.startswith("file:"):
+    if not path.startswith("file:/"):
         return path
     from urllib.request import url2pathname
 
@@ -224,7 +224,7 @@ def access_error(error: BaseException, path: str | os.PathLike[str]) -> TableErr
         )
     # fsspec reports any failed HTTP request as a missing file, with the failure as the cause.
     for cause in filter(None, (error.__cause__, error)):
-        text = f"{type(cause).__name__} {'' if isinstance(cause, FileNotFoundError) else cause}"
+        text = f"{type(cause).__name__} {'' if isinstance(cause, (FileNotFoundError, pa.ArrowInvalid)) else cause}"
         for pattern, what, todo in _FAILURES:
             if re.search(pattern, text):
                 return TableError(
