@@ -86,6 +86,7 @@ nav:
       - Tested examples: reference/operations.md
       - Tables and types: tables.md
       - Large tables: large-tables.md
+      - Object stores, Delta and Iceberg: sources.md
       - Reading files: files.md
       - Python API: reference/python.md
       - Command line: command-line.md

@@ -4,8 +4,12 @@ import gzip
 import pickle
 import socket
 import sys
+import threading
 import time
 import traceback
+from contextlib import closing
+from functools import partial
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 import pyarrow as pa
 import pyarrow.parquet as pq
@@ -13,6 +17,8 @@ import pytest
 from click.testing import CliRunner
 from deltalake import DeltaTable, write_deltalake
 
+import zkp_nb as zkp
+from tests.server.sockets import abandoned_sockets  # noqa: F401
 from tests.sources.conftest import rows
 from zkp_nb.cli.commit import commit
 from zkp_nb.errors import TableError
@@ -91,6 +97,37 @@ def test_credentials_are_used_and_kept_nowhere(bucket, objects, project, tmp_pat
     assert (dataset.name, dataset.n_rows) == ("delta", 2)
     assert key.encode() not in kept
     assert secret.encode() not in kept
+
+
+def test_dask_workers_read_in_place(bucket, objects, tmp_path, monkeypatch):
+    from distributed import Client, LocalCluster
+
+    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "wrong")
+    address = f"{objects}/delta".replace("//", f"//{bucket.access_key}:{bucket.secret_key}@")
+    options = {"host": "127.0.0.1", "dashboard_address": "127.0.0.1:0", "memory_limit": None}
+    with LocalCluster(n_workers=1, **options) as cluster, Client(cluster, set_as_default=False) as client:
+        monkeypatch.setattr(streams.Slice, "read", lambda *_: pytest.fail("the client has read rows"))
+        with closing(zkp.Project(tmp_path / "project", zkp.Distributed(client))) as project:
+            assert project.commit(Stream(address, partition_rows=1)).n_rows == 2
+        history = repr([*cluster.scheduler.transition_log, client.get_worker_logs()])
+    assert "zkp-read" in history
+    assert bucket.secret_key not in history
+
+
+def test_a_signed_http_address(tmp_path, project):
+    (tmp_path / "sales.csv").write_text("n,shop\n0,0\n1,1\n")
+    with ThreadingHTTPServer(
+        ("127.0.0.1", 0), partial(SimpleHTTPRequestHandler, directory=tmp_path)
+    ) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        try:
+            address = f"http://127.0.0.1:{server.server_port}/sales.csv?signature=a.b/c"
+            dataset = project.commit(address)
+            with pytest.raises(TableError, match=r"no file or table 'other\.csv' at"):
+                read_file(address.replace("sales", "other"))
+        finally:
+            server.shutdown()
+    assert (dataset.name, dataset.n_rows) == ("sales", 2)
 
 
 def test_wrong_credentials_are_not_quoted(bucket, objects):
