@@ -292,8 +292,7 @@ def test_a_restore_from_a_backup_volume_runs_its_jobs_in_order(folder):
 def test_a_new_cluster_starts_no_database_before_it_is_restored(folder):
     deploy, source = (ROOT / "deploy.sh", "kubernetes"), "--restore-from=s3://c"
     exported, before = run(*deploy, "export-secrets", env=environment(folder)), stored_secrets(folder)
-    kubectl(folder, "delete", "statefulset,deployment,job,secret", "--all")
-    until(lambda: items(folder, "pods") == [], "pods remain")
+    kubectl(folder, "delete", "statefulset,deployment,job,secret", "--all", "--cascade=foreground")
     for claim in items(folder, "pvc"):  # no controller here lifts their protection
         kubectl(
             folder, "patch", "pvc", claim["metadata"]["name"], "--patch", '{"metadata": {"finalizers": null}}'

@@ -1,22 +1,27 @@
 """The manifests agree with their source and with the node's settings. Nothing here needs an engine."""
 
+import base64
 import http.server
 import json
 import os
 import re
 import shutil
+import ssl
 import subprocess
 import sys
 from pathlib import Path
 
+import httpx
 import pytest
 import trustme
 import yaml
 from cryptography import x509
 
+from tests.server.services import etcd
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy.containers import (
     compose,
+    database,
     kubernetes,
     layout,
     manifests,
@@ -257,6 +262,27 @@ def test_the_setup_job_refuses_another_database(tmp_path):
     store.write("secrets", {"database-url": "postgresql://zkp_ledger:s3cret@postgres.example.org/zkp_ledger"})
     with pytest.raises(ZkpError, match="a host other"):
         provisioning.provide(store, "kubernetes")
+
+
+def test_no_restore_begins_while_the_database_has_a_primary_or_etcd_is_down(tmp_path, monkeypatch):
+    monkeypatch.setattr(database, "_ETCD_WAIT_SECONDS", 0)
+    variables = {"ZKP_PLATFORM": "kubernetes", "ZKP_MEMBER": "postgres-0", "DB_PASSWORD": "unused"}
+    container, certificates = (
+        container_of(tmp_path, "kubernetes", "postgres", variables),
+        tmp_path / "secrets/etcd",
+    )
+    tls = ssl.create_default_context(cafile=certificates / "authority.pem")
+    tls.load_cert_chain(certificates / "server.crt", certificates / "server.key")
+    with etcd(certificates) as endpoint, httpx.Client(verify=tls, trust_env=False, timeout=60) as client:
+        url = endpoint.replace("127.0.0.1", "localhost")
+        variables["ZKP_LEDGER_CLUSTER__ETCD_ENDPOINTS"] = json.dumps([url])
+        key = base64.b64encode(b"/service/zkp-ledger/leader").decode()
+        client.post(f"{url}/v3/kv/put", json={"key": key, "value": key}).raise_for_status()
+        with pytest.raises(ZkpError, match="still has a primary"):
+            database.restore(container, [f"--restore-from={tmp_path}"])
+    with pytest.raises(ZkpError, match="etcd does not answer"):
+        database.restore(container, [f"--restore-from={tmp_path}"])
+    assert not container.path(layout.DATA).exists()
 
 
 def test_nginx_has_the_announced_nodes(tmp_path):
