@@ -58,6 +58,14 @@ def test_the_result_is_that_of_the_plan(query, expected):
     check(with_category_order(plan, SCHEMAS, queried(result).orders()), {"t": T}, result)
 
 
+@pytest.mark.parametrize(
+    ("clauses", "expected"), [("ORDER BY sum(a) NULLS LAST LIMIT 1", [2]), ("HAVING sum(a) > 4", [1])]
+)
+def test_a_sum_of_ordered_categories_is_a_plain_number(clauses, expected):
+    frame = pd.DataFrame({"k": [1, 1, 2, 3], "a": pd.Categorical([3, 2, 1, 2], [3, 2, 1], ordered=True)})
+    assert zkp.sql(f"SELECT k FROM t GROUP BY k {clauses}", t=frame).k.tolist() == expected
+
+
 def test_numbers_do_not_pass_for_a_column_of_nulls():
     plan = plan_of("SELECT count(*) FROM t WHERE nothing = 'x'", SCHEMAS, KINDS)
     with pytest.raises(StatementError, match="compares or combines"):

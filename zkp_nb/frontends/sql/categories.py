@@ -16,6 +16,8 @@ Order: TypeAlias = tuple[Expr, ...]
 Orders: TypeAlias = Mapping[str, Order]
 
 _COMPARISONS: Final = ("<", "<=", ">", ">=")
+_SELECTIONS: Final = ("min", "max", "first", "last", "lag")
+"""The measures whose result is one of their values. A sum of numeric labels is no category."""
 
 
 def with_category_order(
@@ -84,7 +86,7 @@ class _Rewriter:
         measures, orders, labels = [], dict(kept), dict[str, Expr]()
         for measure in plan.measures:
             arg = measure.arg and self._expr(measure.arg, known)
-            order = _order_of(measure.arg, known) if measure.arg and measure.function != "count" else ()
+            order = _order_of(measure.arg, known) if measure.arg and measure.function in _SELECTIONS else ()
             if arg and order and measure.function in ("min", "max"):
                 arg, labels[measure.name] = _rank(arg, order), _label(Column(name=measure.name), order)
             orders[measure.name] = order
