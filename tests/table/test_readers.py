@@ -458,6 +458,7 @@ def test_a_key_that_only_some_files_store(stored, given):
         ([2**62 + 1], [0.5], [Decimal(2**62 + 1), Decimal("0.5")]),
         ([1], [0.5], [1, 0.5]),
         (pa.array([0.1], pa.float32()), [0.2], [0.1, 0.2]),
+        (pa.array([0.1], pa.float32()), [1], [0.1, 1]),
         (pa.array([2**63], pa.uint64()), [1], pa.array([2**63, 1], pa.uint64())),
         (pa.array([None], pa.float64()), ["a"], [None, "a"]),
         (pa.array(["a"]).dictionary_encode(), pa.array(["b"], pa.large_string()), ["a", "b"]),

@@ -40,7 +40,7 @@ def _merged_column(file: DataFile, name: str, pieces: list[Any]) -> Any:
     types = _types(pieces)
     # Arrow would round decimals, and give a 32-bit float digits that it never had.
     fractional = [type_ for type_ in types if pa.types.is_floating(type_) or pa.types.is_decimal(type_)]
-    if len(fractional) < 2 or not any(map(pa.types.is_floating, fractional)):
+    if len(types) < 2 or fractional == [pa.float64()] or not any(map(pa.types.is_floating, fractional)):
         with suppress(pa.ArrowException):
             tables = [pa.table([piece], names=[name]) for piece in pieces]
             return pa.concat_tables(tables, promote_options="permissive").column(0)
