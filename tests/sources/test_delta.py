@@ -135,6 +135,15 @@ def test_files_in_other_stores_are_opened_by_deltalake(tmp_path):
         assert pq.ParquetFile(source).read() == rows(0, 2)
 
 
+@pytest.mark.parametrize("partition_rows", [None, 20])
+def test_a_reader_can_check_the_asserted_version(project, sales, partition_rows):
+    delete_from_delta(sales, 0, [3])
+    dataset = project.commit(Stream(sales, partition_rows=partition_rows))
+    receipt, opening = dataset.receipt.to_bytes(), project.opening(dataset)
+    assert zkp.verify(receipt, table=DeltaTable(sales, version=3), opening=opening).ok
+    assert "It has 30 rows" in zkp.verify(receipt, table=DataFile(sales, version=2), opening=opening).failure
+
+
 def test_the_command_line(sales, monkeypatch):
     monkeypatch.chdir(sales.parent)
     pq.write_table(rows(5, 20), "late.parquet")

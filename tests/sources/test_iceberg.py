@@ -101,3 +101,20 @@ def test_an_ambiguous_folder_is_refused(sales):
     shutil.copy(newest, newest.with_name(f"{newest.name[:6]}lost-a-race.metadata.json"))
     with pytest.raises(TableError, match="does not show which version is current"):
         read_file(folder_of(sales))
+
+
+def test_nested_columns_are_cut_within_a_row_group(catalog):
+    point = pa.struct({"x": pa.int64()})
+    nested = pa.table(
+        {
+            "points": [[{"x": n}] * n for n in range(4)],
+            "named": pa.array(
+                [[(f"k{n}", {"x": n})] * (n % 2) for n in range(4)], pa.map_(pa.string(), point)
+            ),
+            "numbers": [[1], None, [], [2, None]],
+            "point": [{"x": 1}, None, {"x": None}, {"x": 4}],
+        }
+    )
+    table = catalog.create_table("shop.nested", nested.schema)
+    table.append(nested)
+    assert in_slices(table, 1) == nested.to_pylist()

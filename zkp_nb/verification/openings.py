@@ -135,6 +135,8 @@ class Opening(Document):
             StatementError, TableError: the record does not describe a valid table.
         """
         from zkp_nb.circuits.programs.sources import Source
+        from zkp_nb.table.exports import is_stored
+        from zkp_nb.table.files import data_file
 
         if record.id != self.dataset:
             raise ProofRejected(f"The opening is not of {_called(record)}, but of another table.")
@@ -144,6 +146,7 @@ class Opening(Document):
             )
         # If no proof names the table, its record has not been validated: its depth may be any number.
         Source(record.id, record)
+        table = data_file(table) if is_stored(table) else table
         if record.partitions:
             return self._check_partitioned(table, record, verification_key, verifier)
         if isinstance(table, (str, os.PathLike)):
