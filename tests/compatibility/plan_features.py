@@ -62,7 +62,7 @@ def required(version: int) -> set[str]:
             for variant in ("", *(f" with {encoding}" for encoding in encodings))
             if version == 1
         ),
-        "function float_units",  # Only the parts of a proof over partitions have it.
+        *("function float_units", "function within_error"),  # Only proofs over partitions use these.
         "open output order" if version == 1 else "narrow",  # Only the other version has it.
         *(f"function {name}" for name in (*quantizing.FUNCTIONS, "checked", "shuffled") if version == 1),
         *(["operator predict"] if version == 1 else []),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import closing
 from fractions import Fraction
 
+import duckdb
 import numpy as np
 import pandera.pandas as pandera
 import pyarrow as pa
@@ -189,3 +190,76 @@ def test_quantiles_take_several_rounds_of_few_bins(large, small, monkeypatch):
     monkeypatch.setattr(surveys, "_BINS", 2)
     claim = zkp.quantile("units", 0.1, 0.33, 0.5, 0.8)
     assert stated(large, claim).sentence == stated(small, claim).sentence
+
+
+def result_of(sql):
+    """NaN counts as null."""
+    table = pa.Table.from_pandas(measurements_table().to_pandas())
+    connection = duckdb.connect()
+    connection.register("t", table)
+    connection.register("u", pa.table({"k": range(-9, 41)}))
+    return pa.table(connection.sql(sql))
+
+
+@pytest.mark.parametrize(
+    "sql",
+    [
+        "SELECT arm, SUM(x) AS total, AVG(y) AS mean FROM t GROUP BY arm",
+        "SELECT SUM(wild) AS total, MAX(x) AS top FROM t WHERE wild > 0",
+    ],
+)
+def test_a_query_adds_up_floats(large, sql):
+    project, dataset = large
+    receipt = project.prove(result_of(sql), [zkp.query(sql)], name="sums", parents=dataset)
+    verdict = zkp.verify(receipt.to_bytes(), query=sql, verifier="both" if "WHERE" in sql else "native")
+    assert verdict.exact, verdict.failure
+    assert "to within 1e-9 relative" in verdict.sentence
+    assert any("the unit of a sum of floats" in line for line in receipt.disclosed.properties)
+
+
+def test_a_wrong_or_infinite_sum_of_floats_is_refused(large):
+    project, dataset = large
+    result = result_of("SELECT SUM(x) * 1.001 AS s FROM t")
+    with pytest.raises(StatementFalse):
+        project.prove(result, [zkp.query("SELECT SUM(x) AS s FROM t")], parents=dataset)
+    with pytest.raises(StatementError, match="Filter them out"):
+        project.prove(result, [zkp.query("SELECT SUM(wild) AS s FROM t")], parents=dataset)
+
+
+@pytest.mark.parametrize(
+    ("claim", "names"),
+    [
+        (zkp.in_key("units", None), {"t.k": "t.units", "SELECT k": "SELECT units", "WHERE k": "WHERE units"}),
+        (zkp.disjoint(None), {"t.k": "t.units + 100", "SELECT k": "SELECT units"}),
+        (zkp.determines("units", "arm"), {" k": " units", " v ": " arm "}),
+        (zkp.auc("arm", "late"), {"score": "late", " y": " arm", "(*)": "(*) AS n"}),
+    ],
+    ids=lambda value: getattr(value, "text", ""),
+)
+def test_the_query_that_a_refusal_suggests_is_proven(large, claim, names):
+    with pytest.raises(StatementError, match="cannot be proven about a partitioned") as refusal:
+        stated(large, claim)
+    sql = refusal.value.todo.partition(": ")[2].removesuffix(".")
+    for placeholder, name in names.items():
+        sql = sql.replace(placeholder, name)
+    with large[0].dry_run() as dry:
+        keys = dry.commit(pa.table({"k": range(-9, 41)}), "u")
+        receipt = dry.prove(result_of(sql), [zkp.query(sql)], name="result", parents=[large[1], keys])
+    assert receipt.sentence.endswith("`result` has no rows.") == ("no rows" in refusal.value.todo)
+
+
+def test_a_policy_must_accept_the_rounding(large, tmp_path):
+    project, dataset = large
+    project.prove(dataset, [zkp.mean("x"), zkp.variance("y"), zkp.median("late")]).save(tmp_path / "facts")
+
+    def findings(lines):
+        (tmp_path / "policy.toml").write_text(
+            f'[tables.t]\nid = "{dataset.id}"\n[[claims]]\nkind = "variance"\ntables = ["t"]\n{lines}'
+        )
+        audit = zkp.audit(tmp_path / "facts.zkp", policy=tmp_path / "policy.toml")
+        return [finding for finding in audit.findings if finding.rule == "claim"]
+
+    (refused,), (accepted,) = findings(""), findings("rounding = 1e-11")
+    assert not refused.ok
+    assert "fact whose floats are rounded to 1e-11" in refused.detail
+    assert accepted.ok

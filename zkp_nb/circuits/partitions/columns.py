@@ -11,20 +11,24 @@ from zkp_nb.circuits.partitions.splitting import EXTREMES
 from zkp_nb.circuits.plans.aggregates import summable
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.column_types import ColumnTypes
+from zkp_nb.circuits.plans.floats.units import float_units
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.output import about_column
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, too_large
-from zkp_nb.circuits.plans.values import Value, described, of_column, unified
+from zkp_nb.circuits.plans.values import Value, described, of_column, of_literal, unified
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.errors import StatementFalse
+from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, columns_of
+from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Unsupported, columns_of
 
 ROUND_FLOATS: Final = (
     "Commit the columns of floats with a scale (scales=..., or --scale), and round quotients."
 )
+
+SUM_DIGITS: Final = 26
+"""The digits to which a query rounds the largest of the floats that it adds up."""
 
 
 class Computed(NamedTuple):
@@ -39,6 +43,11 @@ class Computed(NamedTuple):
     value: Value
     scanned: SourceColumn | None
     function: str = ""
+
+    @property
+    def is_float_sum(self) -> bool:
+        """Whether it adds up floats."""
+        return self.function == "sum" and self.value.kind == "float64"
 
 
 class Slots(NamedTuple):
@@ -101,7 +110,9 @@ class PartitionLowering(Lowering):
 def _contribution(rows: Rows, value: Value, function: str) -> Value:
     if function == "count":
         return Value("number", value.present)
-    if value.kind == "real" or value.divisor != ONE or (function == "sum" and value.kind == "float64"):
+    if function == "sum" and value.kind == "float64":
+        return value  # It is rounded to the type of its total.
+    if value.kind == "real" or value.divisor != ONE:
         raise Unsupported(
             "Quotients and arithmetic on floats cannot be proven on the rows of a partitioned dataset.",
             todo=ROUND_FLOATS,
@@ -117,6 +128,11 @@ def as_cells(column: Computed, type_: ColumnType, factor: int, like: Source, row
     Args:
         like: any table; only used as a template.
     """
+    if column.is_float_sum:
+        if not type_.rounded or factor != 1:
+            raise StatementError("The total of floats must have a rounded type.")
+        constants = (of_literal(Literal(type="number", value=str(it))) for it in (type_.scale, SUM_DIGITS))
+        return Slots(float_units(rows, column.value, *constants).number, ZERO, ZERO)
     ratio = Fraction(1)
     if column.value.kind != "null":
         ratio = column.value.unit * factor / type_unit(column, type_, like, rows)

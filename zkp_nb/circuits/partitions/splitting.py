@@ -98,6 +98,21 @@ def totals_names(plan: op.Aggregate) -> list[str]:
     return [*(each.name for each in plan.keys), *(each.name for each in plan.measures), *counts]
 
 
+def with_errors(rest: Plan, table: str, errors: Mapping[str, str | None]) -> Plan:
+    """A plan that takes the totals to be known only approximately.
+
+    Args:
+        errors: for each column of the totals, how far it may be from the true total; None if it is exact.
+    """
+    scan = next(it for it in operators_of(rest) if isinstance(it, op.Scan) and it.table == table)
+    columns = []
+    for name, error in errors.items():
+        total: Expr = Column(name=name)
+        total = call("within_error", total, Literal(type="number", value=error)) if error else total
+        columns.append(Named(name=name, expr=total))
+    return _replaced(rest, scan, op.Project(input=scan, columns=tuple(columns)))
+
+
 def _is_of_distinct(measure: Measure) -> bool:
     return measure.distinct and measure.function not in EXTREMES
 

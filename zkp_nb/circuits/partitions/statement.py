@@ -5,19 +5,22 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property, partial
 from itertools import accumulate, islice
+from math import prod
 from typing import Annotated, Any, ClassVar, NamedTuple, TypeAlias
 
 from pydantic import Field, JsonValue
 
 from zkp_nb.circuits.conjunctions import MAX_CLAIMS
+from zkp_nb.circuits.decimals import decimal_text
 from zkp_nb.circuits.facts.keys import Unique
 from zkp_nb.circuits.partitions.buckets import Bucket, ExchangeChecksum, hashed_as
 from zkp_nb.circuits.partitions.exchanges import Exchange
 from zkp_nb.circuits.partitions.facts import TABLE, Aggregated
-from zkp_nb.circuits.partitions.parts import Part, RowsChecksum, TotalsChecksum, reads_totals
+from zkp_nb.circuits.partitions.parts import MAX_TERMS, Part, RowsChecksum, TotalsChecksum, reads_totals
 from zkp_nb.circuits.partitions.repeats import Repeats
-from zkp_nb.circuits.partitions.splitting import EXTREMES, split, split_fact, totals_names
+from zkp_nb.circuits.partitions.splitting import EXTREMES, split, split_fact, totals_names, with_errors
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS
+from zkp_nb.circuits.plans.floats.units import REACH
 from zkp_nb.circuits.plans.statement import PlanStatement, stated_of_tables
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
@@ -245,6 +248,22 @@ class Outline:
         """The inputs of `rest`, given the totals that stand for the large table."""
         return tuple(large if name == self.large else self.tables[name].id for name in op.tables_of(plan))
 
+    def rest_over(self, totals: DatasetRecord) -> op.Plan:
+        """`rest`, with a bound on the error of each sum whose type in the totals is rounded."""
+        assert self.rest is not None
+        assert isinstance(self.each, op.Aggregate)
+        scans = (operator for operator in op.operators_of(self.each) if isinstance(operator, op.Scan))
+        rows = min(prod(self.tables[scan.table].n_rows + 1 for scan in scans), MAX_TERMS)
+        sums = {measure.name for measure in self.each.measures if measure.function == "sum"}
+        types = {column.name: ColumnType.from_json(column.type) for column in totals.columns}
+        errors = {
+            name: decimal_text(rows * REACH, 3 + (type_.scale or 0))
+            if type_.rounded and name in sums
+            else None
+            for name, type_ in types.items()
+        }
+        return with_errors(self.rest, self.large, errors) if any(errors.values()) else self.rest
+
     def check(self, proof: Proof, parts: Iterator[Statement]) -> None:
         """Takes the statements of the claim's parts from `parts`.
 
@@ -275,9 +294,9 @@ class Outline:
         found = next(parts, None)
         if not isinstance(found, PlanStatement) or claim.has_rowid != plain.has_rowid:
             raise _wrong_parts()
-        inputs = self.inputs(self.rest, proof.totals)
+        inputs, plan = self.inputs(self.rest, proof.totals), self.rest_over(self._records[proof.totals])
         _require_same(
-            found, claim, inputs=inputs, plan=self.rest, witnesses=found.witnesses, has_rowid=found.has_rowid
+            found, claim, inputs=inputs, plan=plan, witnesses=found.witnesses, has_rowid=found.has_rowid
         )
 
 

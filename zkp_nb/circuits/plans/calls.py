@@ -10,7 +10,7 @@ from typing import Final
 
 from zkp_nb.circuits.plans import functions, times
 from zkp_nb.circuits.plans.floats.functions import extreme
-from zkp_nb.circuits.plans.floats.units import float_units
+from zkp_nb.circuits.plans.floats.units import float_units, within_error
 from zkp_nb.circuits.plans.functions import Function, apply, is_true
 from zkp_nb.circuits.plans.keys import chain, constants, match
 from zkp_nb.circuits.plans.rows import Rows
@@ -159,5 +159,6 @@ FUNCTIONS: Final[dict[str, Function]] = {
     "shuffled": shuffled,
     "checked": _checked,
     "float_units": float_units,
+    "within_error": within_error,
     **times.FUNCTIONS,
 }

@@ -102,6 +102,7 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "quantize_sqrt": Function(3, discrete=True, keeps_null=True, settings=_AFTER_FIRST),
     "float_units": Function(3, discrete=True, keeps_null=True, settings=_AFTER_FIRST),
     # Real functions
+    "within_error": Function(2, "float64", keeps_null=True, settings=_AFTER_FIRST),
     "sqrt": Function(1, "float64", sql="sqrt", numpy="sqrt", keeps_null=True),
     "ln": Function(1, "float64", sql="ln", numpy="log", keeps_null=True),
     "log2": Function(1, "float64", sql="log2", numpy="log2", keeps_null=True),

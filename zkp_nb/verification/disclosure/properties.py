@@ -147,6 +147,10 @@ def _clauses(
         )
 
         yield from circuit_clauses(statement, records, names)
+    if statement.kind == "totals-checksum":
+        totals = records[statement.inputs[0]].columns
+        if any(total.type.get("rounded") and total.type.get("bits") == 128 for total in totals):
+            yield "the unit of a sum of floats follows from their largest magnitude"
     yield from _described(statement)
 
 

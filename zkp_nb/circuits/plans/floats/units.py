@@ -8,6 +8,7 @@ from typing import Final
 
 from zkp_nb.circuits.plans.floats.decoding import BIAS, FRACTION_BITS, IMPLICIT, TOP_EXPONENT, codes
 from zkp_nb.circuits.plans.floats.gadgets import quotient, ranged
+from zkp_nb.circuits.plans.floats.reals import real, with_error
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import constants, look_up
 from zkp_nb.circuits.plans.rows import Rows
@@ -16,6 +17,9 @@ from zkp_nb.circuits.plans.values import Value
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.util.arrays import np
+
+REACH: Final = 504
+"""How many thousandths of a unit the result of `float_units` may be from the float."""
 
 _GUARD_BITS: Final = 60
 """Bits below the unit. Rounding a slope to them costs at most 2^-8 units."""
@@ -63,3 +67,10 @@ def float_units(rows: Rows, value: Value, places: Value, digits: Value) -> Value
     bits = (2 * 10**size + 1).bit_length() + 1
     units = quotient(rows, slope * significand + (1 << _GUARD_BITS - 1), lift(1 << _GUARD_BITS), bits)
     return Value("number", units, value.null, clean=True)
+
+
+def within_error(rows: Rows, value: Value, error: Value) -> Value:
+    """The value as a real. What is proven of it holds for every number that is within a constant of it."""
+    if rows.circuit.version == 1 or not error.literal or error.kind != "number" or error.number.low < 0:
+        raise Unsupported("The function 'within_error' takes a constant that is not negative.")
+    return with_error(real(rows, value), error.number.low * error.unit)

@@ -60,6 +60,7 @@ from zkp_nb.proving.project.partitions.work import Choices, Measured, Proving, m
 from zkp_nb.proving.project.recorder import PROVER
 from zkp_nb.proving.runner import Job, Runner, Site
 from zkp_nb.proving.statements.partitions.checksums import checksum
+from zkp_nb.proving.statements.partitions.columns import covering_types
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.proving.statements.witness_tables import witness_tables_of
@@ -166,12 +167,12 @@ class PartitionedProof:
         subject = replace(held.bound(output.id), commit=commit)
         small = (name for name in op.tables_of(outline.rest) if name != outline.large)
         inputs = {name: held.bound(outline.tables[name].id) for name in small}
-        state_plan(
-            outline.rest, {**inputs, outline.large: uncommitted(table, "totals", subject)}, _trial(subject)
-        )
+        tried = uncommitted(table, "totals", subject)
+        final = outline.rest_over(tried.record)
+        state_plan(final, {**inputs, outline.large: tried}, _trial(subject))
         logged = self.logged_totals(outline, table, output.id)
         bound = BoundTable(logged, self.records[logged], table)
-        rest = state_plan(outline.rest, {**inputs, outline.large: bound}, subject)
+        rest = state_plan(final, {**inputs, outline.large: bound}, subject)
         whole = {name: getattr(claim, name) for name in ("inputs", "witnesses", "plan", "has_rowid")}
         claim = rest.model_copy(update=whole)
         self.add_totals(claim, measured, partials, totals, logged, (rest, witnesses), outline.exchanged)
@@ -259,7 +260,7 @@ class PartitionedProof:
                     )
             # Another strategy or size brings other range checks, whose width is not known yet.
             before, least = least, Choices.covering([least, *(it.choices for it in found.values())])
-            types, factors = found[0].types, found[0].factors
+            types, factors = covering_types(it.types for it in found.values()), found[0].factors
             pending = [
                 at
                 for at, own in sorted(found.items())

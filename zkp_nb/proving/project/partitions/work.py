@@ -237,7 +237,7 @@ def measure(
         lowering = PartitionLowering(circuit, plan, dict(zip(op.tables_of(plan), sources, strict=True)))
         rows, columns = lowering.computed()
         check_width(columns, types or columns)
-        typed = [*zip(columns, types or totals_types(columns), strict=True)]
+        typed = [*zip(columns, types or totals_types(columns, rows), strict=True)]
         scaled = factors or [least_factor(*each, sources[0], rows) for each in typed]
         slots = [
             as_cells(*each, factor, sources[0], rows) for each, factor in zip(typed, scaled, strict=True)

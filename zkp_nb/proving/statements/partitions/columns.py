@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from decimal import Decimal
 
-from zkp_nb.circuits.partitions.columns import Computed, type_unit
+import numpy as np
+
+from zkp_nb.circuits.partitions.columns import SUM_DIGITS, Computed, type_unit
+from zkp_nb.circuits.plans.floats.decoding import codes, floats_of
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.values import DAY
 from zkp_nb.circuits.programs.sources import Source
@@ -16,14 +20,30 @@ def least_factor(column: Computed, type_: ColumnType, like: Source, rows: Rows) 
     """The least number that cells of the type must be multiplied by for the column's values to be whole."""
     return (
         (column.value.unit / type_unit(column, type_, like, rows)).denominator
-        if column.value.kind != "null"
+        if column.value.kind != "null" and not column.is_float_sum
         else 1
     )
 
 
-def totals_types(columns: Sequence[Computed]) -> list[ColumnType]:
-    """Types for the keys and measures of an aggregate. They follow from the plan, so they disclose nothing."""
-    return [*map(_type_of, columns)]
+def totals_types(columns: Sequence[Computed], rows: Rows) -> list[ColumnType]:
+    """Types for the keys and measures of an aggregate. They follow from the plan, except for sums of floats."""
+    return [_float_sum_type(it, rows) if it.is_float_sum else _type_of(it) for it in columns]
+
+
+def covering_types(partitions: Iterable[Sequence[ColumnType]]) -> tuple[ColumnType, ...]:
+    """The types that suit all partitions: a sum of floats takes the scale of the largest."""
+    return tuple(min(types, key=lambda type_: type_.scale or 0) for types in zip(*partitions, strict=True))
+
+
+def _float_sum_type(column: Computed, rows: Rows) -> ColumnType:
+    largest = float(np.abs(floats_of(rows, codes(column.value))).max(initial=0))
+    if largest >= 10.0**SUM_DIGITS:
+        raise Unsupported(
+            f"Floats that are infinite, or beyond 1e{SUM_DIGITS}, cannot be added up over partitions.",
+            todo="Filter them out in the query.",
+        )
+    scale = SUM_DIGITS - 1 - Decimal(largest).adjusted() if largest else MAX_SCALE
+    return ColumnType.rounded_to(min(max(scale, 0), MAX_SCALE), 128)
 
 
 def _type_of(column: Computed) -> ColumnType:
