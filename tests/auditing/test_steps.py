@@ -285,6 +285,19 @@ def test_a_policy_names_the_query(sender):
         assert rules(other) == ["query", "leakage"]
 
 
+def test_a_named_query_reads_the_tables_that_the_policy_pins(sender):
+    sender.commit("others", PATIENTS.assign(ill=PATIENTS.guess))
+    sender.sql("scored", query := "SELECT ill, guess FROM others")
+
+    def failures(pinned):
+        tables = {"others": {"id": sender.datasets[pinned].id}, "scored": {"from": "others", "query": query}}
+        return {finding.rule: finding.detail for finding in sender.audit(tables=tables).failures}
+
+    assert "query" not in failures("others")
+    sender.fact("patients", zkp.not_null("ill"))
+    assert "`from` has no such table" in failures("patients")["query"]
+
+
 def test_a_named_query_does_not_vouch_for_the_steps_before_it(sender):
     sender.sql("zeroed", "SELECT ill * 0 AS ill, guess FROM patients")
     sender.sql("scored", query := "SELECT 1 - ill AS ill, guess FROM zeroed")

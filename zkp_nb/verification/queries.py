@@ -35,7 +35,8 @@ def confirm_query(
 
     Args:
         held: the dataset id of a table that the reader has, which must be the query's result.
-        called: the reader's name for each input, by dataset id. By default the query must use the committed names.
+        called: a policy's name for each table in `from`, by dataset id. The result must then have the query's column
+            names, since claims refer to them. By default the query must use the committed names of the tables.
 
     Raises:
         ReceiptError: it cannot be confirmed.
@@ -46,6 +47,10 @@ def confirm_query(
     for table, dataset in zip(operators.tables_of(statement.plan), statement.inputs, strict=True):
         if called is None and table != records[dataset].name:
             raise _unconfirmed(f"Its table {table!r} was committed as {records[dataset].name!r}.")
+        if called is not None and dataset not in called:
+            raise _unconfirmed(
+                f"It reads {name_of(names_of(records), dataset)}, but `from` has no such table."
+            )
         renames[table] = table if called is None else called[dataset]
         kinds[renames[table]] = {each.name: str(each.type["kind"]) for each in records[dataset].columns}
     schemas = {table: [*columns] for table, columns in kinds.items()}
@@ -76,6 +81,8 @@ def confirm_query(
     if renamed := [
         f"{quoted(it.name)} is the query's {quoted(name)}" for it, name in pairs if it.name != name
     ]:
+        if called is not None:
+            raise _unconfirmed(f"Its columns must have the names in the query, but {listed(renamed)}.")
         notes.append(f"Columns correspond by position: {listed(renamed)}.")
     if (ordered := _proven_keys(statement)) < len(asked.order):
         notes.append(f"Its order is proven for {ordered} of {count_of(len(asked.order), 'sort key')}.")

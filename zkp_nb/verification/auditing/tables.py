@@ -57,26 +57,11 @@ def check_query(query: str, table: str, sources: Mapping[str, str], trace: Trace
 def _confirm(query: str, edge: ProvenanceEdge, sources: Mapping[str, str], trace: Trace) -> str:
     """Confirms that a step proves the query, and returns a description. Raises `ZkpError` otherwise."""
     # Imported on first use: sqlglot and the classes of plans take time to load.
-    from zkp_nb.formats.plan.operators import names_of
-    from zkp_nb.frontends.sql import plan_of
     from zkp_nb.verification.queries import confirm_query
 
     files = (it.file for it in trace.receipts if it.file and it.name in edge.receipts)
     file = next((it for it in files if edge.outputs[0] in it.entry.named()["outputs"]), None)
     if not (edge.statement and edge.statement.is_plan and edge.proven) or file is None:
         raise ZkpError("No receipt proves it by a query.", todo="Ask for the receipt of a `zkp.query` claim.")
-    inputs, called = (
-        [trace.records[table] for table in edge.inputs],
-        {table: name for name, table in sources.items()},
-    )
-    for record in inputs:
-        if record.id not in called:
-            raise ZkpError(f"Its step reads {name_of(trace.names, record.id)}, but `from` has no such table.")
-    notes = confirm_query(query, file, trace.records, edge.outputs[0], called)
-    # `confirm_query` compares columns by position, but claims refer to them by name.
-    kinds = {called[record.id]: {it.name: str(it.type["kind"]) for it in record.columns} for record in inputs}
-    schemas = {name: [*columns] for name, columns in kinds.items()}
-    names = names_of(plan_of(query, schemas, kinds), schemas)
-    if names != tuple(column.name for column in trace.records[edge.outputs[0]].columns):
-        raise ZkpError(f"Its columns are not called {listed(map(quoted, names))}, in this order.")
-    return notes
+    called = {table: name for name, table in sources.items()}
+    return confirm_query(query, file, trace.records, edge.outputs[0], called)
