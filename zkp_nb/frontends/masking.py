@@ -67,7 +67,10 @@ class Mask:
         return text if text in self._words else self(text)
 
     def source(self, source: Source) -> Source:
-        """A table without its values, its categories and the real names of its hidden columns."""
+        """A table without its values, its categories and the real names of its hidden columns.
+
+        `first` stays real, since it decides the type of a column and the format of its dates.
+        """
         header = _without_categories(source.header)
         if any(map(is_hidden, source.names)):
             header = self._renamed(header)

@@ -169,8 +169,8 @@ class Context:
         mask: gives the values of the running session as the translation may see them; see `masking`.
         computed: a constant was taken from the data or the running session, and so is not public by itself.
         codes: the numbers in dictionaries of the running session. They may number labels in the order of the rows.
-        places: numbers that tell nothing of the data where they meet a rank: those of one-hot columns, and the 1
-            that makes a rank count from 0.
+        places: numbers that tell nothing of the data where they meet a rank: those of one-hot columns, the 1
+            that makes a rank count from 0, and the sizes and bounds of a split.
         disclosed: the constants of the published models that the code uses.
         objectives: see `Result`.
         name_of: the variable that holds a real object, or "".

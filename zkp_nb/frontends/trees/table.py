@@ -80,9 +80,8 @@ def ensemble_table(ensemble: Ensemble) -> ModelTable:
     splits = Splits(ensemble.inputs)
     kind, labels = _labels(ensemble.classes)
     forest = _shape(ensemble, kind, len(splits.strings))
-    labels = (labels * 2)[
-        : forest.classes
-    ]  # A classifier that saw one class has one score, and so two labels.
+    # A classifier that saw one class has one score, and so two labels.
+    labels = (labels * 2)[: forest.classes]
     nothing = Tree.constant([0] * forest.values)
     trees = [
         group[at] if at < len(group) else nothing for at in range(forest.rounds) for group in ensemble.groups

@@ -227,15 +227,15 @@ def _like(frame: object, result: pl.DataFrame) -> Any:
 
 
 def _explain(error: pl.exceptions.PolarsError, tables: Mapping[str, Any]) -> NoReturn:
-    """Says what polars complains of, and no value of a table: some of its sentences have them."""
+    """Raises an error for one of polars. Messages that may quote a value of a table are left out."""
     import polars as pl
 
-    said = str(error).partition("\n")[0].rstrip(".")
-    if isinstance(error, pl.exceptions.ColumnNotFoundError) or said.startswith("no column named"):
+    message = str(error).partition("\n")[0].rstrip(".")
+    if isinstance(error, pl.exceptions.ColumnNotFoundError) or message.startswith("no column named"):
         columns = "; ".join(
             f"{name} has {', '.join(map(str, _columns(frame)))}" for name, frame in tables.items()
         )
-        name = next(iter(said.replace("'", '"').split('"')[1:2]), "")
+        name = next(iter(message.replace("'", '"').split('"')[1:2]), "")
         advice = did_you_mean(name, (str(each) for frame in tables.values() for each in _columns(frame)))
         raise ColumnMissing(
             f"No table of the query has a column {name!r}.", why=f"{columns}.", todo=advice
@@ -246,7 +246,7 @@ def _explain(error: pl.exceptions.PolarsError, tables: Mapping[str, Any]) -> NoR
     ):
         raise StatementError(
             "The query cannot be run.",
-            why=f"DuckDB fails, and polars says: {said.partition('. ')[0]}.",
+            why=f"DuckDB fails, and polars says: {message.partition('. ')[0]}.",
             todo="Write it in another way.",
         ) from None
     raise StatementError(
