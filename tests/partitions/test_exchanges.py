@@ -134,6 +134,25 @@ def test_buckets_disclose_one_size_and_the_same_choices(joined):
     assert "exchange 1" in str(joined.disclosed)
 
 
+@pytest.mark.parametrize("key", [("id",), ("code",), ("buyer", "city")], ids=str)
+def test_a_unique_key_reads_as_for_one_table(tables, project, key):
+    """Rows with a null are left out, although two of them are equal."""
+    large, orders, _ = tables
+    verdict = large.prove(orders, [zkp.unique(*key)]).verify(verifier="both" if len(key) > 1 else "auto")
+    with project.dry_run() as dry:
+        assert verdict.sentence == dry.prove(ORDERS, [zkp.unique(*key)], name="orders").sentence
+    assert verdict.exact, verdict.failure
+
+
+@pytest.mark.parametrize(
+    "key", [("buyer",), ("buyer", "amount", "weight")], ids=["in one partition", "in two"]
+)
+def test_a_repeated_key_is_refused(project, key):
+    table = ORDERS if len(key) == 1 else ORDERS.take([0, 1, 2, 4, 5])
+    with project.dry_run() as dry, pytest.raises(StatementFalse, match="repeat the buyer"):
+        dry.prove(dry.commit(in_partitions(table, 4), "orders"), [zkp.unique(*key)])
+
+
 def test_a_false_result_is_refused(tables):
     project, *parents = tables
     with pytest.raises(StatementFalse, match="exactly the rows"):
@@ -224,6 +243,15 @@ def test_a_duplicate_in_two_buckets_has_no_proof(lying, monkeypatch):
     monkeypatch.setattr(Spill, "_buckets", lambda _, keys: np.full(len(keys[0].number), next(numbers)))
     with pytest.raises(StatementFalse, match=UNSATISFIED):
         lying(4)
+
+
+def test_a_repeated_key_in_two_buckets_has_no_proof(project, monkeypatch):
+    numbers = iter(range(2))
+    monkeypatch.setattr(Rows, "_check_range", unchecked(Rows._check_range))
+    monkeypatch.setattr(Spill, "_buckets", lambda _, keys: np.full(len(keys[0].number), next(numbers)))
+    table = project.commit(in_partitions(pa.table({"id": [1, 2, 3, 1]}), 2), "t")
+    with pytest.raises(StatementFalse, match=UNSATISFIED):
+        project.prove(table, [zkp.unique("id")])
 
 
 @pytest.mark.parametrize("hides", [False, True], ids=["true checksums", "checksums that cancel"])
