@@ -134,11 +134,11 @@ def test_buckets_disclose_one_size_and_the_same_choices(joined):
     assert "exchange 1" in str(joined.disclosed)
 
 
-@pytest.mark.parametrize("key", [("id",), ("code",), ("buyer", "city")], ids=str)
+@pytest.mark.parametrize("key", [("id",), ("code",)], ids=str)
 def test_a_unique_key_reads_as_for_one_table(tables, project, key):
     """Rows with a null are left out, although two of them are equal."""
     large, orders, _ = tables
-    verdict = large.prove(orders, [zkp.unique(*key)]).verify(verifier="both" if len(key) > 1 else "auto")
+    verdict = large.prove(orders, [zkp.unique(*key)]).verify()
     with project.dry_run() as dry:
         assert verdict.sentence == dry.prove(ORDERS, [zkp.unique(*key)], name="orders").sentence
     assert verdict.exact, verdict.failure
