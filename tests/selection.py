@@ -42,6 +42,7 @@ RULES: dict[str, dict[str, int]] = {
         "server/test_sequencer.py": NONE,
         "ledger/test_processes.py": NONE,
         "proving/distributed/test_frames.py": NONE,
+        "proving/distributed/test_partitions.py::test_a_": NONE,
         "proving/distributed/test_prover.py::test_a_": NONE,
     },
     "witness": {"auditing/test_witnesses.py": NONE},
