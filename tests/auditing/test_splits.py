@@ -7,6 +7,7 @@ import pytest
 import zkp_nb as zkp
 from tests.notebook.conftest import notebook  # noqa: F401
 from zkp_nb.notebook import session
+from zkp_nb.verification.auditing.conclusions import risks
 from zkp_nb.verification.auditing.policy import PolicyError
 
 DRAW = np.random.default_rng(0)
@@ -120,6 +121,38 @@ def test_a_model_is_trained_on_the_other_rows(sender):
     sender.run("whole = LogisticRegression().fit(X, y)", "seen = X_test.assign(guess=whole.predict(X_test))")
     audit = sender.audit(*sender.training("whole"), splits=[{**rule, "train": "whole"}])
     assert ["do not show that `whole`" in finding.detail for finding in audit.failures] == [True]
+
+
+def open_risks(audit):
+    return {risk.topic for risk in risks(audit) if risk.is_open}
+
+
+def test_a_seed_rules_out_nothing_if_the_sender_ordered_the_rows(sender):
+    sender.run(
+        "ranked = patients.sort_values('id').reset_index(drop=True)",
+        "test = ranked.sample(6, random_state=7)",
+    )
+    ids = {table.name: {"id": table.id} for table in sender.audit().trace.tables}
+    rule = {"source": "ranked", "test": "test", "seed": 7}
+    for pinned, is_open in (("patients", True), ("ranked", False)):
+        audit = sender.audit(splits=[rule], tables={pinned: ids[pinned]})
+        assert audit.ok, audit
+        assert ("Seed" in open_risks(audit)) == is_open
+
+
+def test_test_labels_that_are_joined_to_the_training_rows(sender):
+    sender.run(
+        "from sklearn.linear_model import LogisticRegression",
+        "train, test = train_test_split(patients, random_state=7)",
+        "mixed = train[['age']].assign(target=(train.age > 100 * test.ill.mean()).astype(int))",
+        "model = LogisticRegression().fit(mixed[['age']], mixed.target)",
+        "scored = test.assign(guess=model.predict(test[['age']]))",
+    )
+    metric = sender.shell.run("scored.zkp.prove(zkp.confusion('ill', 'guess'))")
+    rule = {"source": "patients", "test": "scored", "train": "model"}
+    audit = sender.audit(metric, *sender.training("model"), splits=[rule])
+    assert [finding.rule for finding in audit.failures] == ["leakage"]
+    assert "Leakage" in open_risks(audit)
 
 
 @pytest.mark.parametrize(

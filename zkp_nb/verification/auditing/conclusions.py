@@ -163,8 +163,7 @@ def _setups(audit: Audit) -> Iterator[Risk]:
 
 
 def _tables(audit: Audit) -> Iterator[Risk]:
-    trace, policy = audit.trace, audit.policy
-    pinned = {*policy.trust.sources, *(rule.id for rule in policy.named.values() if rule.id)}
+    trace, pinned = audit.trace, audit.policy.pinned
     if chosen := [fenced(table.name) for table in trace.sources if table.id not in pinned]:
         yield Risk(
             "Data", True, f"The author could have made up or edited {_some(chosen)}: no policy pins the id."
@@ -196,9 +195,11 @@ def _tables(audit: Audit) -> Iterator[Risk]:
 def _leakage(audit: Audit) -> Iterator[Risk]:
     """Whether a model whose training is proven saw the test rows. Its inputs do not tell: a plan may filter them."""
     apart = {found.table: found.detail for found in audit.findings if found.rule == "split" and found.ok}
+    # Other rows can still hold test labels, which an earlier step joined to them.
+    leaks = any(found.rule == "leakage" and (found.waived or not found.ok) for found in audit.findings)
     for model in filter(_is_trained, audit.trace.models):
         name = name_of(audit.trace.names, model.id)
-        if model.id in apart:
+        if model.id in apart and not leaks:
             yield Risk("Leakage", False, f"{name} was not trained on the test rows: {apart[model.id]}")
         else:
             yield Risk("Leakage", True, f"No check shows that {name} was trained without the test rows.")
@@ -221,6 +222,9 @@ def _splits(audit: Audit) -> Iterator[Risk]:
         yield Risk(
             "Seed", True, f"The author chose the {which}, and could have tried others for a better result."
         )
+    elif used - audit.fixed_seeds:
+        sentence = "No check shows that the policy's seed drew from a pinned table: the author could have ordered its rows."
+        yield Risk("Seed", True, sentence)
     elif used:
         yield Risk("Seed", False, "The policy gives the seed of each shuffle.")
 

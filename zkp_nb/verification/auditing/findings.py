@@ -78,6 +78,7 @@ class Audit:
         table_endorsements: of each table's commitment, by the table's id.
         fixed: ids of the tables that the policy pins, and of the models that it dates.
         advice: what the author should run, if the audit fails on this machine's own development setup; otherwise "".
+        fixed_seeds: the seeds of the policy that are shown to draw rows from a table that it pins.
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
@@ -92,6 +93,7 @@ class Audit:
     table_endorsements: Mapping[str, tuple[Endorsement, ...]] = field(default_factory=dict)
     fixed: frozenset[str] = frozenset()
     advice: str = ""
+    fixed_seeds: frozenset[int] = frozenset()
 
     def __bool__(self) -> bool:
         return self.ok

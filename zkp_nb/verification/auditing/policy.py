@@ -372,6 +372,11 @@ class AuditPolicy(_Section):
         return {**self.tables, **self.models}
 
     @property
+    def pinned(self) -> set[str]:
+        """The ids of tables and models that it gives."""
+        return {*self.trust.sources, *(rule.id for rule in self.named.values() if rule.id)}
+
+    @property
     def table_names(self) -> list[str]:
         """Every name of a table or a model that it uses."""
         lists = (

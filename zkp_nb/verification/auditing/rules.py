@@ -93,12 +93,13 @@ class _Auditor:
         self._trace, self._policy, self._verifier = trace, policy, verifier
         self._files = {each.name: each.file for each in trace.receipts if each.file}
         self._graph = FlowGraph(trace)
-        self._pinned = {*policy.trust.sources, *(rule.id for rule in policy.named.values() if rule.id)}
+        self._pinned = policy.pinned
         self._approved: set[str] = set()
         """The tables that are the result of a query in the policy."""
         self._advice = ""
         self._fixed: set[str] = set()
         """The tables and models that the policy gives by id, or dates."""
+        self._fixed_seeds: set[int] = set()
         self._endorsements = Endorsements(policy)
         self._of_receipt = {
             name: self._endorsements.of(file, file.inclusion.index) for name, file in self._files.items()
@@ -136,10 +137,10 @@ class _Auditor:
         findings += self._models(required)
         findings += [*self._independence(required), *self._precision(required), *on_claims]
         advice = "" if self._policy.allow.untrusted_setup else self._advice
-        endorsements = self._of_receipt, self._of_table
         return Audit(
-            tuple(findings), self._trace, self._policy, *endorsements, frozenset(self._fixed), advice
-        )
+            tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table,
+            frozenset(self._fixed), advice, frozenset(self._fixed_seeds),
+        )  # fmt: skip
 
     def _splits(self) -> Iterator[Finding]:
         if self._policy.splits or self._graph.has_plans:
@@ -148,7 +149,10 @@ class _Auditor:
 
             yield from seed_notes(self._graph, self._policy)
             for rule in self._policy.splits:
-                yield from check_split(rule, self._graph, self._called, self._policy, self._pinned)
+                drawn, *others = check_split(rule, self._graph, self._called, self._policy, self._pinned)
+                if drawn.ok and rule.seed is not None and self._called(rule.source).id in self._pinned:
+                    self._fixed_seeds.add(rule.seed)
+                yield from (drawn, *others)
 
     def _as_split(self, rule: ClaimRule) -> list[Finding]:
         """A claim of kind `split` is also met by plans that each draw one part."""
@@ -441,10 +445,12 @@ class _Auditor:
                 )
                 continue
             named.append(model.id)
-            fixed.update([model.id] if rule.committed_before else [])
+            endorsed = [*self._endorsed(fenced(name), model, rule)]
+            if rule.committed_before and all(finding.ok for finding in endorsed):
+                fixed.add(model.id)
             if rule.id:
                 yield Finding("model", True, f"{fenced(name)} has the id that the policy gives.")
-            yield from self._endorsed(fenced(name), model, rule)
+            yield from endorsed
             if sources:
                 yield check_training(rule, model.id, sources, trace, policy.allow)
         yield from describe_models(trace, named if policy.models else None, fixed)

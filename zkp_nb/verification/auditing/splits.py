@@ -38,7 +38,7 @@ def check_split(
     policy: AuditPolicy,
     pinned: Collection[str],
 ) -> Iterator[Finding]:
-    """Yields the findings on one `[[splits]]`."""
+    """Yields the findings on one `[[splits]]`. The first is on how the test rows were drawn."""
     try:
         source, test, *training = (called(name).id for name in (rule.source, rule.test, *rule.train))
     except ZkpError as error:
