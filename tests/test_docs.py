@@ -126,7 +126,7 @@ def test_a_model_gets_its_card(notebook: Notebook) -> None:
     run_examples(notebook, "docs/models.md")
     card = notebook.shell.user_ns["card"]
     assert "[proven]" in str(card)
-    assert "Training: Optimal" in str(card)
+    assert "Training: Its gradient is within" in str(card)
     assert zkp.trace("receipts").came_from("model predictions", "visits").exact
     assert notebook.shell.user_ns["ranking"].notes.unproven == ()
 

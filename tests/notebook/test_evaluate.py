@@ -59,7 +59,7 @@ def test_a_ridge_regression_is_proven_with_its_training(notebook):
     assert card.results["rmse"] == pytest.approx((errors**2).mean() ** 0.5)
     assert card.results["mae"] == pytest.approx(errors.abs().mean())
     assert card.model.id == notebook.run("pinned.id")
-    assert "Training: Optimal to within 0.000001 standard errors on rows drawn from `train`." in str(card)
+    assert "Its gradient is within 0.000001 standard errors of zero on rows drawn from `train`." in str(card)
     (training,) = (receipt for receipt in card if "alpha = 2.5" in receipt.sentence)
     assert training.verify(verifier="reference").ok
     assert not any("not proven" in note for receipt in card for note in receipt.notes.withheld)

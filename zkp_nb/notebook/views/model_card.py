@@ -106,8 +106,8 @@ class ModelCard:
     def _training(self, steps: list[tuple[Statement, Receipt]], is_trees: bool) -> str:
         for step, _ in steps:
             if self.model and step.kind == "trained" and self.model.id in step.outputs:
-                bound = f"{dict(step)['tolerance']} standard errors"
-                return f"Optimal to within {bound} on rows drawn from {listed(map(self._name, step.inputs))}."
+                bound, tables = dict(step)["tolerance"], listed(map(self._name, step.inputs))
+                return f"Its gradient is within {bound} standard errors of zero on rows drawn from {tables}."
         reason = "The training of trees is not proven." if is_trees else "Not proven."
         reason = (self.model and self.model.omitted) or reason
         return f"{reason} Unless the model was fixed before its owner knew the test labels, it can have memorized them."
