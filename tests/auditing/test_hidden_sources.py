@@ -33,12 +33,14 @@ def test_one_row_of_data_is_a_source():
     receipt = adjusted("rate", "fee")
     assert {table.name for table in zkp.trace(receipt).sources} == {"people", "hidden"}
     assert "but also from `hidden`" in failures(receipt)[0]
+    assert "`age = age * sum(rate) + sum(fee)`" in " ".join(receipt.verify().actions)
 
 
 def test_a_model_is_a_source_unless_the_reader_accepts_it():
     receipt = adjusted("coef_0", "intercept_0")
     trace = zkp.trace(receipt)
     assert [table.name for table in trace.models] == ["hidden"]
+    assert "the hidden linear model `hidden`" in trace.table("result").steps[0].description
     assert not trace.came_from("result", "people")
     assert trace.came_from("result", "people", models=["hidden"])
     assert "name it under [models]" in failures(receipt)[0]

@@ -39,7 +39,7 @@ def models_in(step: Statement, records: Records) -> dict[str, Model]:
     found = {}
     for name, table in ids.items():
         # Under a second name, the same table could be read as data.
-        if (name in forests or _has_coefficients(records[table])) and step.inputs.count(table) == 1:
+        if (name in forests or has_coefficients(records[table])) and step.inputs.count(table) == 1:
             usage = Usage(plan, name)
             if usage.kind:
                 schemas = {it: [column.name for column in records[ids[it]].columns] for it in ids}
@@ -49,7 +49,7 @@ def models_in(step: Statement, records: Records) -> dict[str, Model]:
     return found
 
 
-def _has_coefficients(record: DatasetRecord) -> bool:
+def has_coefficients(record: DatasetRecord) -> bool:
     """Whether it is laid out as a linear model. A row of data, such as a rate and a fee, can be used alike."""
     return record.n_rows == 1 and {"coef_0", "intercept_0"} <= {column.name for column in record.columns}
 

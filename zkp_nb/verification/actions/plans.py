@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
+from zkp_nb.circuits.models.roles import NOUNS, has_coefficients
 from zkp_nb.circuits.models.training import Trained
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records
@@ -60,9 +61,9 @@ def plan_actions(
     renamed = dict(zip(result.columns, outputs, strict=True))
     result = replace(result, columns={renamed[name]: expr for name, expr in result.columns.items()})
     models = {
-        renamed[name]: (table, "linear model" if usage.kind == "linear" else "tree model")
+        renamed[name]: (table, NOUNS[usage.kind])
         for table in records
-        if (usage := Usage(plan, table)).kind == "trees" or records[table].n_rows == 1
+        if (usage := Usage(plan, table)).kind == "trees" or has_coefficients(records[table])
         for name in usage.outputs
     }
     clauses = _row_actions(rows, reader)
