@@ -61,3 +61,10 @@ def only_models(steps: Iterable[tuple[Sequence[str], Mapping[str, Model]]]) -> d
         kinds |= {table: model.kind for table, model in models.items()}
         data |= {*inputs} - models.keys()
     return {table: kind for table, kind in kinds.items() if table not in data}
+
+
+def model_kinds(parts: Iterable[Statement], records: Records) -> dict[str, str]:
+    """The kind of each table that these statements train, or use only as a model."""
+    steps = [part for part in parts if part.outputs]
+    trained = {step.outputs[0]: "linear" for step in steps if step.kind == "trained"}
+    return only_models((step.inputs, models_in(step, records)) for step in steps) | trained

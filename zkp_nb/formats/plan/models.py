@@ -11,7 +11,7 @@ from typing import Final
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal
-from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of, tables_of
+from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of
 
 
 class _Value(Enum):
@@ -106,9 +106,3 @@ class Usage:
         if _Value.DATA in found:
             return _Value.DATA
         return _Value.CONSTANT if found.isdisjoint(_SCORES) else _Value.OUTPUT
-
-
-def model_inputs(plan: Plan) -> dict[int, str]:
-    """The `Usage.kind` of each input that the plan uses only as a model, by its position in `tables_of(plan)`."""
-    kinds = (Usage(plan, table).kind for table in tables_of(plan))
-    return {at: kind for at, kind in enumerate(kinds) if kind}

@@ -255,6 +255,19 @@ def with_expressions(node: Any, change: Callable[[Expr], Expr]) -> Any:
     return node.model_copy(update={name: with_expressions(value, change) for name, value in own.items()})
 
 
+def with_names(node: Any, names: Mapping[str, str]) -> Any:
+    """A plan, or a part of one, with some of its own columns renamed."""
+    if isinstance(node, tuple):
+        return tuple(with_names(part, names) for part in node)
+    if not isinstance(node, Node):
+        return node
+    fields = {
+        field: names.get(value, value) if field in ("name", "position") else with_names(value, names)
+        for field, value in node
+    }
+    return node.model_copy(update=fields)
+
+
 def operators_of(plan: Plan) -> Iterator[Plan]:
     """All operators of a plan, inputs first."""
     for each in inputs_of(plan):

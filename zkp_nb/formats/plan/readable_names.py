@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator
 from itertools import count
-from typing import Any, Final
+from typing import Final
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Node, columns_of
@@ -39,7 +39,7 @@ def with_readable_names(plan: op.Plan, columns: Collection[str]) -> op.Plan:
             candidates = (f"{stem}_{at}" if at > 1 else stem for at in count(1))
             new[name] = next(candidate for candidate in candidates if candidate.lower() not in taken)
             taken.add(new[name].lower())
-    result: op.Plan = _renamed(plan, new) if new else plan
+    result: op.Plan = op.with_names(plan, new) if new else plan
     return result
 
 
@@ -71,15 +71,3 @@ def _nodes(value: object) -> Iterator[Node]:
         yield from _nodes(part)
     if isinstance(value, Node):
         yield value
-
-
-def _renamed(value: Any, new: Mapping[str, str]) -> Any:
-    if isinstance(value, tuple):
-        return tuple(_renamed(part, new) for part in value)
-    if not isinstance(value, Node):
-        return value
-    fields = {name: _renamed(part, new) for name, part in vars(value).items()}
-    if isinstance(value, (*_NAMING, op.Scan)):
-        field = "position" if isinstance(value, op.Scan) else "name"
-        fields[field] = new.get(fields[field], fields[field])
-    return value.model_copy(update=fields)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from zkp_nb.circuits.exactness import Chain, opens_rows, ordering_first, picks_rows, weakness_of
 from zkp_nb.circuits.lineage import Step, broken
-from zkp_nb.circuits.models.roles import NOUNS, models_in, only_models
+from zkp_nb.circuits.models.roles import NOUNS, model_kinds
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.circuits.wording import first_few, listed, names_of, quoted
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
@@ -267,9 +267,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
     order = _parents_first({each: step[3] for each, step in steps.items()})
     lost = broken((link for each in order for link in links_to[each]), records)
     used = {parent for _, _, _, parents, _ in steps.values() for parent in parents}
-    parts = [part for statement in proven.values() for part in statement.parts if part.outputs]
-    models = only_models((part.inputs, models_in(part, records)) for part in parts)
-    models |= {part.outputs[0]: "linear" for part in parts if part.kind == "trained"}
+    models = model_kinds((part for statement in proven.values() for part in statement.parts), records)
     setups = {record.srs_id for record in records.values()}
     forgeable = {each for each in setups if project.origin_of_setup(each) in FORGEABLE}
     unfinished = {

@@ -14,7 +14,6 @@ from zkp_nb.formats.plan.expressions import (
     Column,
     Expr,
     Literal,
-    Node,
     call,
     columns_of,
     replaced,
@@ -121,19 +120,6 @@ def column_names(plan: Plan) -> Iterator[str]:
             yield from (part.name for part in parts if isinstance(part, Named | op.Measure))
         if isinstance(operator, op.Scan) and operator.position:
             yield operator.position
-
-
-def with_names(node: Any, names: Mapping[str, str]) -> Any:
-    """A plan, or a part of one, with some of its own columns renamed."""
-    if isinstance(node, tuple):
-        return tuple(with_names(part, names) for part in node)
-    if not isinstance(node, Node):
-        return node
-    fields = {
-        field: names.get(value, value) if field in ("name", "position") else with_names(value, names)
-        for field, value in node
-    }
-    return node.model_copy(update=fields)
 
 
 def _before_sort(rows: Plan, extend: Callable[[Plan], Plan]) -> Plan:

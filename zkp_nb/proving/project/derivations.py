@@ -17,7 +17,7 @@ from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.formats.plan.expressions import Column, Expr, Literal
-from zkp_nb.formats.plan.operators import Plan, Scan, names_of, tables_of
+from zkp_nb.formats.plan.operators import Plan, Scan, names_of, tables_of, with_names
 from zkp_nb.formats.plan.shuffles import chosen_places
 from zkp_nb.frontends.symbolic import SPLIT_OF, Result
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
@@ -31,7 +31,6 @@ from zkp_nb.proving.planner.hints import completed, composed
 from zkp_nb.proving.planner.rewriting import (
     column_names,
     with_constants_from,
-    with_names,
     with_ranked_flags,
     with_sorted_lists,
 )
@@ -209,9 +208,8 @@ class Planning:
     """
 
     def __init__(self, derivation: Derivation, inputs: Inputs, gate: Gate, written: Written) -> None:
-        self._derivation, self._inputs, self._gate, self._written = derivation, inputs, gate, written
+        self._derivation, self.inputs, self._gate, self.written = derivation, inputs, gate, written
         self.why, self.needs_constants = "", False
-        self.inputs, self.written = inputs, written
         self.earlier: list[Statement] = []
         self._outcomes: dict[tuple[int, Table, Plan], Planned | StatementError] = {}
 
@@ -219,7 +217,7 @@ class Planning:
     def readings(self) -> Sequence[Reading]:
         """What the front end read."""
         try:
-            return self._derivation.readings(self._inputs)
+            return self._derivation.readings(self.inputs)
         except (StatementError, TableError) as error:
             self.why = error.what
             return ()
@@ -227,9 +225,9 @@ class Planning:
     @cached_property
     def _provenances(self) -> dict[int, Provenance]:
         """By the `id` of each reading."""
-        readings, tables = self.readings, self._inputs.tables
+        readings, tables = self.readings, self.inputs.tables
         public = {*tables, *(name for bound in tables.values() for name in bound.table.names)}
-        return {id(it): Provenance(it.result, it.masked, self._written, public) for it in readings}
+        return {id(it): Provenance(it.result, it.masked, self.written, public) for it in readings}
 
     def __contains__(self, name: object) -> bool:
         """Whether the code makes a column of this name, whatever the data."""
@@ -238,7 +236,7 @@ class Planning:
     @cached_property
     def filters(self) -> list[Claim]:
         """The readings that only filter a table, as hints for the search."""
-        claims = (filter_of(reading.result, self._written.__contains__) for reading in self.readings)
+        claims = (filter_of(reading.result, self.written.__contains__) for reading in self.readings)
         return [claim for claim in claims if claim]
 
     @property
@@ -255,14 +253,14 @@ class Planning:
                     Reading(result, reading.computed, reading.codes, reading.places, reading.disclosed)
                 )
                 scanned.update(tables_of(result.plan))
-        ids = {name: self._inputs.tables[name].dataset_id for name in scanned}
-        return Deferred(kept, ids, replace(self._written, frames=()), columns) if kept else None
+        ids = {name: self.inputs.tables[name].dataset_id for name in scanned}
+        return Deferred(kept, ids, replace(self.written, frames=()), columns) if kept else None
 
     def prefers_operator(self, *, hinted: bool) -> bool:
         """Whether the search goes before the plan: for a hint, or by the cost rule."""
         if not self.readings:
             return False
-        rows = max((bound.table.n_rows for bound in self._inputs.tables.values()), default=0)
+        rows = max((bound.table.n_rows for bound in self.inputs.tables.values()), default=0)
         results = [reading.result for reading in self.readings]
         return hinted or prefers_operator(results, rows, is_filter=bool(self.filters))
 
@@ -299,9 +297,9 @@ class Planning:
         """
 
         def committed(name: str, tried: BoundTable) -> BoundTable:
-            if tried.table not in self._inputs.new:
+            if tried.table not in self.inputs.new:
                 return tried
-            frame = self._inputs.new[tried.table]
+            frame = self.inputs.new[tried.table]
             if source := getattr(frame, "attrs", {}).get(SPLIT_OF):
                 bound = self._chosen_places(tried.table, name, source, subject)
             else:
@@ -319,7 +317,7 @@ class Planning:
             if name.endswith(_CONSTANTS)
         ]
         try:
-            return self._gate.state_plan(replace(fit.planned, tables=tables), subject, self._written, notes)
+            return self._gate.state_plan(replace(fit.planned, tables=tables), subject, self.written, notes)
         except StatementError as error:
             self.why = error.what
             return None
@@ -332,9 +330,7 @@ class Planning:
         """
         try:
             # What is independent of the data in the reading's own plan need not be so in this one.
-            return self._public(
-                planned, reading, table, "", Provenance(planned.plan, None, self._written, ())
-            )
+            return self._public(planned, reading, table, "", Provenance(planned.plan, None, self.written, ()))
         except _Private as error:
             raise StatementError(str(error)) from None
 
@@ -343,7 +339,7 @@ class Planning:
         assert subject.commit
         bound, table = (
             replace(subject.commit(places, name), commit=subject.commit),
-            self._inputs.tables[source],
+            self.inputs.tables[source],
         )
         position = unused(
             "row", [*table.table.names, *(it.removesuffix(" place") for it in table.table.names)]
@@ -368,7 +364,7 @@ class Planning:
                 raise outcome
             return outcome
 
-        result, tables = reading.result, self._inputs.tables
+        result, tables = reading.result, self.inputs.tables
         if isinstance(result, Result):
             return Search(result, tables, table, partial=partial, names=names, fitted=fitted).run()
         return Fit(fitted(Planned(result, {it: tables[it] for it in tables_of(result)}), table))
@@ -383,16 +379,16 @@ class Planning:
         """
         # The code sees the real names of hidden columns, and can make constants of them.
         sees_hidden = any(is_hidden(it) for bound in planned.tables.values() for it in bound.table.names)
-        computed = reading.computed or sees_hidden or self._written.outside or not self._written.known
+        computed = reading.computed or sees_hidden or self.written.outside or not self.written.known
         if computed:
-            self._gate.check_arguments(planned, self._written, independent)
+            self._gate.check_arguments(planned, self.written, independent)
         # The names of the result are public already, and those in between have no meaning.
-        if names := self._gate.private_names(planned, self._written, independent) - {*table.names}:
+        if names := self._gate.private_names(planned, self.written, independent) - {*table.names}:
             free = (f"column {number}" for number in count(1) if f"column {number}" not in planned.names)
             defined = (it for it in dict.fromkeys(column_names(planned.plan)) if it in names)
             planned = replace(planned, plan=with_names(planned.plan, dict(zip(defined, free, strict=False))))
         private = self._gate.private_literals(
-            planned, self._written, computed=computed, codes=reading.codes, places=reading.places
+            planned, self.written, computed=computed, codes=reading.codes, places=reading.places
         )
         private = [
             literal
@@ -400,10 +396,10 @@ class Planning:
             if literal in reading.codes or not (literal in reading.disclosed or literal in independent)
         ]
         if computed:
-            planned = replace(planned, plan=with_sorted_lists(planned.plan, self._written.__contains__))
+            planned = replace(planned, plan=with_sorted_lists(planned.plan, self.written.__contains__))
         if not private:
             return planned
-        if self._written.spreads:
+        if self.written.spreads:
             schemas = {name: bound.table.names for name, bound in planned.tables.items()}
             ranked = replace(planned, plan=with_ranked_flags(planned.plan, private, schemas))
             with suppress(StatementError):
@@ -414,7 +410,7 @@ class Planning:
             raise _Private("The statement that proves this step would publish a private cell value.")
         columns = {each: f"constant {number}" for number, each in enumerate(private, 1)}
         frame = pa.table({column: [_value(each)] for each, column in columns.items()})
-        constants = self._inputs.uncommitted(frame, name[:150] + _CONSTANTS)
+        constants = self.inputs.uncommitted(frame, name[:150] + _CONSTANTS)
         tables = {**planned.tables, constants.name: constants}
         schemas = {it: each.table.names for it, each in tables.items()}
         plan = with_constants_from(planned.plan, constants.name, columns, schemas)

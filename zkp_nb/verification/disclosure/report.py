@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, field, replace
 from itertools import groupby
 from typing import Any, Final, Literal
 
-from zkp_nb.circuits.models.roles import models_in, only_models
+from zkp_nb.circuits.models.roles import model_kinds
 from zkp_nb.circuits.naming import fenced, spelled
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.circuits.wording import count_of, listed, names_of, quoted
@@ -162,8 +162,7 @@ class Disclosure:
             for use in constants_of(part)
             for key in [constant_key(part.kind, use.columns, use.value)]
         }
-        models = only_models((part.inputs, models_in(part, records)) for part in parts if part.outputs)
-        models |= {part.outputs[0]: "linear" for part in parts if part.kind == "trained"}
+        models = model_kinds(parts, records)
         return cls(
             tables=tuple(
                 _table(names[each], record, models.get(each, ""))
