@@ -223,7 +223,9 @@ def _splits(audit: Audit) -> Iterator[Risk]:
             "Seed", True, f"The author chose the {which}, and could have tried others for a better result."
         )
     elif used - audit.fixed_seeds:
-        sentence = "No check shows that the policy's seed drew from a pinned table: the author could have ordered its rows."
+        sentence = (
+            "The author could have ordered the rows to suit the seed: no check ties it to a pinned table."
+        )
         yield Risk("Seed", True, sentence)
     elif used:
         yield Risk("Seed", False, "The policy gives the seed of each shuffle.")
