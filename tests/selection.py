@@ -52,6 +52,8 @@ RULES: dict[str, dict[str, int]] = {
         "soundness/test_type_proofs.py": 4,
         "soundness/test_statements_forgeries.py::test_no_value_makes": 4,
         "partitions/test_claims.py": 3,
+        "partitions/test_exchanges.py::test_a_key_of_several": NONE,
+        "partitions/test_exchanges.py::test_frequent_keys": NONE,
         "partitions/test_exchanges.py": 8,
         "partitions/test_facts.py::test_every_exact_fact": NONE,
         "partitions/test_facts.py::test_a_policy": NONE,

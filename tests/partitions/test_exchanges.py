@@ -153,6 +153,16 @@ def test_a_repeated_key_is_refused(project, key):
         dry.prove(dry.commit(in_partitions(table, 4), "orders"), [zkp.unique(*key)])
 
 
+def test_a_key_of_several_columns_is_unique(tables):
+    project, orders, _ = tables
+    verdict = project.prove(orders, [zkp.unique("buyer", "city", "day")]).verify(verifier="both")
+    assert verdict.exact, verdict.failure
+    assert (
+        verdict.sentence
+        == "No two rows of `orders` have the same buyer, city and day, rows with a null there aside."
+    )
+
+
 def test_a_false_result_is_refused(tables):
     project, *parents = tables
     with pytest.raises(StatementFalse, match="exactly the rows"):
