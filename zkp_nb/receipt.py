@@ -232,17 +232,9 @@ class Dataset:
             The sum of age in `loans` is 122. [proven]
         """
         if self.prover is None:
-            raise self.without_project()
+            raise without_project(self)
         proven: Receipt | Disclosure = self.prover(self, claims, parents, quiet=quiet, dry_run=dry_run)
         return proven
-
-    def without_project(self) -> VaultError:
-        """The error for a dataset that was copied out of its project, or whose project is closed."""
-        return VaultError(
-            f"`{self.name}` belongs to no open project, so its rows are not known.",
-            todo="Commit its frame or path again, and prove the dataset that this returns. "
-            "In the same project folder that is the same dataset.",
-        )
 
     @property
     def id(self) -> str:
@@ -271,3 +263,12 @@ class Dataset:
 
     def __str__(self) -> str:
         return f"{self.receipt} {self.omitted}".rstrip()
+
+
+def without_project(dataset: Dataset) -> VaultError:
+    """The error for a dataset that was copied out of its project, or whose project is closed."""
+    return VaultError(
+        f"`{dataset.name}` belongs to no open project, so its rows are not known.",
+        todo="Commit its frame or path again, and prove the dataset that this returns. "
+        "In the same project folder that is the same dataset.",
+    )

@@ -13,6 +13,8 @@ import pytest
 
 import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions, sales_table
+from zkp_nb.circuits.programs.usage import Property
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.partitions import surveys
@@ -177,6 +179,7 @@ def test_every_exact_fact_has_a_proof(large):
         (zkp.value_counts("arm", (value for value in [0])), StatementFalse, "not among"),
         (zkp.group_by("y", "y"), StatementError, "no keys"),
         (zkp.group_extremes("arm", ["late", "bonus"]), StatementError, "one of these columns at a time"),
+        (zkp.kurtosis("x"), StatementError, "smaller (width or )?scale"),
         (zkp.auc("arm", "x"), StatementError, "GROUP BY score"),
     ],
     ids=lambda value: getattr(value, "text", ""),
@@ -184,6 +187,14 @@ def test_every_exact_fact_has_a_proof(large):
 def test_a_refusal_names_its_cause(large, claim, error, words):
     with pytest.raises(error, match=words):
         stated(large, claim)
+
+
+def test_a_schema_without_bounds_still_proves_the_types(large):
+    receipt, record = stated(large, zkp.conforms({"x": None, "day": None})), large[1].record
+    part = receipt.file.entry.parts[0]
+    records = receipt.file.records() | {each.id: each for each in (*record.partitions, *part.records)}
+    relied = parse(part.statement).type_usage(records, part.layouts).relied
+    assert all(Property.IN_RANGE in relied.of(record.partitions[0].id, name) for name in ("x", "day"))
 
 
 def test_quantiles_take_several_rounds_of_few_bins(large, small, monkeypatch):

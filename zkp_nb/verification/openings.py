@@ -158,10 +158,11 @@ class Opening(Document):
         self, table: object, record: DatasetRecord, verification_key: bytes, verifier: Verifier
     ) -> str:
         """Parquet and queries are read one partition at a time, wherever their files end."""
-        import pyarrow as pa
-
+        from zkp_nb.formats.cells.types import ColumnType
+        from zkp_nb.table import Table, from_frame
         from zkp_nb.table.exports import is_streamed
         from zkp_nb.table.files import data_file
+        from zkp_nb.table.natural import empty
         from zkp_nb.table.streams import Files, Stream, opened
 
         sizes, omitted = [partition.n_rows for partition in record.partitions], list[str]()
@@ -179,12 +180,14 @@ class Opening(Document):
                 return ""
             _check_size(rows.n_rows, record)
             for at, piece in enumerate(rows.cut(sizes)):
-                frame = piece.read(omitted)
+                found = from_frame(piece.read(omitted))
                 # A column that the files of a partition lack is null there.
-                for column in record.columns:
-                    if column.nullable and column.name not in frame.column_names:
-                        frame = frame.append_column(column.name, pa.nulls(len(frame), pa.int64()))
-                self._check_partition(frame, record, at, verification_key, verifier)
+                missing = (it.name for it in record.columns if it.nullable and it.name not in found.names)
+                nulls = (
+                    empty(name, ColumnType.integer(), np.ones(found.n_rows, np.bool_)) for name in missing
+                )
+                found = Table(found.n_rows, (*found.columns, *nulls))
+                self._check_partition(found, record, at, verification_key, verifier)
         return " ".join(dict.fromkeys(omitted))
 
     def _check_partition(

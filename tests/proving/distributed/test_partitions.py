@@ -223,3 +223,12 @@ def test_losing_every_worker_is_reported(monkeypatch):
 
         with pytest.raises(WorkersError, match="no worker"):
             Runner(zkp.Distributed(client), remove).results("read", [Job(1, work) for _ in range(20)])
+
+
+def test_workers_find_quantiles_and_units_and_open_partitions(project, tmp_path, nothing_read):
+    frame = pd.DataFrame({"x": [row / 3 for row in range(9)]})
+    frame.to_parquet(tmp_path / "floats.parquet")
+    floats = project.commit(in_partitions(tmp_path / "floats.parquet", 5))
+    results = floats.prove(zkp.median("x"), zkp.sum("x")).verify().results
+    assert (results["median"], results["sum"]) == (4 / 3, 12)
+    assert zkp.verify(floats.receipt, table=frame, opening=project.opening(floats)).ok

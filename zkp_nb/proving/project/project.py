@@ -42,7 +42,7 @@ from zkp_nb.proving.project.step import Chosen, Step
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.vault import Vault
 from zkp_nb.proving.vault.vault import FILE_NAME
-from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.receipt import Dataset, Receipt, without_project
 from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.verification.disclosure.report import Disclosure
@@ -303,7 +303,7 @@ class Project:
         self, dataset: Dataset, claims: Sequence[Claim], parents: object, *, quiet: bool, dry_run: bool
     ) -> Receipt | Disclosure:
         if self._is_closed:
-            raise dataset.without_project()
+            raise without_project(dataset)
         with self.watched(quiet) as progress:
             if dry_run:
                 return self.prove(dataset, claims, parents=parents, dry_run=True)
