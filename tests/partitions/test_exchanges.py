@@ -94,6 +94,21 @@ def test_a_query_has_the_result_of_duckdb(tables, sql):
     assert not [*project.folder.glob("exchange-*")]
 
 
+@pytest.mark.parametrize(
+    "sql",
+    [
+        "SELECT COUNT(DISTINCT city) AS n, SUM(weight) AS total FROM orders",
+        "SELECT SUM(DISTINCT weight) AS total, COUNT(*) AS n FROM orders",
+        "SELECT AVG(weight) AS mean FROM orders JOIN buyers ON buyer = number",
+    ],
+    ids=["beside a distinct count", "distinct", "joined"],
+)
+def test_floats_are_summed(tables, sql):
+    project, *parents = tables
+    verdict = project.prove(result_of(sql), [zkp.query(sql)], parents=parents, name="result").verify()
+    assert verdict.ok, verdict.failure
+
+
 JOIN = QUERIES[0]
 CITIES = "SELECT COUNT(DISTINCT city) AS n FROM orders"
 
