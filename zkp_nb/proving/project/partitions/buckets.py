@@ -70,13 +70,12 @@ class Spill(NamedTuple):
     """How the rows of a partition are written.
 
     Attributes:
-        count: of the buckets.
         is_unique: the keys are claimed to be distinct, and nothing else is read of them.
     """
 
     folder: str
     exchange: Exchange
-    count: int
+    n_buckets: int
     is_unique: bool
 
     def write(self, circuit: Circuit, columns: Sequence[Stored]) -> Spilled:
@@ -92,7 +91,7 @@ class Spill(NamedTuple):
         if self.is_unique and len(groups_of([key.number for key in keys], rows)[1]) < rows:
             raise RepeatedKey("A key occurs twice.")
         buckets = self._buckets(keys)
-        order, counts = np.argsort(buckets, kind="stable"), np.bincount(buckets, minlength=self.count)
+        order, counts = np.argsort(buckets, kind="stable"), np.bincount(buckets, minlength=self.n_buckets)
         vectors = [vector for column in columns for vector in _vectors(column)]
         texts = [column.number for column in columns if column.type.kind == "text"]
         strings = [{} if self.is_unique else _strings(circuit, heads) for heads in texts]
@@ -116,12 +115,12 @@ class Spill(NamedTuple):
             (key.number % PRIME).astype(np.int64) * coefficient(position, key.unit)
             for position, key in enumerate(keys)
         )
-        starts = [least_hash(number, self.count) for number in range(self.count)]
+        starts = [least_hash(number, self.n_buckets) for number in range(self.n_buckets)]
         buckets: Places = np.searchsorted(starts, sum(terms) % PRIME, "right") - 1
         is_free = np.zeros(len(buckets), np.bool_)
         for key, nulls in zip(keys, self.exchange.nulls, strict=True):
             is_free |= (key.null != 0) & (not nulls)
-        buckets[is_free] = np.arange(is_free.sum()) % self.count
+        buckets[is_free] = np.arange(is_free.sum()) % self.n_buckets
         return buckets
 
 
