@@ -248,7 +248,7 @@ def _choose(location: Location, time: datetime | None, label: str | None) -> lis
         if (time is None or snapshot.finished + second <= time) and label in (None, snapshot.label)
     ]
     if not usable:
-        which = " ".join(filter(None, ["snapshot", label, time and "that old"]))
+        which = " ".join(filter(None, ["snapshot", label, "that old" if time else None]))
         raise BackupError(f"There is no {which} in {location}.", todo="See `zkp backups list`.")
     return usable
 

@@ -55,7 +55,8 @@ class Site:
     ) -> dict[str, float]:
         """Waits until the metrics of the primary's backup scheduler meet a condition, and returns them."""
         service = self.cluster.services[self.cluster.primary()]["zkp-backup"]
-        file, metrics = service.folder / "zkp-backup.prom", {}
+        file = service.folder / "zkp-backup.prom"
+        metrics: dict[str, float] = {}
         file.unlink(missing_ok=True)  # it is written every five seconds
 
         def is_met() -> object:
