@@ -73,9 +73,6 @@ class Pod:
                 return entry["name"], entry["value"]
             case {"fieldRef": {"fieldPath": "metadata.name"}}:
                 return entry["name"], self.name
-            case {"resourceFieldRef": {"resource": "limits.memory", **options}}:
-                limit = _bytes(self.container["resources"]["limits"]["memory"])
-                return entry["name"], str(limit // _bytes(options.get("divisor", "1")))
             case {"secretKeyRef": {"name": name, "key": key}} if key in self._cluster.secret(name):
                 return entry["name"], self._cluster.secret(name)[key]
             case source:
@@ -180,8 +177,3 @@ def kubernetes(folder):
             for pod in cluster.pods:
                 pod.process.kill()
                 pod.process.wait()
-
-
-def _bytes(quantity):
-    number, unit = re.fullmatch(r"(\d+)(\w*)", str(quantity)).groups()
-    return int(number) * {"": 1, "Mi": 2**20, "Gi": 2**30}[unit]

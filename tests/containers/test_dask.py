@@ -2,12 +2,11 @@
 
 import json
 import os
-import random
 import socket
 import ssl
 import subprocess
 import sys
-from contextlib import closing, suppress
+from contextlib import closing
 from pathlib import Path
 
 import httpx
@@ -17,6 +16,7 @@ import zkp_nb as zkp
 from tests.containers.stack import until
 from tests.containers.test_manifests import COMPOSE, SECRETS, container_of, settings_of
 from tests.server.conftest import serving, token
+from tests.server.services import free_port
 from tests.server.sockets import abandoned_sockets  # noqa: F401
 from tests.server.work import loans, task_of, verified
 from zkp_nb.errors import WorkersError
@@ -36,18 +36,6 @@ pytestmark = [
 
 LARGE = loans(140_000)
 """Enough lanes for two workers."""
-
-
-PORTS = iter(random.sample(range(20_000, 32_000), 1000))
-"""Below the ephemeral range, from which any socket may take a port before Dask has started and bound it."""
-
-
-def free_port():
-    for port in PORTS:
-        with socket.socket() as probe, suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            return port
-    pytest.fail("no port is free")
 
 
 class Cluster:

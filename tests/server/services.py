@@ -6,7 +6,9 @@ are skipped, and say so.
 
 from __future__ import annotations
 
+import atexit
 import os
+import random
 import shutil
 import signal
 import socket
@@ -14,7 +16,7 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -33,10 +35,18 @@ def program(name: str) -> str:
 
 
 def free_port() -> int:
-    """A port that nobody listens on now."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
+    """A TCP port that stays free until its server has started.
+
+    It is below the ephemeral range, from which any socket may take one, and below that of local clusters. The UDP
+    port of the same number reserves it against other calls, also those of other processes.
+    """
+    for port in random.SystemRandom().sample(range(10_000, 20_000), 1000):
+        with ExitStack() as held, socket.socket() as probe, suppress(OSError):
+            held.enter_context(socket.socket(type=socket.SOCK_DGRAM)).bind(("127.0.0.1", port))
+            probe.bind(("127.0.0.1", port))
+            atexit.register(held.pop_all().close)
+            return port
+    pytest.fail("no port is free")
 
 
 def listens(port: int) -> bool:
