@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.server.deploy.containers import compose, database, layout, provisioning
+from zkp_nb.server.deploy.containers import compose, layout, provisioning, recovery
 from zkp_nb.server.deploy.containers.__main__ import run
 from zkp_nb.server.deploy.containers.backup_folder import carry_over
 from zkp_nb.server.deploy.containers.context import Container
@@ -95,7 +95,7 @@ def test_the_snapshots_of_a_single_node_do_not_replace_a_database(tmp_path):
     (tmp_path / "20270131T020000Z").mkdir()
     (tmp_path / "20270131T020000Z" / "node.sqlite").touch()
     with pytest.raises(ZkpError, match="single node"):
-        database.check_backup(Container({}, tmp_path), [f"--restore-from={tmp_path}"])
+        recovery.check_backup(Container({}, tmp_path), [f"--restore-from={tmp_path}"])
 
 
 @pytest.mark.parametrize("passphrase", ["", "sixteen characters"])

@@ -21,15 +21,16 @@ from tests.server.services import etcd
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy.containers import (
     compose,
-    database,
     kubernetes,
     layout,
     manifests,
     nodes,
     provisioning,
+    recovery,
     services,
 )
 from zkp_nb.server.deploy.containers.context import Container
+from zkp_nb.server.deploy.containers.database_url import database_password
 from zkp_nb.server.settings import Settings
 
 ROOT = Path(__file__).parents[2]
@@ -254,7 +255,7 @@ def test_another_database_is_refused(url, cause):
     ],
 )
 def test_the_own_database_is_accepted_under_each_of_its_names(place):
-    assert provisioning.database_password(f"postgres://zkp_ledger:p%40ss@{place}") == "p@ss"
+    assert database_password(f"postgres://zkp_ledger:p%40ss@{place}") == "p@ss"
 
 
 def test_the_setup_job_refuses_another_database(tmp_path):
@@ -265,7 +266,7 @@ def test_the_setup_job_refuses_another_database(tmp_path):
 
 
 def test_no_restore_begins_while_the_database_has_a_primary_or_etcd_is_down(tmp_path, monkeypatch):
-    monkeypatch.setattr(database, "_ETCD_WAIT_SECONDS", 0)
+    monkeypatch.setattr(recovery, "_ETCD_WAIT_SECONDS", 0)
     variables = {"ZKP_PLATFORM": "kubernetes", "ZKP_MEMBER": "postgres-0", "DB_PASSWORD": "unused"}
     container, certificates = (
         container_of(tmp_path, "kubernetes", "postgres", variables),
@@ -279,9 +280,9 @@ def test_no_restore_begins_while_the_database_has_a_primary_or_etcd_is_down(tmp_
         key = base64.b64encode(b"/service/zkp-ledger/leader").decode()
         client.post(f"{url}/v3/kv/put", json={"key": key, "value": key}).raise_for_status()
         with pytest.raises(ZkpError, match="still has a primary"):
-            database.restore(container, [f"--restore-from={tmp_path}"])
+            recovery.restore(container, [f"--restore-from={tmp_path}"])
     with pytest.raises(ZkpError, match="etcd does not answer"):
-        database.restore(container, [f"--restore-from={tmp_path}"])
+        recovery.restore(container, [f"--restore-from={tmp_path}"])
     assert not container.path(layout.DATA).exists()
 
 

@@ -21,6 +21,7 @@ from zkp_nb.server.deploy.containers import (
     layout,
     nodes,
     provisioning,
+    recovery,
     services,
 )
 from zkp_nb.server.deploy.containers.context import Container, Start, log
@@ -121,11 +122,11 @@ def run(container: Container, arguments: Sequence[str]) -> int:
         case ["forget", name]:
             nodes.announcement(container, name).unlink(missing_ok=True)
         case ["check-backup", *options]:
-            database.check_backup(container, options)
+            recovery.check_backup(container, options)
         case ["restore", *options]:
-            database.restore(container, options)
+            recovery.restore(container, options)
         case ["set-aside"]:
-            database.set_aside(container)
+            recovery.set_aside(container)
         case _:
             raise ZkpError(
                 f"The image cannot run {' '.join(arguments)!r}.",
@@ -139,4 +140,4 @@ if __name__ == "__main__":
         sys.exit(run(Container(dict(os.environ)), sys.argv[1:]))
     except ZkpError as error:
         log("error", str(error))
-        sys.exit(3 if isinstance(error, database.RestoreUnfinished) else 1)  # deploy.sh tells them apart
+        sys.exit(3 if isinstance(error, recovery.RestoreUnfinished) else 1)  # deploy.sh tells them apart

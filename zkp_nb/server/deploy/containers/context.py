@@ -15,7 +15,8 @@ from typing import Any, Final
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy.configuration import Configuration
 from zkp_nb.server.deploy.containers import layout
-from zkp_nb.server.deploy.containers.provisioning import SHARED, database_password, write_private
+from zkp_nb.server.deploy.containers.database_url import database_password
+from zkp_nb.server.deploy.containers.provisioning import SHARED, write_private
 from zkp_nb.server.deploy.topology import PORTS, Member, Port, Topology
 from zkp_nb.util.encoding import decode_text
 
