@@ -17,7 +17,7 @@ On one server, with Docker Compose. Export DB_PASSWORD, JWT_SECRET and GRAFANA_A
   token SUBJECT ...   Issue a JWT; takes the options of `zkp token`
   zkp ...             Run a `zkp` command with the settings of a node, such as `zkp keys list`
   export-secrets      Print the generated keys and passwords; keep them with your backups
-  import-secrets      Read them from standard input on a new server, before `up`
+  import-secrets      Read them from standard input on a new server, before `restore`
   compose ...         Run Docker Compose on the stack, such as `compose logs -f`
   down                Stop the stack and keep its data
 

@@ -63,6 +63,7 @@ services:
     network_mode: none
     environment:
       ZKP_PLATFORM: compose
+      BACKUP_PASSPHRASE: null
     volumes:
     - ${ZKP_BACKUP_FOLDER:-./backups}:/opt/zkp-ledger/backups:z
     - backups:/opt/zkp-ledger/backup-volume:ro

@@ -20,9 +20,9 @@ from zkp_nb.server.deploy.containers.context import Container
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the containers run on Linux")
 
 ENTRY_POINT = """
-import pathlib, sys
+import os, pathlib, sys
 from zkp_nb.server.deploy.containers.__main__ import Container, run
-run(Container({}, pathlib.Path(sys.argv[1])), sys.argv[2:])
+run(Container(dict(os.environ), pathlib.Path(sys.argv[1])), sys.argv[2:])
 """
 
 
@@ -69,9 +69,14 @@ def test_the_backups_of_two_deployments_are_not_mixed(tmp_path, capsys):
 
 
 @pytest.mark.skipif(not shutil.which("setpriv") or os.geteuid() != 0, reason="needs root and setpriv")
-@pytest.mark.parametrize("is_empty", [True, False])
-def test_only_an_empty_folder_changes_its_owner(is_empty):
+@pytest.mark.parametrize(("is_empty", "passphrase"), [(True, ""), (False, ""), (True, "sixteen characters")])
+def test_only_an_empty_folder_changes_its_owner_and_an_encrypted_one_gets_no_plain_backups(
+    is_empty, passphrase
+):
     service = compose.document()["services"]["backup-folder"]
+    variables = os.environ | {
+        name: passphrase for name in service["environment"].keys() & {"BACKUP_PASSPHRASE"}
+    }
     capabilities = ",".join(["-all", *(f"+{name.lower()}" for name in service["cap_add"])])
     with tempfile.TemporaryDirectory() as root:
         Path(root).chmod(0o755)
@@ -83,10 +88,11 @@ def test_only_an_empty_folder_changes_its_owner(is_empty):
         if not is_empty:
             (folder / "notes").touch()
         command = ["setpriv", f"--bounding-set={capabilities}", sys.executable, "-c", ENTRY_POINT, root]
-        done = subprocess.run([*command, *service["command"]], capture_output=True, text=True)
+        done = subprocess.run([*command, *service["command"]], env=variables, capture_output=True, text=True)
         owners = {path.stat().st_uid for path in (folder, *folder.rglob("*"))}
         if is_empty:
-            assert (done.returncode, owners, read(folder)) == (0, {layout.UID}, {"info": "1"}), done.stderr
+            carried = {} if passphrase else {"info": "1"}
+            assert (done.returncode, owners, read(folder)) == (0, {layout.UID}, carried), done.stderr
         else:
             assert (owners, "not writable for uid 1001" in done.stderr) == ({0}, True)
 

@@ -35,16 +35,21 @@ def prepare(container: Container) -> None:
             f"The host's backup folder is not writable for uid {layout.UID}.",
             todo=f"Name an empty folder in ZKP_BACKUP_FOLDER, or run: sudo chown -R {layout.UID}:{layout.UID} FOLDER",
         )
-    carry_over(container.path(layout.BACKUP_VOLUME), folder)
+    carry_over(
+        container.path(layout.BACKUP_VOLUME), folder, bool(container.environment.get("BACKUP_PASSPHRASE"))
+    )
 
 
-def carry_over(volume: Path, folder: Path) -> None:
+def carry_over(volume: Path, folder: Path, encrypted: bool = False) -> None:
     """Copies what is new in `volume`, to which a server may write until it is replaced.
 
     Each version of a file is copied once, so that an expired backup does not come back.
     """
     record = folder / ".carried-over.json"
     if not (volume / "pgbackrest").is_dir():
+        return
+    if encrypted:  # a repository that holds plain backups accepts no encrypted ones
+        log("warning", "the backups of the volume `backups` are not encrypted, and stay there")
         return
     if not record.exists():
         if (folder / "pgbackrest").exists():  # mixing two repositories would damage both

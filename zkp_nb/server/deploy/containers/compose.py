@@ -66,7 +66,7 @@ def _backup_folder() -> dict[str, Any]:
         "cap_add": ["CHOWN", "SETGID", "SETUID"],
         "command": ["backup-folder"],
         "network_mode": "none",
-        "environment": {"ZKP_PLATFORM": "compose"},
+        "environment": {"ZKP_PLATFORM": "compose", "BACKUP_PASSPHRASE": None},
         "volumes": [_BACKUP_FOLDER, f"backups:{layout.BACKUP_VOLUME}:ro"],
     }
 
