@@ -164,6 +164,14 @@ groups:
           summary: The database was restored from a backup, and accepts no entries.
           todo: Run zkp backups resume with your readers' newest checkpoints; see docs/backups.md.
 
+      - alert: SetupDiffers
+        expr: zkp_setup_differs == 1
+        for: 1800s # a new setup reaches the nodes' configuration one by one
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is configured with a trusted setup under which the cluster does not commit."
+          todo: The node's log names both setups. Choose one with zkp setup cluster, or remove the node's.
+
       - alert: SigningSlow
         expr: histogram_quantile(0.99, sum by (le) (rate(zkp_log_signing_seconds_bucket[300s]))) > 5
         for: 600s

@@ -152,6 +152,7 @@ CASES: list[tuple[str, int, Series, Series]] = [
     ("RestoredDatabaseFenced", 5, held("zkp_backup_fenced", 1), {"zkp_backup_fenced": "1 1 0+0x200"}),
     ("BackupFailed", 1, {"zkp_backup_failed": "0 1+0x200"}, held("zkp_backup_failed", 0)),
     ("JobsWait", 5, held("zkp_jobs_queued_seconds", 901), held("zkp_jobs_queued_seconds", 900)),
+    ("SetupDiffers", 30, held("zkp_setup_differs", 1), held("zkp_setup_differs", 0)),
     ("QuotaAlone", 10, held("zkp_quota_storage_away", 1), held("zkp_quota_storage_away", 0)),
 ]  # fmt: skip
 

@@ -8,9 +8,11 @@ from contextlib import closing
 
 import pytest
 
+from tests.containers import stack
 from tests.server.conftest import bearer, body_of, client_of, serving, token
 from tests.server.test_jobs import UPLOAD, until
 from tests.server.test_ledger_api import problem
+from tests.server.test_metrics import sample
 from tests.server.work import SEED, commit_request, loans, record_of
 from zkp_nb import _core, cli, srs
 from zkp_nb.errors import SetupError
@@ -119,6 +121,18 @@ def test_a_configured_ceremony_replaces_only_a_setup_that_nobody_chose(store, ma
     assert store.current().srs_id == first
     replace_setup(store, development, None)
     assert node(store).current().srs_id == development
+
+
+def test_a_metric_shows_while_a_configured_setup_is_not_the_clusters(join, store, ceremonies, monkeypatch):
+    monkeypatch.setattr("zkp_nb.server.cluster.setups.POLL_SECONDS", 0.2)
+    monkeypatch.setattr("zkp_nb.server.watch.LOOK_SECONDS", 0.2)
+    replace_setup(store, str(ceremonies[0]), None)
+    own = ceremony.use(ceremonies[1])
+    app = join("node")
+    with serving(app):
+        stack.until(lambda: sample(app, "zkp_setup_differs") == 1, "the metric is not set", 60)
+        replace_setup(store, own, None)
+        stack.until(lambda: sample(app, "zkp_setup_differs") == 0, "the metric stays set", 60)
 
 
 def test_a_node_whose_own_setup_is_lost_says_so_and_takes_the_clusters(store, ceremonies, caplog):

@@ -84,6 +84,10 @@ class Metrics:
         self.quota_away = self._gauge(
             "zkp_quota_storage_away", "Whether this node counts requests alone, as the storage is away."
         )
+        self.setup_differs = self._gauge(
+            "zkp_setup_differs",
+            "Whether this node is configured with another ceremony's setup than its cluster.",
+        )
         self.log_size = self._gauge("zkp_log_size", "Entries that readers see.")
         self.log_stored = self._gauge("zkp_log_stored_size", "Entries in the database, published or not.")
         self.log_time = self._gauge("zkp_log_newest_entry_time_seconds", "When the newest entry came.")

@@ -84,6 +84,7 @@ class Watch:
         """Look once."""
         node, metrics = self._node, self._node.metrics
         metrics.quota_away.set(node.quota.away)
+        metrics.setup_differs.set(node.workers.setups is not None and node.workers.setups.is_overruled)
         try:
             self._look_at_members()
         except LedgerError:

@@ -35,6 +35,8 @@ class ClusterSetups:
     """
 
     def __init__(self, store: SetupStore, make_prover: Callable[[Srs], Prover]) -> None:
+        self.is_overruled = False
+        """Whether this node is configured with a ceremony's setup that is not the cluster's."""
         self._store = store
         self._make_prover = make_prover
         self._joining, self._loading = threading.Lock(), threading.Lock()
@@ -160,6 +162,7 @@ class ClusterSetups:
         else:
             log("info", "the cluster has a ceremony's setup", srs_id=current.srs_id)
         own = self._own
+        self.is_overruled = own is not None and not own.is_development and own.srs_id != current.srs_id
         if own is None or own.srs_id == current.srs_id:
             return
         todo = f"To commit under the node's setup, run `zkp setup cluster {own.srs_id}`."
