@@ -168,13 +168,24 @@ start() {
         || fail "A service did not become healthy. See: ./deploy.sh status, and ./deploy.sh compose logs SERVICE"
 }
 
+# A new database could not be backed up beside another one's backups. With imported secrets, it would also fork the log.
+refuse_new_database() {
+    local service answer
+    for service in postgres-primary postgres-standby postgres-standby-2; do
+        answer=$(once "$service" needs-restore </dev/null)
+        [ "$answer" = yes ] || return 0
+    done
+    fail "${ZKP_BACKUP_FOLDER:-./backups} has backups, but the stack has no database. Restore it with import-secrets and restore. For an empty ledger, move that folder away."
+}
+
 prepare() { # all that needs no service to stop
     compose build setup zkp-ledger-primary
     # The containers have their own user, and read only this folder of the checkout.
     chmod a+rx config && chmod a+r config/production.toml
+    once backup-folder
+    [ "$command" = restore ] || refuse_new_database # before new secrets are generated
     [ ! -e certs/server.crt ] || cat certs/server.crt <(echo) certs/server.key | setup import-certificate
     setup setup
-    once backup-folder
 }
 
 up() {

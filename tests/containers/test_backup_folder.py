@@ -97,6 +97,18 @@ def test_only_an_empty_folder_changes_its_owner_and_an_encrypted_one_gets_no_pla
             assert (owners, "not writable for uid 1001" in done.stderr) == ({0}, True)
 
 
+def test_backups_without_a_database_need_a_restore(tmp_path, capsys):
+    container = Container({}, tmp_path)
+    data = container.path(layout.DATA) / "patroni" / "data"
+    data.mkdir(parents=True)
+    run(container, ["needs-restore"])
+    write(container.path(layout.BACKUPS), {"info": "1"}, 100)
+    run(container, ["needs-restore"])
+    (data / "PG_VERSION").touch()
+    run(container, ["needs-restore"])
+    assert capsys.readouterr().out.split() == ["no", "yes", "no"]
+
+
 def test_the_snapshots_of_a_single_node_do_not_replace_a_database(tmp_path):
     (tmp_path / "20270131T020000Z").mkdir()
     (tmp_path / "20270131T020000Z" / "node.sqlite").touch()

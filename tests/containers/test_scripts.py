@@ -27,6 +27,7 @@ case "$*" in
     *"port nginx 8443") echo 0.0.0.0:4443 ;;
     inspect*) echo "$CONTAINERS" ;;
     *"setup import-secrets") cat ;;
+    *needs-restore) [[ -n $EMPTY && $* =~ $EMPTY ]] && echo yes || echo no ;;
 esac
 """
 
@@ -158,6 +159,14 @@ def test_backups_are_carried_over_before_and_after_the_servers_are_replaced(serv
     assert server.deploy() == 0
     steps = [call.split()[-1] for call in server.called("backup-folder|^up ")]
     assert steps == ["backup-folder", *RUNNING.split(), "600"]  # the last starts all services
+
+
+def test_no_new_database_starts_beside_backups(server):
+    assert server.deploy(EMPTY="postgres-") == 1
+    assert "has backups, but the stack has no database" in server.output
+    assert server.called("^up |setup setup") == []
+    assert server.deploy(EMPTY="postgres-(primary|standby) ") == 0
+    assert server.recover("--restore-from=old backups", EMPTY="postgres-") == 0
 
 
 def test_a_host_folder_is_mounted_and_checked_before_anything_stops(server):

@@ -121,6 +121,8 @@ def run(container: Container, arguments: Sequence[str]) -> int:
             provisioning.import_certificate(volumes, sys.stdin.read())
         case ["forget", name]:
             nodes.announcement(container, name).unlink(missing_ok=True)
+        case ["needs-restore"]:
+            print("yes" if recovery.is_needed(container) else "no")
         case ["check-backup", *options]:
             recovery.check_backup(container, options)
         case ["restore", *options]:

@@ -32,6 +32,12 @@ class RestoreUnfinished(ZkpError):
     """The data was replaced, so the other servers must not start with theirs."""
 
 
+def is_needed(container: Container) -> bool:
+    """Whether the backup folder has backups, and this server no database."""
+    has_backups = (container.path(layout.BACKUPS) / "pgbackrest").exists()
+    return has_backups and not any(container.path(layout.DATA).rglob("PG_VERSION"))
+
+
 def check_backup(container: Container, options: Sequence[str]) -> None:
     """Tries a restore beside the data, and deletes it. The servers may be running.
 
