@@ -10,11 +10,13 @@ import numpy as np
 import pandera.pandas as pandera
 import pyarrow as pa
 import pytest
+from click.testing import CliRunner
 
 import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions, sales_table
 from zkp_nb.circuits.programs.usage import Property
 from zkp_nb.circuits.statement import parse
+from zkp_nb.cli.audit import audit as audit_command
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.partitions import surveys
@@ -274,3 +276,6 @@ def test_a_policy_must_accept_the_rounding(large, tmp_path):
     assert not refused.ok
     assert "fact whose floats are rounded to 1e-11" in refused.detail
     assert accepted.ok
+    options = [str(tmp_path / "facts.zkp"), "--report", str(tmp_path / "report.html")]
+    CliRunner().invoke(audit_command, options, catch_exceptions=False)
+    assert "is first rounded to a multiple of" in (tmp_path / "report.html").read_text("utf-8")

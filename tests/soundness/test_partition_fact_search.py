@@ -116,8 +116,12 @@ def test_no_part_is_forged(target):
     assert_no_forgery(target(), f"partitions/{target.__name__}")
 
 
-@pytest.mark.parametrize("target", [rounding_target, limits_target])
-def test_a_missing_constraint_is_found(target):
-    target = target()
-    missing = weakenings(target.statement.programs(target.records))
-    assert any(Search(name, 60, weaken=weaken).run(target) for name, weaken in missing.items())
+@pytest.mark.parametrize(
+    ("target", "part"),
+    [(limits_target, "sum 0"), *((rounding_target, part) for part in ("sum 0", "family/1", "lookup 0"))],
+)
+def test_a_missing_constraint_is_found(target, part):
+    """Those that a short search notices. tests/partitions/test_fact_forgeries.py exceeds the limits."""
+    target, name = target(), f"program 0, {part}"
+    weaken = weakenings(target.statement.programs(target.records))[name]
+    assert Search(name, 60, weaken=weaken).run(target)

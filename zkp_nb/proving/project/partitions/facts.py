@@ -172,12 +172,14 @@ class _Facts:
             case "regression", it:
                 add(Regression, target=it.target, on=column_names(it.on))
             case "sum_between" | "mean_between", it:
-                ends = {"low": number_literal(it.low), "high": number_literal(it.high)}
-                add(Within, measure=name.removesuffix("_between"), column=it.column, **ends)
+                low, high = number_literal(it.low), number_literal(it.high)
+                add(Within, measure=name.removesuffix("_between"), column=it.column, low=low, high=high)
             case "contains" | "lacks", it:
                 rows = (*it.rows, it.values) if it.values else it.rows
-                named = named_rows(Contains if name == "contains" else Lacks, source, rows)
-                add(type(named), **dict(named))
+                if name == "contains":
+                    add(Contains, **dict(named_rows(Contains, source, rows)))
+                else:
+                    add(Lacks, **dict(named_rows(Lacks, source, rows)))
             case "unique", it:
                 self._add_unique(it.columns)
             case "conforms", it:
