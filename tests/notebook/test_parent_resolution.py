@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.notebook import session
 from zkp_nb.notebook.code.ancestry import Ancestry
 from zkp_nb.proving.project.committed_tables import VariableAt
 
@@ -312,3 +313,30 @@ def test_floats_that_a_join_repeats_are_still_floats(told: Notebook) -> None:
 def test_rows_there_by_chance_are_no_origin_where_another_column_is_set(told: Notebook) -> None:
     told.run("t = pd.DataFrame({'name': list('xyz') * 2, 'k': range(6)})\nzeros = t.assign(k=0)\ndel t")
     assert told.run("zeros.zkp.prove()").status == "asserted"
+
+
+@pytest.mark.parametrize(
+    ("ages", "change", "kind"),
+    [
+        ("[21.5, 30.5, 55.5]", "", "int"),
+        ("[20.0, 35.0, 50.0, 55.5]", "", "decimal"),
+        ("[21.5, 30.5, 55.5]", ", age=test.age + 1", "decimal"),
+    ],
+    ids=["one parent has the values", "both have them", "neither has them"],
+)
+def test_a_tracked_frame_is_committed_once_if_its_parents_differ_in_a_type(notebook, ages, change, kind):
+    pytest.importorskip("sklearn")
+    for cell in (
+        "import pandas as pd, zkp_nb as zkp\nfrom sklearn.tree import DecisionTreeClassifier\n%zkp_track on",
+        "test = pd.DataFrame({'age': [20, 35, 50], 'ill': [0, 0, 1]})",
+        f"train = pd.DataFrame({{'age': {ages}}}).eval('ill = age > 40').astype({{'ill': int}})",
+        "model = DecisionTreeClassifier(max_depth=1).fit(train[['age']], train.ill)",
+        f"scored = test.assign(guess=model.predict(test[['age']]){change})",
+        "%zkp_track wait",
+    ):
+        notebook.run(cell)
+    tracked = session.project().dataset(notebook.run("scored"))
+    receipt = notebook.run("scored.zkp.prove(zkp.sum('guess'))")
+    assert receipt.file.entry.named()["inputs"] == (tracked.id,)
+    assert notebook.run("scored.zkp.commit()").id == tracked.id
+    assert tracked.record.columns[0].type["kind"] == kind

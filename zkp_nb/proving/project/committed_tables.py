@@ -185,19 +185,11 @@ class CommittedTables:
         is_rounded = any(column.type.rounded for column in table.columns)
         digest = from_frame(frame).digest if is_rounded else table.digest
         known = self._meant(digest, variable)
-        types: dict[str, ColumnType] = {}
-        names = {*table.names}
-        for name in sources or (() if known else self._with_rows_of(table)):
-            for column in self._held[name].table.columns:
-                if (
-                    column.name in names
-                    and column.name not in types
-                    and _may_come_from(table.column(column.name), column)
-                ):
-                    types[column.name] = column.type
-        types |= _renamed(table, types, [self._held[name].table for name in sources])
-        for record in known[0].record.columns if known else ():
-            types.setdefault(record.name, ColumnType.from_json(record.type))
+        own = _own_types(known)
+        parents = [self._held[name].table for name in sources]
+        like = parents or ([] if known else [self._held[name].table for name in self._with_rows_of(table)])
+        types = _inherited(table, like, own)
+        types = own | types | _renamed(table, types, parents)
         for declared in [*(scales or ()), *(widths or ())]:
             types.pop(declared, None)
         if MIXED in types.values():
@@ -206,7 +198,6 @@ class CommittedTables:
             types = {name: type_ for name, type_ in types.items() if type_ != MIXED or name in untyped}
         table = table.aligned(types)
         if sources or self.packs_sources:
-            parents = [self._held[name].table for name in sources]
             others = [self._held[name].table for name in self if name not in sources]
             table = with_default_encodings(table, {*types, *(widths or ())}, parents, others)
         return Content(table, known, digest)
@@ -227,9 +218,7 @@ class CommittedTables:
         known = self._meant(natural.digest, variable)
         columns = [column for name in reversed(sources) for column in self._held[name].table.columns]
         types = {each.name: each.type for each in columns if not each.type.rounded}
-        own = (
-            {each.name: ColumnType.from_json(each.type) for each in known[0].record.columns} if known else {}
-        )
+        own = _own_types(known)
         declared = {*(scales or ()), *(widths or ())}
         preferred = {name: type_ for name, type_ in (own | types).items() if name not in declared}
         return Content(natural.typed(preferred, scales, widths), known, natural.digest)
@@ -250,7 +239,7 @@ class CommittedTables:
         if not known:
             return None
         record = known[0].record
-        types = {each.name: ColumnType.from_json(each.type) for each in record.columns}
+        types = _own_types(known)
         typed = as_recorded(table, [*types]).aligned(types)
         self._hold(Content(typed, known, table.digest), known[0])
         return record
@@ -458,6 +447,36 @@ class CommittedTables:
 def _version_of(name: str) -> str:
     """The prefix, before the version number, of later versions of that name."""
     return f"{name}, version "
+
+
+def _own_types(known: Sequence[Known]) -> dict[str, ColumnType]:
+    """The column types of the most likely of these datasets, if there is any."""
+    columns = known[0].record.columns if known else ()
+    return {column.name: ColumnType.from_json(column.type) for column in columns}
+
+
+def _inherited(
+    table: Table, parents: Sequence[Table], own: Mapping[str, ColumnType]
+) -> dict[str, ColumnType]:
+    """The types that columns take from the parents' columns of the same name.
+
+    Where parents disagree, one that has all values of the column wins, and then one with the type that is already
+    committed. Their order comes last: tracking and code analysis order them differently, and other types would
+    commit the frame again.
+    """
+    columns = {column.name: column for column in table.columns}
+    offers: dict[str, list[tuple[Table, ColumnType]]] = {}
+    for parent in parents:
+        for theirs in parent.columns:
+            if theirs.name in columns and _may_come_from(columns[theirs.name], theirs):
+                offers.setdefault(theirs.name, []).append((parent, theirs.type))
+    inherited = {}
+    for name, offered in offers.items():
+        types = [type_ for _, type_ in offered]
+        if any(type_ != types[0] for type_ in types):
+            types = [type_ for parent, type_ in offered if _has_rows(parent, table.select([name]))] or types
+        inherited[name] = own[name] if own.get(name) in types else types[0]
+    return inherited
 
 
 def _renamed(table: Table, known: Collection[str], sources: Sequence[Table]) -> dict[str, ColumnType]:
