@@ -1,7 +1,12 @@
-"""What a notebook saves of a graph, with a real kernel."""
+"""What a notebook saves of a graph."""
 
 import nbclient
 import nbformat
+from IPython.utils.capture import capture_output
+
+from zkp_nb.notebook import session
+from zkp_nb.notebook.views.graphview import graph_text
+from zkp_nb.notebook.views.saved_graph import SavedGraph
 
 CELLS = (
     "%load_ext zkp_nb\nimport pandas as pd\nfrom zkp_nb.notebook import session\n%zkp_track on",
@@ -22,3 +27,23 @@ def test_a_graph_that_was_shown_early_is_saved_in_its_final_state(tmp_path, monk
     assert "pending" not in graph.data["text/plain"]
     assert "proven" in graph.data["image/svg+xml"]
     assert "application/vnd.jupyter.widget-view+json" in graph.data
+
+
+def test_a_graph_has_a_hook_only_until_a_cell_has_repeated_its_last_update(notebook, loans):
+    hooks = notebook.shell.events.callbacks["post_run_cell"]
+    before = [*hooks]
+    with capture_output() as captured:
+        saved = SavedGraph(
+            notebook.shell, session.graph().read, lambda graph: {"text/plain": graph_text(graph)}
+        )
+        assert hooks == before
+        for name, frame in (("loans", loans), ("few", loans.head(3))):
+            session.project().commit(frame, name)
+            saved.update()
+        assert len(hooks) == len(before) + 1
+        notebook.run("pass")
+        assert hooks == before
+        notebook.run("pass")
+    _, _, last, repeated = (output.data["text/plain"] for output in captured.outputs)
+    assert "few" in last
+    assert repeated == last

@@ -23,9 +23,8 @@ class SavedGraph:
         self._publisher, self._read, self._bundle = shell.display_pub, read, bundle
         self._transient = {"display_id": uuid4().hex}
         self._shown = bundle(read())
-        self._is_confirmed = True
+        self._events = shell.events
         self._publisher.publish(self._shown, transient=self._transient)
-        shell.events.register("post_run_cell", self._confirm)
 
     def update(self) -> None:
         """Replaces the output, unless a node is still pending or nothing has changed."""
@@ -34,14 +33,14 @@ class SavedGraph:
             if any(node.state == "pending" for node in graph.nodes):
                 return
             if (bundle := self._bundle(graph)) != self._shown:
-                self._shown, self._is_confirmed = bundle, False
+                self._shown = bundle
+                self._events.register("post_run_cell", self._confirm)  # IPython ignores a duplicate
                 self._publish()
 
     def _confirm(self, _: object) -> None:
         """Repeats the last update from a cell: nbconvert and papermill ignore those that arrive between cells."""
-        if not self._is_confirmed:
-            self._is_confirmed = True
-            self._publish()
+        self._events.unregister("post_run_cell", self._confirm)
+        self._publish()
 
     def _publish(self) -> None:
         self._publisher.publish(self._shown, transient=self._transient, update=True)
