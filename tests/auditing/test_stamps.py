@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import re
 import subprocess
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
@@ -21,6 +22,8 @@ from zkp_nb.errors import LedgerError
 from zkp_nb.formats.endorsements import WitnessKey, cosignatures
 from zkp_nb.formats.timestamps import read_timestamp
 from zkp_nb.ledger.keys import create_key
+from zkp_nb.notebook.views.cards import card
+from zkp_nb.notebook.views.frontpage import who_could_cheat
 from zkp_nb.server import Settings, create_app
 from zkp_nb.verification.verdict import read_receipt
 
@@ -52,6 +55,19 @@ def test_a_later_receipt_dates_the_tables_that_were_stamped(project, authority):
     # The stamp is older than the proofs.
     assert failed(receipts, authority.root, require={"timestamp": True}) == ["timestamp"]
     assert failed(receipts, authority.root, require={"logged_before": TOMORROW}) == ["timestamp"]
+
+
+def test_the_first_page_ticks_a_model_only_if_it_met_its_deadline(project, authority):
+    model = project.commit(pd.DataFrame({"coef_0": [2], "intercept_0": [1]}), "model")
+    project.stamp(timestamp=authority.url)
+    query = "SELECT age * w + b AS age FROM people, (SELECT sum(coef_0) w, sum(intercept_0) b FROM model)"
+    parents = [project.commit(FRAME, "people"), model]
+    receipt = project.prove(FRAME * 2 + 1, [zkp.query(query)], name="scored", parents=parents)
+    policy = {"allow": {"untrusted_setup": True}, "trust": {"timestamp_authorities": authority.root}}
+    for deadline, failures, mark in ((TOMORROW, [], "✓"), (TOMORROW - timedelta(days=2), ["timestamp"], "!")):
+        audit = zkp.audit(receipt, policy | {"models": {"model": {"committed_before": deadline}}})
+        assert [finding.rule for finding in audit.failures] == failures
+        assert re.findall("(.) Model<", card(who_could_cheat(audit))) == [mark]
 
 
 def test_saved_receipts_are_updated_and_openssl_accepts_the_stamp(project, authority, tmp_path):
