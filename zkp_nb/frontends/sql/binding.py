@@ -237,6 +237,12 @@ class Binder:
                 plan = self.joined(plan, subquery, change)
         return plan
 
+    def with_only_scalars(self, plan: Plan, exprs: Iterable[Expr]) -> Plan:
+        """As `with_scalars`, in a clause that allows no aggregate or window function."""
+        if self.measures or self.windows or self.groupings:
+            raise unsupported("an aggregate or window function in ON or VALUES")
+        return self.with_scalars(plan, exprs, lambda expr: expr)
+
     def joined(self, plan: Plan, subquery: Subquery, change: Callable[[Expr], Expr]) -> Plan:
         """The rows, joined with a subquery after those that its condition reads."""
         on = change(subquery.on)

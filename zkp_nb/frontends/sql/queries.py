@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from sqlglot import exp
 
-from zkp_nb.formats.plan.expressions import NULL, Column, Expr, all_of, call
+from zkp_nb.formats.plan.expressions import NULL, Column, Expr, Unsupported, all_of, call
 from zkp_nb.formats.plan.operators import Join, Measure, Plan, Project, Schemas, Union, Window
 from zkp_nb.frontends.building import ANY_ORDER
 from zkp_nb.frontends.sql.binding import Binder
@@ -14,7 +14,7 @@ from zkp_nb.frontends.sql.ordering import finished, slice_of, sort_keys
 from zkp_nb.frontends.sql.scopes import Context, Field, Names, Relation, Use, find
 from zkp_nb.frontends.sql.selects import Select
 from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, unsupported
-from zkp_nb.frontends.sql.tables import values
+from zkp_nb.frontends.sql.values import values
 
 
 class Translator:
@@ -38,6 +38,15 @@ class Translator:
         self.binders: dict[int, Binder] = {}
         self.durations = durations
         self.renamings: list[Project] = []
+
+    def table_name(self, name: str) -> str:
+        """The table that a name means, as the schemas spell it."""
+        tables = [table for table in self.schemas if folded(table) == folded(name)]
+        if len(tables) != 1:
+            raise Unsupported(
+                f"The query reads a table {name!r} that is {'ambiguous' if tables else 'not known'}."
+            )
+        return tables[0]
 
     def query(self, node: Syntax, context: Context, use: Use) -> Relation:
         """The translation of a query or subquery."""

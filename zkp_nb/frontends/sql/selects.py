@@ -29,7 +29,8 @@ from zkp_nb.frontends.sql.grouping import Keys, grouping_sets, of_sets
 from zkp_nb.frontends.sql.ordering import finished, key_of, output_key, slice_of, sort_keys
 from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Scope, Use, find
 from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, folded, identifier, only, terms, unsupported
-from zkp_nb.frontends.sql.tables import joined, one_row
+from zkp_nb.frontends.sql.tables import joined
+from zkp_nb.frontends.sql.values import one_row
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator

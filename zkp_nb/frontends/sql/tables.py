@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, cast
+from typing import TYPE_CHECKING, Final
 
 from sqlglot import exp
 
@@ -14,19 +14,18 @@ from zkp_nb.formats.plan.expressions import (
     Call,
     Column,
     Expr,
-    Unsupported,
     all_of,
     call,
     columns_of,
     conjuncts,
 )
-from zkp_nb.formats.plan.operators import Aggregate, Filter, Join, Measure, Named, Plan, Project, Scan, Union
-from zkp_nb.frontends.building import asof_join, copies, number, of
+from zkp_nb.formats.plan.operators import Filter, Named, Plan, Project, Scan, Union
+from zkp_nb.frontends.building import asof_join, copies
 from zkp_nb.frontends.sql.binding import Binder
 from zkp_nb.frontends.sql.correlation import How, Subquery
-from zkp_nb.frontends.sql.functions import integer_of
 from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Scope, find
-from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, stored_tables, unsupported
+from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, unsupported
+from zkp_nb.frontends.sql.values import series, values
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator
@@ -44,8 +43,6 @@ _JOINS: Final[dict[str, How]] = {
     "SEMI": "semi",
     "ANTI": "anti",
 }
-_BASE: Final = 4
-_MAX_SERIES: Final = _BASE**8
 
 
 def joined(
@@ -60,65 +57,6 @@ def joined(
         right, columns = joined(translator, joins[start].this, joins[start + 1 : end], context.inside(scope))
         plan, scope = Subquery("inner", right).joined(plan, translator.names), scope.beside(columns)
     return plan, scope
-
-
-def one_row(translator: Translator, node: Syntax) -> Plan:
-    """A single row for a part of a query that has no table. A plan has none without a table, so it counts one."""
-    if (table := next(stored_tables(node.root()), None)) is None:
-        raise Unsupported("The query reads no table, so there is nothing to prove.")
-    count = Measure(name=translator.names.fresh("rows", "int"), function="count")
-    return Aggregate(input=Scan(table=_table_name(translator, identifier(table.this))), measures=(count,))
-
-
-def values(translator: Translator, node: Syntax, context: Context) -> Relation:
-    """The rows of VALUES."""
-    names, source, rows = translator.names, one_row(translator, node), list[Relation]()
-    for row in node.expressions:
-        binder = Binder(translator, context.inside(Scope()))
-        cells = [*map(binder.bind, expect(row, exp.Tuple, "expressions").expressions)]
-        fields = [Field(f"col{at}", cell) for at, cell in enumerate(cells)]
-        rows.append(Relation(_with_scalars(binder, source, cells), fields).projected(names))
-        if not cells or len(cells) != len(rows[0].fields):
-            raise unsupported("VALUES with rows of different lengths")
-        for first, field in zip(rows[0].fields, rows[-1].fields, strict=True):
-            names.merge(first.expr, field.expr)
-    plan = Union(inputs=tuple(row.plan for row in rows)) if len(rows) > 1 else rows[0].plan
-    return Relation(plan, [Field(field.name, field.expr) for field in rows[0].fields])
-
-
-def _series(translator: Translator, node: Syntax, name: str) -> Relation:
-    """The integers of `range` or `generate_series`. Their positions are a product of digits, to keep the plan short."""
-    only(node, "start", "end", "step", "is_end_exclusive")
-    names, source, bind = (
-        translator.names,
-        one_row(translator, node),
-        Binder(translator, Context([Scope()])).bind,
-    )
-    start, end, step = (
-        integer_of(bind(node.args[part]), "a bound of a series") if node.args.get(part) else default
-        for part, default in (("start", 0), ("end", 0), ("step", 1))
-    )
-    if not node.args.get("end") or not step:
-        raise unsupported("a series without an end or a step")
-    series = range(start, end if name == "range" else end + step // abs(step), step)
-    if series[_MAX_SERIES:]:
-        raise unsupported(f"a series of more than {_MAX_SERIES:,} numbers")
-    plan, position, unit = source, cast(Expr, number(0)), 1
-    while unit < len(series):
-        digit = names.fresh("digit", "int")
-        cells = (Named(name=digit, expr=number(value)) for value in range(0, len(series), unit)[:_BASE])
-        digits = Union(inputs=tuple(Project(input=source, columns=(cell,)) for cell in cells))
-        plan = Join(how="inner", left=plan, right=digits) if unit > 1 else digits
-        position = call("+", position, Column(name=digit)) if unit > 1 else Column(name=digit)
-        unit *= _BASE
-    rows = Filter(input=plan, predicate=of("<", position, len(series)))
-    return Relation(rows, [Field(name, of("+", start, of("*", position, step)))]).projected(names)
-
-
-def _with_scalars(binder: Binder, plan: Plan, exprs: Sequence[Expr]) -> Plan:
-    if binder.measures or binder.windows or binder.groupings:
-        raise unsupported("an aggregate or window function in ON or VALUES")
-    return binder.with_scalars(plan, exprs, lambda expr: expr)
 
 
 def _is_comma(join: Syntax) -> bool:
@@ -146,7 +84,7 @@ def _join(
     if on:
         binder = Binder(translator, context.inside(scope))
         condition = binder.bind(on)
-        if (extended := _with_scalars(binder, other, [condition])) is not other:
+        if (extended := binder.with_only_scalars(other, [condition])) is not other:
             if how in ("right", "full") and not join.method:
                 return _outer_join(translator, plan, other, how, context.inside(scope), on), scope
             other, condition = Filter(input=extended, predicate=condition), TRUE
@@ -177,7 +115,7 @@ def _outer_join(
     def partners(side: Plan) -> Plan:
         binder = Binder(translator, context)
         condition = binder.bind(on)
-        return Filter(input=_with_scalars(binder, side, [condition]), predicate=condition)
+        return Filter(input=binder.with_only_scalars(side, [condition]), predicate=condition)
 
     ours, theirs = (copies(names.columns(side)) for side in (left, right))
     if names.free_columns(right) & names.columns(left).keys():
@@ -234,7 +172,7 @@ def _table(translator: Translator, node: Syntax, context: Context) -> tuple[Plan
         relation = translator.query(node.this, context, "table").projected(translator.names)
     elif type(node.this) is exp.GenerateSeries:
         name = "range" if node.this.args.get("is_end_exclusive") else "generate_series"
-        relation = _series(translator, expect(node, exp.Table, "this", "alias").this, name)
+        relation = series(translator, expect(node, exp.Table, "this", "alias").this, name)
     else:
         name = identifier(expect(node, exp.Table, "this", "alias").this)
         relation = (
@@ -266,17 +204,8 @@ def _cte(translator: Translator, name: str, context: Context) -> Relation:
     return Relation(relation.plan, _aliased(node.args["alias"], relation.fields)[1])
 
 
-def _table_name(translator: Translator, name: str) -> str:
-    tables = [each for each in translator.schemas if folded(each) == folded(name)]
-    if len(tables) != 1:
-        raise Unsupported(
-            f"The query reads a table {name!r} that is {'ambiguous' if tables else 'not known'}."
-        )
-    return tables[0]
-
-
 def _scan(translator: Translator, name: str) -> Relation:
-    table = _table_name(translator, name)
+    table = translator.table_name(name)
     scan, columns, kinds = Scan(table=table), translator.schemas[table], translator.kinds.get(table, {})
     names = {column: translator.names.fresh(column, kinds.get(column, "")) for column in columns}
     fields = [Field(old, Column(name=new)) for old, new in names.items()]
