@@ -35,6 +35,7 @@ SCHEMAS = {"t": [*T.columns]}
         ("SELECT CAST(price - 0.01 AS INTEGER) FROM t", [2, 2, 20]),
         ("SELECT round(cost / 6) FROM t", [0, 1, 1]),
         ("SELECT N::HUGEINT FROM t", [1, 2, 4]),
+        ("SELECT N + col0 FROM t, (VALUES (1), ('20')) WHERE N = 1 ORDER BY 1", [2, 21]),
         ("SELECT log(2, N) FROM t", [0, 1, 2]),
         ("SELECT N / views FROM t", [0.5, None, 0.5]),
         ("SELECT count(N % views) FROM t", [2]),

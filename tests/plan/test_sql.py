@@ -207,6 +207,9 @@ select a, (select a + 1), (select 1 where b > 0), (select count(*) where a > 0),
 select (select count(*) from t), (select max(x) from u), 3
 select a from t union all select 9
 select a, n from t join (values (1, 'one'), (null, 'none'), (2, null), (1, 'one')) c(i, n) on a = i
+select a, col0, col1, col2 from t, (values (null, 1.5, date '2020-01-31'), (1, '-2', '2020-02-01'), ('2', 3, null))
+select a, col0 from t, (values (timestamp '2020-01-31 10:00'), ('2020-02-01 09:30:00'), ('2020-02-02'))
+select a, col0 // 2 from t, (values (a), ('3'))
 select a, col0 from t, (values (a + 1), (b)) where a in (from (values (1), (2)))
 select a, b, (a, b) in (select x, y from u where x + y > 0), (a, 1) not in (select x, y from u where y > k) from t
 select (select sum(a)), (select count(*) from u where x < max(b)) from t
@@ -262,6 +265,12 @@ REFUSALS = [
     ("select columns('(secret)') from t", "plain regular expression"),
     ("select mode(a) from t group by rollup (k)", "MODE"),
     ("select d::int from t", "CAST"),
+    ("from t, (values (1), ('2.6'))", "VALUES with strings"),
+    ("from t, (values (null), (true), ('secret'))", "VALUES with strings"),
+    ("from t, (values ('secret'), (1))", "VALUES with strings"),
+    ("from t, (values (1), (s))", "VALUES with strings"),
+    ("from t, (values (d), ('secret'))", "ISO 8601"),
+    ("select d from t union all select '2020-01-01'", "UNION of strings with dates"),
     ("from t, range(a)", "do not have"),
     ("from t, range(100000)", "more than 65,536"),
     ("select s // 2 from t", "numbers"),

@@ -11,7 +11,7 @@ from sqlglot import exp
 
 from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Literal, call, walk
 from zkp_nb.formats.plan.iso_times import parsed_time
-from zkp_nb.frontends.building import as_integer, of, string
+from zkp_nb.frontends.building import as_integer, number, of, string
 from zkp_nb.frontends.sql import functions
 from zkp_nb.frontends.sql.kinds import NUMBERS
 from zkp_nb.frontends.sql.syntax import Syntax, expect, natural, only, unsupported
@@ -117,6 +117,21 @@ def _time_literal(text: str, target: str) -> Literal:
     except ValueError:
         pass
     raise unsupported("a date or timestamp that is not valid ISO 8601 without a time zone")
+
+
+def in_values_column(cell: Expr, kind: str, first: str) -> Expr:
+    """A cell of VALUES, given its kind and that of the first value of its column.
+
+    DuckDB converts a string literal to the type of the column. It rounds a fraction, so only integers are followed.
+    """
+    if (kind == "text") == (first == "text"):
+        return cell
+    if kind == "text" and isinstance(cell, Literal):
+        if first in ("date", "timestamp"):
+            return _time_literal(cell.value, first)
+        if first in NUMBERS and re.fullmatch("0|-?[1-9][0-9]{0,17}", cell.value):
+            return number(int(cell.value))
+    raise unsupported("VALUES with strings and other values in one column, without a CAST")
 
 
 def check_time_strings(expr: Expr, kind: Callable[[Expr], str]) -> None:

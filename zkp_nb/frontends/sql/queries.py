@@ -84,6 +84,9 @@ class Translator:
             on = all_of(call("not_distinct", *pair) for pair in zip(a, b, strict=True))
             plan = Join(how="anti" if type(node) is exp.Except else "semi", left=ours, right=theirs, on=on)
         for one, other in zip(left.fields, right.fields, strict=True):
+            kinds = {self.names.kind(one.expr), self.names.kind(other.expr)}
+            if "text" in kinds and kinds & {"date", "timestamp"}:  # DuckDB gives strings, and a plan times.
+                raise unsupported(f"{node.key.upper()} of strings with dates or timestamps, without a CAST")
             self.names.merge(one.expr, other.expr)
         order = sort_keys(node, left.fields, _no_expression)
         relation = Relation(plan, [Field(each.name, each.expr) for each in left.fields])

@@ -10,6 +10,7 @@ from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, call
 from zkp_nb.formats.plan.operators import Aggregate, Filter, Join, Measure, Named, Plan, Project, Scan, Union
 from zkp_nb.frontends.building import number, of
 from zkp_nb.frontends.sql.binding import Binder
+from zkp_nb.frontends.sql.casts import in_values_column
 from zkp_nb.frontends.sql.functions import integer_of
 from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Scope
 from zkp_nb.frontends.sql.syntax import Syntax, expect, identifier, only, stored_tables, unsupported
@@ -32,9 +33,13 @@ def one_row(translator: Translator, node: Syntax) -> Plan:
 def values(translator: Translator, node: Syntax, context: Context) -> Relation:
     """The rows of VALUES."""
     names, source, rows = translator.names, one_row(translator, node), list[Relation]()
+    first_kinds: dict[int, str] = {}
     for row in node.expressions:
         binder = Binder(translator, context.inside(Scope()))
         cells = [*map(binder.bind, expect(row, exp.Tuple, "expressions").expressions)]
+        for at, cell in enumerate(cells):
+            if kind := names.kind(cell):
+                cells[at] = in_values_column(cell, kind, first_kinds.setdefault(at, kind))
         fields = [Field(f"col{at}", cell) for at, cell in enumerate(cells)]
         rows.append(Relation(binder.with_only_scalars(source, cells), fields).projected(names))
         if not cells or len(cells) != len(rows[0].fields):
