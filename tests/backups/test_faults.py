@@ -12,8 +12,9 @@ import pytest
 from tests.backups.conftest import running
 from tests.backups.test_restore import pgbackrest, replaced
 from zkp_nb.cli import run
+from zkp_nb.server.backups import cluster
 from zkp_nb.server.backups.config import BackupError, load, parse_location
-from zkp_nb.server.backups.restore import open_archives
+from zkp_nb.server.backups.restore import open_archives, verify
 from zkp_nb.server.backups.scheduler import Scheduler
 from zkp_nb.server.deploy.drill.s3 import frozen
 
@@ -140,6 +141,19 @@ def test_the_passphrase_is_needed_and_stays_private(site, folder, capsys, monkey
             assert "horse" not in error.lower()
         pgbackrest(folder)  # as `zkp backups take` with that passphrase does, beside the scheduler
         assert all(PASSPHRASE in file.read_text() for file in holders)
+
+
+def test_the_decrypted_copy_of_a_trial_restore_is_not_in_the_backup_folder(site, monkeypatch):
+    copies = []
+
+    def watched(archive, backup, scratch, *rest):
+        copies.append(scratch)
+        return verify(archive, backup, scratch, *rest)
+
+    monkeypatch.setattr(cluster, "verify", watched)
+    site.plan.repositories["local"].take("full")
+    assert [copy.parent for copy in copies] == [site.database.data.parent]
+    assert not copies[0].exists()
 
 
 def test_an_untrusted_certificate_is_not_taken_for_a_wrong_passphrase(site, monkeypatch):

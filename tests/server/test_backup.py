@@ -27,6 +27,7 @@ from zkp_nb.server import Settings, create_app
 from zkp_nb.server.backups import config
 from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.backups.pgbackrest import archive_parameters, configure
+from zkp_nb.server.backups.programs import ProgramFailed, Rclone
 from zkp_nb.server.backups.scheduler import Scheduler
 from zkp_nb.server.backups.single import SinglePlan, snapshots
 from zkp_nb.server.deploy.configuration import Configuration
@@ -289,6 +290,10 @@ def test_encrypted_snapshots_need_their_passphrase(data, tmp_path, monkeypatch, 
             SinglePlan(BackupSection(), data).take("full")
 
     monkeypatch.setenv("BACKUP_PASSPHRASE", PASSPHRASE)
+    hidden = (newer / "namespaces/team").rename(tmp_path / "hidden")
+    assert run([*check, f"--backup={newer.name}"]) == 1
+    assert "another is missing" in capsys.readouterr().err
+    hidden.rename(newer / "namespaces/team")
     shutil.copy(newer / "ledger.sqlite", newer / "namespaces/team")
     assert run([*check, f"--backup={newer.name}"]) == 1
     assert "namespaces/team/ledger.sqlite was changed" in capsys.readouterr().err
@@ -300,13 +305,38 @@ def test_encrypted_snapshots_need_their_passphrase(data, tmp_path, monkeypatch, 
     assert run(["backups", "check", f"--restore-from={tmp_path / 'by hand'}"]) == 0
 
 
-def test_snapshots_that_began_unencrypted_restore_but_are_not_continued(data, monkeypatch, capsys):
+def test_unencrypted_snapshots_are_used_only_without_a_passphrase(data, monkeypatch, capsys):
     SinglePlan(BackupSection(), data).take("full")
     monkeypatch.setenv("BACKUP_PASSPHRASE", PASSPHRASE)
     with pytest.raises(BackupError, match="began unencrypted"):
         SinglePlan(BackupSection(), data).take("full")
-    assert run(["backups", "check", f"--restore-from={data / 'backups'}"]) == 0
+    check = ["backups", "check", f"--restore-from={data / 'backups'}"]
+    assert run(check) == 1
     assert "is not encrypted" in capsys.readouterr().err
+    monkeypatch.delenv("BACKUP_PASSPHRASE")
+    assert run(check) == 0
+
+
+def test_a_failed_download_is_no_reason_to_use_an_older_snapshot(data, tmp_path, monkeypatch, capsys):
+    services.program("rclone")
+    two_snapshots(data)
+    with s3_server(tmp_path / "s3") as bucket:
+        for name, value in variables_of(bucket).items():
+            monkeypatch.setenv(name, value)
+        rclone = Rclone(bucket)
+        rclone.run("copy", data / "backups", f"{rclone.root}/snapshots")
+        download = Rclone.run
+
+        def fail_once(self, *words):
+            monkeypatch.setattr(Rclone, "run", download)
+            raise ProgramFailed("rclone failed with exit code 1.", why="503 SlowDown")
+
+        monkeypatch.setattr(Rclone, "run", fail_once)
+        check = ["backups", "check", "--restore-from=s3://ledger"]
+        assert run(check) == 1
+        assert "cannot be copied" in capsys.readouterr().err
+        assert run(check) == 0
+        assert "2 entries" in capsys.readouterr().out
 
 
 def test_the_folder_and_the_bucket_fail_by_themselves(data, tmp_path, monkeypatch):

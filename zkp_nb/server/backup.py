@@ -28,13 +28,14 @@ def log_folders(data: Path) -> list[Path]:
     return [data, *sorted(each.parent for each in data.glob("namespaces/*/ledger.sqlite"))]
 
 
-def backup(data: Path, target: Path, passphrase: str | None = None) -> int:
+def backup(data: Path, target: Path, passphrase: str | None = None, scratch: Path | None = None) -> int:
     """Copy logs, signing keys and node state, each as of one moment, and see that the copy can be read.
 
     Args:
         data: folder of the node.
         target: folder that is made for the copy, readable by its owner alone.
         passphrase: with which its files are encrypted.
+        scratch: folder for the copy that is not encrypted yet. Default: `data`.
 
     Returns:
         The number of entries in it.
@@ -56,7 +57,7 @@ def backup(data: Path, target: Path, passphrase: str | None = None) -> int:
             if passphrase is None:
                 size = _copy_all(data, partial)
             else:  # the plain copy stays on the node's own disk
-                with tempfile.TemporaryDirectory(prefix=".encrypting-", dir=data) as plain:
+                with tempfile.TemporaryDirectory(prefix=".encrypting-", dir=scratch or data) as plain:
                     size = _copy_all(data, Path(plain))
                     encrypt(Path(plain), partial, passphrase)
             for path in (*partial.rglob("*"), partial):

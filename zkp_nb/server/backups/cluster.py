@@ -88,7 +88,7 @@ class ClusterPlan(Plan):
 
 
 class _RepositoryPlan:
-    """A `RepositoryPlan`. It keeps its record and its trial restores in the local folder, but works without it."""
+    """A `RepositoryPlan`. It keeps its record in the local folder, but works without it."""
 
     def __init__(
         self, backup: BackupSection, server: Server, folder: Path, own: Repository, others: list[Repository]
@@ -235,12 +235,14 @@ class _RepositoryPlan:
 
     @contextmanager
     def _scratch(self) -> Iterator[Path]:
-        """A folder for a trial restore: in the local folder, or elsewhere while that is broken."""
+        """A folder for a trial restore. The copy is not encrypted, so encrypted backups avoid the local folder."""
         data = self._server.data
         local_works = self._is_local or not any(archiving.behind_mark(s).exists() for s in self._others)
-        parents = [self._folder] if local_works else []
+        local = [self._folder] if local_works else []
+        beside = [data.parent, self._own.config.parent]  # under systemd, only the second is writable
+        parents = beside + local if self._own.encrypted else local + beside
         if not self._is_local:
-            parents += [data.parent, Path(tempfile.gettempdir())]
+            parents.append(Path(tempfile.gettempdir()))
         for parent in parents:
             scratch = parent / f".verifying-{self._name}"
             shutil.rmtree(scratch, ignore_errors=True)  # of a process that was killed
@@ -253,6 +255,8 @@ class _RepositoryPlan:
             raise BackupError(
                 "The backup was made, but there is no room to verify it.", todo=f"Repair {self._folder}."
             )
+        if self._own.encrypted and parent == self._folder:
+            log("warning", "for lack of room, a decrypted copy is in the backup folder", folder=str(scratch))
         try:
             yield scratch
         finally:

@@ -2,7 +2,7 @@
 
 An encrypted file is a header line, a nonce, the AES-256-GCM ciphertext and its tag. The header holds the snapshot's
 salt for scrypt, a value that shows whether a passphrase is right, and a checksum, which tells damage from a wrong
-passphrase. The file's path in the snapshot is authenticated too.
+passphrase. The file's path and the list of the snapshot's databases are authenticated too.
 """
 
 from __future__ import annotations
@@ -82,10 +82,11 @@ def check_continues(start: bytes, location: Location) -> None:
 def encrypt(plain: Path, target: Path, secret: str) -> None:
     """Encrypt the files below `plain` into the folder `target`, under the same names."""
     key, header = _derive(secret, os.urandom(16))
-    for file in _files(plain):
+    files, listing = _files(plain), _listing(plain)
+    for file in files:
         name, nonce = file.relative_to(plain), os.urandom(_NONCE_BYTES)
         encryptor = Cipher(algorithms.AES(key), modes.GCM(nonce)).encryptor()
-        encryptor.authenticate_additional_data(header + name.as_posix().encode())
+        encryptor.authenticate_additional_data(header + listing + name.as_posix().encode())
         with file.open("rb") as source, _create(target / name).open("wb") as output:
             output.write(header + nonce)
             while chunk := source.read(_CHUNK_BYTES):
@@ -105,7 +106,7 @@ def decrypt(snapshot: Path, target: Path, location: Location) -> bool:
         return False
     with files[0].open("rb") as source:
         header = source.read(HEADER_BYTES)
-    key = _key(header, location)
+    key, listing = _key(header, location), _listing(snapshot)
     for file in files:
         name = file.relative_to(snapshot)
         left = file.stat().st_size - HEADER_BYTES - _NONCE_BYTES - _TAG_BYTES
@@ -113,14 +114,14 @@ def decrypt(snapshot: Path, target: Path, location: Location) -> bool:
             if left < 0 or source.read(HEADER_BYTES) != header:
                 raise Damaged(f"Its file {name} is cut short, or is not of this snapshot.")
             decryptor = Cipher(algorithms.AES(key), modes.GCM(source.read(_NONCE_BYTES))).decryptor()
-            decryptor.authenticate_additional_data(header + name.as_posix().encode())
+            decryptor.authenticate_additional_data(header + listing + name.as_posix().encode())
             while chunk := source.read(min(left, _CHUNK_BYTES)):
                 output.write(decryptor.update(chunk))
                 left -= len(chunk)
             try:
                 output.write(decryptor.finalize_with_tag(source.read()))
             except InvalidTag:
-                raise Damaged(f"Its file {name} was changed.") from None
+                raise Damaged(f"Its file {name} was changed, or another is missing.") from None
     return True
 
 
@@ -153,6 +154,12 @@ def _checksum(line: bytes) -> bytes:
 
 def _files(folder: Path) -> list[Path]:
     return sorted(path for path in folder.rglob("*") if path.is_file())
+
+
+def _listing(snapshot: Path) -> bytes:
+    """A digest of the databases' paths, so that none can be removed unnoticed. A copy in S3 has no key files."""
+    names = sorted(file.relative_to(snapshot).as_posix() for file in snapshot.rglob("*.sqlite"))
+    return hashlib.sha256("\0".join(names).encode()).digest()
 
 
 def _create(file: Path) -> Path:

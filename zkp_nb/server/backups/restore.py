@@ -94,6 +94,8 @@ def restore(
         tempfile.TemporaryDirectory(prefix=".restoring-", dir=into.parent) as scratch,
     ):
         archive, usable = _choose(archives, location, target)
+        if isinstance(archive, LegacyArchive) and passphrase():
+            warn("The backups of release 0.1.0 are not encrypted, so BACKUP_PASSPHRASE is not used.")
         later = (
             []
             if target.time is None

@@ -19,7 +19,7 @@ from zkp_nb.server.backup import log_folders
 from zkp_nb.server.backups import encryption, logs
 from zkp_nb.server.backups.archive import Backup, first_whole
 from zkp_nb.server.backups.config import BackupError, Bucket, Damaged, Location, configured_bucket, next_run
-from zkp_nb.server.backups.programs import Rclone, find
+from zkp_nb.server.backups.programs import ProgramFailed, Rclone, find
 from zkp_nb.server.backups.scheduler import Plan, Scheduler
 from zkp_nb.server.settings import BackupSection, Settings
 
@@ -104,7 +104,7 @@ class _Snapshots:
             _scratch(private if isinstance(location, Bucket) else location, ".partial-") as scratch,
         ):
             copy, plain = scratch / "copy", private / "plain"
-            copy_node(self._data, copy, encryption.passphrase())
+            copy_node(self._data, copy, encryption.passphrase(), private)
             now = datetime.now(UTC).replace(microsecond=0)
             with logs.folder_logs(plain if encryption.decrypt(copy, plain, location) else copy) as found:
                 logs.require(found, signed, "The backup lacks what was signed before it was made.")
@@ -191,7 +191,7 @@ def restore(
         copy = Path(scratch) / "copy"
         sizes = first_whole(
             _choose(location, time, label),
-            lambda snapshot: _fetch(location, snapshot, copy, warn),
+            lambda snapshot: _fetch(location, snapshot, copy),
             lambda text: warn(f"{text} A single node has no WAL, so that one lacks all later entries."),
         )
         for folder, name in zip(log_folders(copy), sizes, strict=True):
@@ -253,7 +253,7 @@ def _choose(location: Location, time: datetime | None, label: str | None) -> lis
     return usable
 
 
-def _fetch(location: Location, snapshot: Backup, copy: Path, warn: Callable[[str], object]) -> dict[str, int]:
+def _fetch(location: Location, snapshot: Backup, copy: Path) -> dict[str, int]:
     """Put a snapshot's decrypted files into `copy`, and check them. Returns the size of each log."""
     stored = copy.with_name("stored")
     for folder in (copy, stored):
@@ -264,16 +264,33 @@ def _fetch(location: Location, snapshot: Backup, copy: Path, warn: Callable[[str
         else:
             shutil.copytree(location if _is_snapshot(location) else location / snapshot.label, stored)
         _make_private(stored)
-        if not encryption.decrypt(stored, copy, location):
+        if not (was_encrypted := encryption.decrypt(stored, copy, location)):
             stored.rename(copy)
-            if encryption.passphrase():
-                warn(f"The snapshot {snapshot.label} is not encrypted, so BACKUP_PASSPHRASE is not used.")
-        return _check(copy)
+        sizes = _check(copy)
     except (ZkpError, OSError, sqlite3.Error) as error:
-        if isinstance(error, encryption.PassphraseError) or "no space left" in str(error).lower():
+        if isinstance(error, encryption.PassphraseError):
             raise
-        snapshots(location)  # raises in an outage, which is no reason to try an older snapshot
-        raise Damaged(f"The snapshot {snapshot.label} is damaged.", why=str(error)) from None
+        if _is_damage(error):
+            raise Damaged(f"The snapshot {snapshot.label} is damaged.", why=str(error)) from None
+        todo = "Try again, or name another with --backup."
+        raise BackupError(
+            f"The snapshot {snapshot.label} cannot be copied.", why=str(error), todo=todo
+        ) from None
+    if encryption.passphrase() and not was_encrypted:
+        raise encryption.PassphraseError(
+            f"BACKUP_PASSPHRASE is set, but the snapshot {snapshot.label} is not encrypted.",
+            why="Anyone who can write there could have made it, with API keys of their own.",
+            todo="If it is from before you set the passphrase, unset that. Otherwise name another with --backup.",
+        )
+    return sizes
+
+
+def _is_damage(error: Exception) -> bool:
+    """Whether the snapshot is at fault. An older one lacks entries, so an outage is no reason to use it."""
+    text = str(error).lower()
+    if isinstance(error, ProgramFailed):
+        return "corrupted on transfer" in text  # rclone's words for a wrong checksum
+    return not any(words in text for words in ("no space left", "quota exceeded", "permission denied"))
 
 
 def _check(copy: Path) -> dict[str, int]:
