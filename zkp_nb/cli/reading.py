@@ -13,6 +13,7 @@ import click
 from zkp_nb.cli.output import say
 from zkp_nb.errors import TableError
 from zkp_nb.util.addresses import redacted, scheme_of
+from zkp_nb.util.flags import flag_of
 
 if TYPE_CHECKING:
     import pyarrow as pa
@@ -60,12 +61,6 @@ _OPTIONS: Final = {
         "An option for the store or catalog, such as profile=work. May be repeated.",
     ),
 }
-_FLAGS: Final = {
-    "types": "--type",
-    "null_values": "--null-value",
-    "version": "--table-version",
-    "storage_options": "--storage-option",
-}
 _COUNTS: Final = ("skip_rows", "header_rows", "skip_footer")
 
 
@@ -95,12 +90,14 @@ class FileOptions:
                 if name == "types":
                     column, equals, kind = value.rpartition("=")
                     if not equals:
-                        raise click.BadParameter("Write COLUMN=TYPE, such as zip=text.", param_hint="--type")
+                        raise click.BadParameter(
+                            "Write COLUMN=TYPE, such as zip=text.", param_hint=flag_of(name)
+                        )
                     options[name][column] = kind
                 elif name == "storage_options":
                     key, equals, setting = value.partition("=")
                     if not equals:
-                        raise click.BadParameter("Write KEY=VALUE.", param_hint="--storage-option")
+                        raise click.BadParameter("Write KEY=VALUE.", param_hint=flag_of(name))
                     options[name][key] = setting
                 elif name == "null_values":
                     options[name].append(value)
@@ -178,7 +175,7 @@ def file_options(command: Callable[..., T]) -> Callable[..., T]:
 
     decorated: Callable[..., T] = bundled
     for name, (metavar, text) in reversed(_OPTIONS.items()):
-        flag = _FLAGS.get(name, f"--{name.replace('_', '-')}")
+        flag = flag_of(name)
         decorated = click.option(flag, f"read_{name}", multiple=True, metavar=metavar, help=text)(decorated)
     return decorated
 

@@ -14,6 +14,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.table.exports import is_of, is_table_object
 from zkp_nb.util.addresses import CATALOG, base_name, redacted
+from zkp_nb.util.flags import flag_of
 
 CHARACTERS: Final = {
     "comma": ",",
@@ -152,7 +153,7 @@ class DataFile:
         """An option as the user has to write it: `--decimal comma`, or `DataFile(path, decimal='comma')`."""
         if self.flag_prefix is None:
             return f"DataFile(path, {name}={value!r})"
-        return f"{_flag(name)} {_shell_word(f'{self.flag_prefix}{value}')}"
+        return f"{flag_of(name)} {_shell_word(f'{self.flag_prefix}{value}')}"
 
     def type_option(self, column: str, kind: str) -> str:
         """The option that declares the type of a column."""
@@ -162,7 +163,7 @@ class DataFile:
 
     def _require(self, holds: object, name: str, allowed: str) -> None:
         if not holds:
-            called = name if self.flag_prefix is None else _flag(name)
+            called = name if self.flag_prefix is None else flag_of(name)
             raise TableError(f"The value of {called} is not valid.", why=f"It must be {allowed}.")
 
 
@@ -213,11 +214,6 @@ def _address_of(table: Any) -> str:
     if is_of(table, "pyiceberg.table", "StaticTable"):
         return str(table.metadata_location)
     return f"{CATALOG}{table.catalog.name}/{'.'.join(table.name())}"
-
-
-def _flag(name: str) -> str:
-    flags = {"types": "--type", "null_values": "--null-value", "version": "--table-version"}
-    return flags.get(name, f"--{name.replace('_', '-')}")
 
 
 def _shell_word(text: str) -> str:
