@@ -1,4 +1,4 @@
-"""What a log holds: dataset records and entries, as canonical JSON.
+"""The entries of a log, as canonical JSON. It also exports the dataset records that they hold.
 
 Every document has exactly one serialization (RFC 8785), so its hash identifies it: a dataset's id is the
 SHA-256 of its record, and a leaf of the log is the bytes of its entry. The ledger reads only which datasets a
@@ -29,7 +29,10 @@ from zkp_nb.formats.canonical import canonical_object as canonical_object
 from zkp_nb.formats.canonical import is_canonical_json_of as is_canonical_json_of
 from zkp_nb.formats.columns import COMMITMENT_PARTS as COMMITMENT_PARTS
 from zkp_nb.formats.columns import ColumnRecord as ColumnRecord
-from zkp_nb.formats.columns import Columns, CompactColumns, compact_text
+from zkp_nb.formats.datasets import MADE_FOR_A_PROOF as MADE_FOR_A_PROOF
+from zkp_nb.formats.datasets import MAX_NAME as MAX_NAME
+from zkp_nb.formats.datasets import DatasetRecord as DatasetRecord
+from zkp_nb.formats.datasets import TableVersion as TableVersion
 from zkp_nb.formats.documents import Document as Document
 from zkp_nb.formats.documents import Frozen as Frozen
 from zkp_nb.formats.documents import check_hex32 as check_hex32
@@ -46,163 +49,12 @@ MAX_LEAF_BYTES: Final = 65_535
 ROLES: Final = ("inputs", "outputs", "witnesses")
 """Lists of a statement that name datasets."""
 
-MAX_NAME: Final = 200
-"""Longest name of a dataset, in characters."""
-
 
 class UnreadableEntry(LedgerError):
     """An entry of a log is not of a form that this version knows."""
 
     def __init__(self, what: str = "An entry of the log cannot be read.", *, why: str = "") -> None:
         super().__init__(what, why=why, todo="A newer version may have written it: upgrade zkp-nb.")
-
-
-MADE_FOR_A_PROOF: Final = {"made for": "a proof"}
-"""Labels of a dataset that only a proof has a use for: a table between two steps, or one that a statement hides."""
-
-
-class TableVersion(Frozen):
-    """The version of a Delta table, or the snapshot of an Iceberg table, that the owner says a dataset was read from.
-
-    Attributes:
-        id: in decimal. Snapshot ids exceed the integers of canonical JSON.
-    """
-
-    format: Literal["delta", "iceberg"]
-    id: Annotated[str, Field(pattern=r"^(0|-?[1-9][0-9]{0,18})$")]
-
-    def __str__(self) -> str:
-        if self.format == "delta":
-            return f"version {self.id} of a Delta table"
-        return f"snapshot {self.id} of an Iceberg table"
-
-
-class DatasetRecord(Document):
-    """A committed table, as everybody may see it.
-
-    Attributes:
-        version: 4 if it is partitioned, 5 if its columns are in the compact form of a witness table, otherwise 1.
-        name: what the owner calls it, 1 to 200 characters.
-        n_rows: number of rows.
-        depth: depth A of its grid, a power of two from 4.
-        srs_id: the trusted setup under which it is committed, 32 bytes in hexadecimal.
-        columns: in frame order.
-        created: RFC 3339 time, UTC, whole seconds.
-        labels: free-form labels from the owner.
-        partitions: the tables that hold its rows, in order; empty if it is one table.
-        source: where it was read from. No proof covers it; a receipt that holds it has version 5.
-    """
-
-    version: Literal[1, 4, 5] = 1
-    name: str
-    n_rows: Annotated[int, Field(ge=0, le=2**53 - 1)]
-    depth: Annotated[int, Field(ge=4, le=2**32)]
-    srs_id: str
-    columns: Columns
-    created: str
-    labels: dict[str, str] = Field(default_factory=dict)
-    partitions: tuple[DatasetRecord, ...] = Field(default=(), exclude_if=lambda partitions: not partitions)
-    source: TableVersion | None = Field(default=None, exclude_if=lambda source: source is None)
-
-    @classmethod
-    def of_partitions(
-        cls, name: str, partitions: Sequence[DatasetRecord], source: TableVersion | None = None
-    ) -> DatasetRecord:
-        """The record of the dataset that these partitions make up."""
-        return cls(
-            version=4,
-            name=name,
-            n_rows=sum(each.n_rows for each in partitions),
-            depth=partitions[0].depth,
-            srs_id=partitions[0].srs_id,
-            columns=partitions[0]._schema,
-            created=max(each.created for each in partitions),
-            partitions=tuple(partitions),
-            source=source,
-        )
-
-    @property
-    def _schema(self) -> tuple[ColumnRecord, ...]:
-        return tuple(each.model_copy(update={"commitments": {}}) for each in self.columns)
-
-    @model_validator(mode="after")
-    def _committed(self) -> Self:
-        if (self.version == 5) != isinstance(self.columns, CompactColumns):
-            raise LedgerError("A dataset record has version 5 if and only if its columns are one string.")
-        if not self.partitions:
-            if self.version == 4 or not all(each.commitments for each in self.columns):
-                raise LedgerError(
-                    "A dataset without partitions has version 1 or 5, and commitments for each column."
-                )
-        elif (
-            (self.version, self.depth) != (4, self.partitions[0].depth)
-            or self.labels not in ({}, MADE_FOR_A_PROOF)
-            or self.n_rows != sum(each.n_rows for each in self.partitions)
-            or any(
-                each.version != 1
-                or each.source
-                or not each.n_rows
-                or (each.srs_id, each._schema) != (self.srs_id, self.columns)
-                for each in self.partitions
-            )
-        ):
-            raise LedgerError("The partitions of a dataset do not have its rows, its columns and its setup.")
-        return self
-
-    @field_validator("name", mode="before")
-    @classmethod
-    def _printable_name(cls, value: object) -> str:
-        if not isinstance(value, str) or not 1 <= len(value) <= MAX_NAME or not is_printable(value):
-            raise LedgerError(
-                f"The name of a dataset must be a string of 1 to {MAX_NAME} characters, all printable.",
-                todo="Choose a shorter, plainer name.",
-            )
-        return value
-
-    @field_validator("depth")
-    @classmethod
-    def _power_of_two(cls, value: int) -> int:
-        if value & (value - 1):
-            raise LedgerError("The depth of a dataset's grid is not a power of two.")
-        return value
-
-    @field_validator("srs_id")
-    @classmethod
-    def _hex_srs(cls, value: str) -> str:
-        return check_hex32(value, "The srs_id of a dataset")
-
-    @field_validator("created")
-    @classmethod
-    def _utc(cls, value: str) -> str:
-        return check_time(value)
-
-    @property
-    def made_for_a_proof(self) -> bool:
-        """Whether it was committed only for a proof, according to its owner."""
-        return self.labels == MADE_FOR_A_PROOF
-
-    @property
-    def is_witness_table(self) -> bool:
-        """Whether it holds the witness columns of a plan, whose number and types follow from the statement."""
-        return self.version == 5 or (self.made_for_a_proof and compact_text(self.columns) is not None)
-
-    def compacted(self) -> DatasetRecord:
-        """The record of version 5, with another id, if its columns have a compact form; otherwise itself."""
-        if compact_text(self.columns) is None:
-            return self
-        return self.model_copy(update={"version": 5, "columns": CompactColumns(self.columns)})
-
-    @property
-    def receipt_version(self) -> Literal[1, 4, 5]:
-        """The lowest version of a receipt that can hold it: 4 also if it has packed strings."""
-        if self.source or (self.partitions and self.labels):  # the latter is an exchange
-            return 5
-        return 4 if any("word0" in each.commitments for each in self.columns) else self.version
-
-    @cached_property
-    def id(self) -> str:
-        """The dataset id: SHA-256 of the canonical record, in hexadecimal."""
-        return sha256_hex(self.canonical())
 
 
 def named_datasets(statement: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
