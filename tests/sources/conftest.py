@@ -114,20 +114,23 @@ def delete_from_delta(folder, version, positions):
     delta_commit(folder, {"remove": removal}, {"add": add | {"deletionVector": vector}})
 
 
-def delete_from_iceberg(table, deletes, equality_ids=None):
-    """Commits a delete file: of positions, or else of the values of some fields."""
+def delete_from_iceberg(table, deletes, equality_ids=None, partition=(), added=None):
+    """Commits a delete file: of positions, or else of the values of some fields. `added` rows join the commit."""
     from pyiceberg import manifest
+    from pyiceberg.io.pyarrow import _dataframe_to_data_files, schema_to_pyarrow
     from pyiceberg.table.snapshots import Operation
     from pyiceberg.table.update.snapshot import _FastAppendFiles
     from pyiceberg.typedef import Record
 
     path = Path(table.location().removeprefix("file://"), f"{uuid.uuid4()}.parquet")
+    if equality_ids:
+        deletes = deletes.cast(schema_to_pyarrow(table.schema().select(*deletes.column_names)))
     pq.write_table(deletes, path)
     file = manifest.DataFile.from_args(
         content=manifest.DataFileContent(2 if equality_ids else 1),
         file_path=f"file://{path}",
         file_format=manifest.FileFormat.PARQUET,
-        partition=Record(),
+        partition=Record(*partition),
         record_count=len(deletes),
         file_size_in_bytes=path.stat().st_size,
         equality_ids=equality_ids,
@@ -145,4 +148,7 @@ def delete_from_iceberg(table, deletes, equality_ids=None):
             return [*super()._existing_manifests(), writer.to_manifest_file()]
 
     with table.transaction() as transaction:
-        Deletion(Operation.DELETE, transaction, table.io).commit()
+        deletion = Deletion(Operation.OVERWRITE, transaction, table.io)
+        for data in _dataframe_to_data_files(table.metadata, added, table.io) if added else ():
+            deletion.append_data_file(data)
+        deletion.commit()

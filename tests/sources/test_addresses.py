@@ -10,6 +10,7 @@ import traceback
 from contextlib import closing
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 import pyarrow as pa
 import pyarrow.parquet as pq
@@ -21,6 +22,7 @@ import zkp_nb as zkp
 from tests.server.sockets import abandoned_sockets  # noqa: F401
 from tests.sources.conftest import rows
 from zkp_nb.cli.commit import commit
+from zkp_nb.cli.reading import FileOptions
 from zkp_nb.errors import TableError
 from zkp_nb.table import DataFile, read_file, streams
 from zkp_nb.table.sources.stores import Store
@@ -36,8 +38,12 @@ def objects(server):
     for shop in (0, 1):
         (folder / f"parts/shop={shop}").mkdir(parents=True)
         pq.write_table(pa.table({"n": [shop]}), folder / f"parts/shop={shop}/rows.parquet")
-    (folder / "parts/_SUCCESS").touch()
+    for marker in ("_SUCCESS", "shop=0_$folder$"):
+        (folder / "parts" / marker).touch()
     write_deltalake(folder / "delta", rows(0, 2).append_column("city", [["a b%"] * 2]), partition_by="city")
+    for name in ("delta#2", "delt%61"):
+        write_deltalake(folder / "other", rows(0, 3))
+        (folder / "other").rename(folder / name)
     time.sleep(0.2)  # the server caches its listings for 0.1 s
     return f"s3://{folder.name}"
 
@@ -52,6 +58,7 @@ def objects(server):
         ("https://host:8/a@b.csv", "https://host:8/a@b.csv", "a@b.csv"),
         ("zip://a.csv::sftp://me:pa/ss@host/b.zip", "zip://a.csv::sftp://host/b.zip", "a.csv"),
         ("s3://lake/sales/metadata/v1.metadata.json", "s3://lake/sales/metadata/v1.metadata.json", "sales"),
+        ("abfss://dev@lake.dfs.core.windows.net/a", "abfss://dev@lake.dfs.core.windows.net/a", "a"),
         ("data/what?.csv", "data/what?.csv", "what?.csv"),
     ],
 )
@@ -65,6 +72,22 @@ def test_files_folders_and_tables(bucket, objects):
         assert read_file(source).select(["n", "shop"]).to_pydict() == rows(0, 2).to_pydict()
     with pytest.raises(TableError, match="no file or table 'nothing'"):
         read_file(f"{objects}/nothing")
+
+
+def test_a_table_is_never_taken_for_one_with_the_same_url(bucket, objects):
+    assert read_file(f"{objects}/delta#2") == rows(0, 3)
+    with pytest.raises(TableError, match="no file or table"):  # deltalake decodes it twice
+        read_file(f"{objects}/delt%61")
+
+
+def test_an_unknown_storage_option(bucket, objects):
+    with pytest.raises(TableError, match="A storage option for 'parts' is not known"):
+        read_file(DataFile(f"{objects}/parts", storage_options={"regoin": "x"}))
+
+
+def test_an_option_for_one_address_ignores_its_login_and_last_slash():
+    options, address = FileOptions({"version": ["s3://lake/sales:4"]}), "s3://key:secret@lake/sales/"
+    assert (options.file(address).version, options.file(Path("a.csv"), [address]).version) == ("4", None)
 
 
 def test_an_iceberg_table(bucket, objects, catalog):
@@ -116,6 +139,7 @@ def test_dask_workers_read_in_place(bucket, objects, tmp_path, monkeypatch):
 
 def test_a_signed_http_address(tmp_path, project):
     (tmp_path / "sales.csv").write_text("n,shop\n0,0\n1,1\n")
+    pq.write_table(rows(0, 10_000), tmp_path / "sales.parquet")
     with ThreadingHTTPServer(
         ("127.0.0.1", 0), partial(SimpleHTTPRequestHandler, directory=tmp_path)
     ) as server:
@@ -125,6 +149,8 @@ def test_a_signed_http_address(tmp_path, project):
             dataset = project.commit(address)
             with pytest.raises(TableError, match=r"no file or table 'other\.csv' at"):
                 read_file(address.replace("sales", "other"))
+            with pytest.raises(TableError, match="cannot send parts of a file"):
+                read_file(address.replace("csv", "parquet"))
         finally:
             server.shutdown()
     assert (dataset.name, dataset.n_rows) == ("sales", 2)
@@ -152,6 +178,7 @@ def test_the_command_line_takes_addresses(bucket, objects, tmp_path, monkeypatch
     words = [
         f"{objects}/parts",
         f"--project={tmp_path}/project",
+        "--storage-option=version_aware=false",
         f"--storage-option=key={bucket.access_key}",
         f"--storage-option=secret={bucket.secret_key}",
     ]

@@ -1,8 +1,10 @@
 """Iceberg tables, compared with pyiceberg's own scan."""
 
 import shutil
+from datetime import UTC, datetime
 from pathlib import Path
 
+import numpy as np
 import pyarrow as pa
 import pytest
 from pyiceberg.types import LongType, StringType
@@ -11,6 +13,7 @@ from tests.sources.conftest import delete_from_iceberg, rows
 from tests.sources.test_delta import by_n, in_slices
 from zkp_nb.errors import TableError
 from zkp_nb.table import DataFile, read_file
+from zkp_nb.table.sources import iceberg_rows
 from zkp_nb.table.streams import Stream
 
 
@@ -76,10 +79,93 @@ def test_appends_and_position_deletes_redo_only_their_partitions(project, sales,
     assert in_slices(sales, 5) == by_n(sales.scan().to_arrow().to_pylist())
 
 
-def test_equality_deletes_are_refused(sales):
-    delete_from_iceberg(sales, pa.table({"n": [3]}), equality_ids=[1])
-    with pytest.raises(TableError, match="equality deletes"):
-        read_file(sales)
+def numbers(table):
+    assert in_slices(table, 4) == read_file(table).to_pylist()
+    return sorted(read_file(table)["n"].to_pylist())
+
+
+def test_equality_deletes_remove_only_older_rows(project, sales, rows_read, monkeypatch):
+    monkeypatch.setattr(iceberg_rows, "_BATCH_ROWS", 4)
+    before = sales.current_snapshot().snapshot_id
+    first = project.commit(Stream(sales, partition_rows=10)).record.partitions
+    # An upsert of 3 and 9, whose delete file also has a column that is no key.
+    keys = pa.table({"n": [3, 9, 9, 7, 99], "shop": [7] * 5})
+    delete_from_iceberg(sales, keys, [1], added=pa.concat_tables([rows(3, 4), rows(9, 10)]))
+    rows_read.clear()
+    upserted = project.commit(Stream(sales, partition_rows=10)).record.partitions
+    assert (upserted[1:3], rows_read) == (first[1:], {*range(10)} - {7})
+    assert numbers(sales) == [n for n in range(30) if n != 7]
+    sales.append(rows(7, 8))
+    assert numbers(sales) == [*range(30)]
+    assert read_file(DataFile(sales, version=np.int64(before))) == rows(0, 30)
+
+
+def test_equality_deletes_follow_field_ids_and_match_nulls(sales):
+    sales.update_schema().add_column("city", StringType()).commit()
+    sales.append(rows(30, 34).append_column("city", [["a", "a", "b", None]]))
+    delete_from_iceberg(sales, pa.table({"shop": [0, 1], "city": [None, "a"]}), [3, 2])
+    kept = [n for n in range(30) if n % 3] + [30, 32]
+    assert numbers(sales) == kept
+    sales.update_schema().update_column("shop", LongType()).delete_column("city").commit()
+    sales.update_schema().rename_column("shop", "store").add_column("city", StringType()).commit()
+    assert numbers(sales) == kept
+    delete_from_iceberg(sales, pa.table({"city": pa.nulls(1, pa.string())}), [4])
+    assert read_file(sales).num_rows == 0
+
+
+def test_equality_deletes_stay_in_their_partition_unless_they_have_none(sales):
+    sales.update_spec().add_identity("shop").commit()
+    sales.append(pa.table({"n": [0, 0, 0, 1], "shop": pa.array([0, 1, None, 2], pa.int32())}))
+    for shop in (1, None):
+        delete_from_iceberg(sales, pa.table({"n": [0, 1]}), [1], partition=[shop])
+    assert numbers(sales) == [0, 0, 1, *range(1, 30)]
+    sales.update_spec().remove_field("shop").commit()
+    delete_from_iceberg(sales, pa.table({"n": [1]}), [1])
+    assert numbers(sales) == [0, 0, *range(2, 30)]
+
+
+def test_equality_deletes_by_nested_fields_and_uuids(catalog):
+    ids = pa.array([bytes([n]) * 16 for n in range(3)], pa.uuid())
+    nested = pa.table({"n": [0, 1, 2], "id": ids, "place": [{"x": 1, "y": 0}, None, {"x": 2, "y": 0}]})
+    table = catalog.create_table("shop.nested", nested.schema)
+    table.append(nested)
+    delete_from_iceberg(table, nested[:1].select(["id"]), [2])
+    assert numbers(table) == [1, 2]
+    place = pa.table({"place": pa.array([{"x": None, "y": 0}], nested["place"].type)})
+    delete_from_iceberg(table, place, [table.schema().find_field("place.x").field_id])
+    assert numbers(table) == [2]
+
+
+def test_another_file_at_the_same_path_is_read_again(project, sales, rows_read):
+    path, sizes = folder_of(sales) / "latest.parquet", set()
+    for start in (30, 31):
+        pa.parquet.write_table(rows(start, start + 1), path)
+        sizes.add(path.stat().st_size)
+        sales.add_files([str(path)])
+        rows_read.clear()
+        project.commit(Stream(sales, partition_rows=10))
+        sales.delete("n >= 30")
+    assert (len(sizes), rows_read) == (1, {31})
+
+
+@pytest.mark.parametrize("value", [datetime(2024, 3, 31, 2, 30, tzinfo=UTC), 0.1])
+def test_a_required_partition_column_that_files_lack(catalog, value):
+    data = pa.table({"n": [1], "key": [value]})
+    data = data.cast(data.schema.set(1, data.schema.field(1).with_nullable(False)))
+    table = catalog.create_table("shop.migrated", data.schema)
+    table.update_spec().add_identity("key").commit()
+    table.append(data)
+    assert read_file(table).to_pylist() == data.to_pylist()
+    (path,) = folder_of(table).rglob("*.parquet")
+    pa.parquet.write_table(pa.parquet.ParquetFile(path).read(["n"]), path)
+    if isinstance(value, float):
+        with pytest.raises(TableError, match="rounds those to 32 bits"):
+            read_file(table)
+        delete_from_iceberg(table, pa.table({"n": [1]}), [1], partition=[value + 1e-12])
+        with pytest.raises(TableError, match="rounds those to 32 bits"):
+            read_file(table)
+    else:
+        assert read_file(table).to_pylist() == data.to_pylist()
 
 
 def test_a_null_list_is_never_read_as_an_empty_one(catalog):

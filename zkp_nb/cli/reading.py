@@ -182,8 +182,8 @@ def file_options(command: Callable[..., T]) -> Callable[..., T]:
 
 def _scope(value: str, files: set[Source]) -> tuple[Source | None, str]:
     """The file that a value is for, None if it is for all, and the value itself."""
-    names = {name: file for file in files for name in (file, redacted(file))}
+    names = {Path(name): file for file in files for name in (file, redacted(file))}
     for at in (at for at in range(1, len(value)) if value[at] == ":"):
-        if file := names.get(value[:at]) or names.get(Path(value[:at])):
+        if file := names.get(Path(value[:at])):
             return file, value[at + 1 :]
     return None, value

@@ -145,7 +145,7 @@ class Slice:
     @property
     def n_rows(self) -> int:
         """The number of its rows."""
-        return sum(len(each.rows) for each in self.ranges)
+        return sum(len(part.rows) for part in self.ranges)
 
     def read(self, omitted: list[str] | None = None) -> pa.Table:
         """Its rows. Sentences about what is left out are added to `omitted`.
@@ -195,7 +195,7 @@ class Files:
     def find(cls, stream: Stream, file: DataFile) -> Files | None:
         """As `of`; None for a file of another format."""
         listing = list_files(reading := Reading(file))
-        return listing and cls(stream, replace(file, table=None), listing, reading.notes)
+        return None if listing is None else cls(stream, replace(file, table=None), listing, reading.notes)
 
     @property
     def schema(self) -> pa.Schema:

@@ -13,7 +13,10 @@ CATALOG: Final = "iceberg://"
 
 _SCHEME: Final = re.compile(r"(?:\w+::)*([A-Za-z][A-Za-z0-9+.-]+)://")
 # A secret key may have slashes, which a URL parser would take for the start of the path. Only S3 has no ports.
-_LOGIN: Final = re.compile(r"(s3[an]?://)[^/:@]*:[^@]*@|(://)(?:[^/]*@|[^/:@]*:(?!:|\d+/)[^@]*@)")
+# In Azure's addresses, a container precedes the @.
+_LOGIN: Final = re.compile(
+    r"(s3[an]?://)[^/:@]*:[^@]*@|(://)(?![a-z0-9-]+@\w+\.(?:dfs|blob)\.)(?:[^/]*@|[^/:@]*:(?!:|\d+/)[^@]*@)"
+)
 
 
 def scheme_of(path: str | os.PathLike[str]) -> str:

@@ -98,10 +98,12 @@ def list_parquet(reading: Reading, store: Store) -> Listing:
     if len({frozenset([*schema.names, *keys]) for schema, keys in zip(schemas, named, strict=True)}) > 1:
         reading.notes.append("Some files of the folder lack columns that others have; these are null there.")
     columns = {}
-    for key in dict.fromkeys(key for each in named for key in each):
+    for key in dict.fromkeys(key for folders in named for key in folders):
         stored = [schema.field(key).type for schema in schemas if key in schema.names]
         if len(stored) < len(paths):
-            columns[key] = _key_column(reading, key, [each.get(key, _HIVE_NULL) for each in named], stored)
+            columns[key] = _key_column(
+                reading, key, [folders.get(key, _HIVE_NULL) for folders in named], stored
+            )
     keys, files = pa.table(columns), []
     for at, (path, relative) in enumerate(zip(paths, relatives, strict=True)):
         own = keys.take([at]) if columns else keys
@@ -150,13 +152,13 @@ def read_ranges(reading: Reading, ranges: Sequence[RowRange]) -> pa.Table:
     Raises:
         TableError: their files do not fit together.
     """
-    parts = [_declared(reading, _range_rows(reading, each)) for each in ranges]
+    parts = [_declared(reading, _range_rows(reading, rows)) for rows in ranges]
     keys = ranges[0].file.keys.column_names
     names = dict.fromkeys([*(name for part in parts for name in part.column_names), *keys])
-    for at, each in enumerate(ranges):
+    for at, rows in enumerate(ranges):
         for key in (key for key in keys if key not in parts[at].column_names):
             parts[at] = parts[at].append_column(
-                key, each.file.keys[key].take(np.zeros(len(parts[at]), np.int32))
+                key, rows.file.keys[key].take(np.zeros(len(parts[at]), np.int32))
             )
     table = merged(reading.file, parts)
     return table.select([*names]) if keys else table

@@ -8,6 +8,7 @@ import re
 import shlex
 from collections.abc import Collection, Mapping
 from dataclasses import KW_ONLY, dataclass, field, fields
+from numbers import Integral
 from typing import Any, Final
 
 from zkp_nb.errors import TableError
@@ -92,6 +93,9 @@ class DataFile:
         if is_table_object(self.path):
             object.__setattr__(self, "table", self.path)
             object.__setattr__(self, "path", _address_of(self.table))
+        version: Any = self.version
+        if isinstance(version, Integral) and type(version) is not bool:  # such as a NumPy integer
+            object.__setattr__(self, "version", int(version))
         self._require(type(self.version) in (int, str, type(None)), "version", "a number or a name")
         self._require(isinstance(self.storage_options, Mapping), "storage_options", "a dictionary")
         for name, pattern, allowed in (

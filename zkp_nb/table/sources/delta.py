@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
-from urllib.parse import unquote, urlsplit
+from urllib.parse import quote, unquote, urlsplit
 
 import numpy as np
 import numpy.typing as npt
@@ -81,7 +82,9 @@ def list_delta(file: DataFile, store: Store) -> Listing:
 
 def _loaded(file: DataFile, store: Store) -> DeltaTable:
     if file.table is None:
-        address = store.address if store.scheme else Path(store.address)
+        # deltalake takes a URL, where fsspec takes the name of an object as it is.
+        url = store.address if store.scheme in ("http", "https") else quote(store.address, safe="/:@")
+        address = url if store.scheme else Path(store.address)
         load = partial(DeltaTable, address, storage_options=_storage_options(store))
     else:
         load = partial(DeltaTable, file.table.table_uri, storage_options=file.table._storage_options)
@@ -129,7 +132,7 @@ def _check_features(file: DataFile, table: DeltaTable) -> None:
         raise _unreadable(file, f"the reader feature {unknown[0]}")
     if protocol.min_reader_version > 3:
         raise _unreadable(file, f"version {protocol.min_reader_version} of the reader protocol")
-    if '"variant"' in table.schema().to_json().replace('"name":"variant"', ""):
+    if re.search(r'"(type|elementType|keyType|valueType)":"variant"', table.schema().to_json()):
         raise _unreadable(file, "a column of type variant")
 
 
@@ -207,9 +210,10 @@ class _Projection:
         if pa.types.is_fixed_size_list(array.type):
             array = array.cast(pa.list_(array.type.value_field))
         # Arrow takes a mask only with offsets that are no slice.
-        offsets = pa.array(array.offsets.to_numpy(), pa.int32())
+        offsets: Any = pa.array(array.offsets.to_numpy(), pa.int32())
+        element = type_.field(0).type
         if pa.types.is_map(type_):
-            keys, items = map(self._converted, array.values.flatten(), (type_.key_type, type_.item_type))
+            keys, items = map(self._converted, array.values.flatten(), (field.type for field in element))
             return pa.MapArray.from_arrays(offsets, keys, items, mask=array.is_null())
-        values = self._converted(array.values, type_.value_type)
+        values = self._converted(array.values, element)
         return pa.ListArray.from_arrays(offsets, values, mask=array.is_null())

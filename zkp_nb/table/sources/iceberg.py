@@ -16,23 +16,23 @@ from pyiceberg.schema import Schema
 from pyiceberg.serializers import FromInputFile
 from pyiceberg.table import ManifestGroupPlanner
 from pyiceberg.table.metadata import TableMetadata
-from pyiceberg.table.name_mapping import NameMapping
 from pyiceberg.table.refs import SnapshotRefType
 from pyiceberg.table.snapshots import Snapshot
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.records import TableVersion
 from zkp_nb.table.readers.options import DataFile, Reading
+from zkp_nb.table.sources.iceberg_rows import EqualityDeletes, Projection
 from zkp_nb.table.sources.listings import Listing, StoredFile, identity_of
 from zkp_nb.table.sources.stores import S3_SCHEMES, Store
-from zkp_nb.util.addresses import CATALOG, is_iceberg_metadata, redacted, scheme_of
+from zkp_nb.util.addresses import CATALOG, is_iceberg_metadata, scheme_of
 
 
 def list_iceberg(reading: Reading, store: Store) -> Listing:
     """The files of one snapshot, in the order of the commits that added them.
 
     Raises:
-        TableError: there is no such snapshot, or the table has a feature that pyiceberg cannot read.
+        TableError: there is no such snapshot, or the table has files that are not Parquet.
     """
     file = reading.file
     metadata, io = _loaded(reading, store)
@@ -42,41 +42,46 @@ def list_iceberg(reading: Reading, store: Store) -> Listing:
     if snapshot is None:
         return Listing([], arrow_schema, location)
     times = {known.snapshot_id: known.timestamp_ms for known in metadata.snapshots}
-    order: dict[str, tuple[int, int, str]] = {}
+    entries: list[ManifestEntry] = []
+    equality_deletes = EqualityDeletes(metadata, io)
 
-    def visit(entry: ManifestEntry) -> bool:
-        stored = entry.data_file
-        if stored.content == DataFileContent.EQUALITY_DELETES:
-            raise _unreadable(file, "equality deletes, which pyiceberg cannot apply")
-        if stored.content == DataFileContent.DATA and stored.file_format != FileFormat.PARQUET:
-            raise _unreadable(file, "data files that are not Parquet")
-        # Files of format version 1 have no sequence numbers.
-        time = 0 if entry.sequence_number else times.get(entry.snapshot_id or 0, 0)
-        order[stored.file_path] = entry.sequence_number or 0, time, stored.file_path
+    def is_planned(entry: ManifestEntry) -> bool:
+        content = entry.data_file.content
+        if content != DataFileContent.POSITION_DELETES and entry.data_file.file_format != FileFormat.PARQUET:
+            raise TableError(
+                f"The Iceberg table {file.name!r} cannot be read.",
+                why="It has ORC or Avro files.",
+                todo="Rewrite them as Parquet with the engine that wrote it, such as Spark's rewrite_data_files.",
+            )
+        if content == DataFileContent.EQUALITY_DELETES:
+            equality_deletes.add(entry)
+            return False
+        if content == DataFileContent.DATA:
+            entries.append(entry)
         return True
 
-    tasks = ManifestGroupPlanner(metadata, io).plan_files(snapshot.manifests(io), visit)
+    def order(entry: ManifestEntry) -> tuple[int, int, str]:
+        # Files of format version 1 have no sequence numbers.
+        time = 0 if entry.sequence_number else times.get(entry.snapshot_id or 0, 0)
+        return entry.sequence_number or 0, time, entry.data_file.file_path
+
+    tasks = ManifestGroupPlanner(metadata, io).plan_files(snapshot.manifests(io), is_planned)
     read_deletes, mapping = cache(partial(arrow_io._read_deletes, io)), metadata.name_mapping()
-    files, columns = (
-        [],
-        identity_of(schema.as_struct().model_dump_json(), mapping and mapping.model_dump_json()),
-    )
-    for task in sorted(tasks, key=lambda task: order[task.file.file_path]):
-        path, size, spec = task.file.file_path, task.file.record_count, metadata.specs()[task.file.spec_id]
+    columns = identity_of(schema.as_struct().model_dump_json(), mapping and mapping.model_dump_json())
+    files = []
+    for entry, task in sorted(zip(entries, tasks, strict=True), key=lambda pair: order(pair[0])):
+        path, size = task.file.file_path, task.file.record_count
         lists = [
             deletes[path].to_numpy() for deletes in map(read_deletes, task.delete_files) if path in deletes
         ]
+        lists.extend(equality_deletes.positions(entry))
         deleted = np.unique(np.concatenate([np.zeros(0, np.int64), *lists]).astype(np.int64))
-        values = dict(arrow_io._get_column_projection_values(task.file, schema, schema, spec, set()))
+        projection = Projection.of(task.file, schema, metadata)
+        # A later snapshot may add another file at the same path.
+        identity = identity_of(path, entry.snapshot_id, sorted(projection.values.items()), columns)
+        deleted = deleted[(deleted >= 0) & (deleted < size)]
         files.append(
-            StoredFile(
-                partial(_open, io),
-                path,
-                size,
-                identity_of(redacted(path), task.file.file_size_in_bytes, sorted(values.items()), columns),
-                projection=_Projection(schema, mapping, metadata.format_version, values),
-                deleted=deleted[(deleted >= 0) & (deleted < size)],
-            )
+            StoredFile(partial(_open, io), path, size, identity, projection=projection, deleted=deleted)
         )
     version = TableVersion(format="iceberg", id=str(snapshot.snapshot_id))
     return Listing([stored for stored in files if stored.n_rows], arrow_schema, location, version)
@@ -142,14 +147,6 @@ def _snapshot(file: DataFile, metadata: TableMetadata) -> tuple[Snapshot | None,
     return snapshot, metadata.schema_by_id(snapshot.schema_id) or metadata.schema()
 
 
-def _unreadable(file: DataFile, feature: str) -> TableError:
-    return TableError(
-        f"The Iceberg table {file.name!r} cannot be read.",
-        why=f"It has {feature}.",
-        todo="Rewrite its data files as Parquet with the engine that wrote it, such as Spark's rewrite_data_files.",
-    )
-
-
 def _open(io: FileIO, path: str) -> Any:
     return io.new_input(path).open()
 
@@ -188,49 +185,3 @@ class _StoreIO(FileIO):  # type: ignore[misc]
 
 def _family(scheme: str) -> str:
     return "s3" if scheme in S3_SCHEMES else "" if scheme == "file" else scheme
-
-
-@dataclass(frozen=True, repr=False)
-class _Projection:
-    """Gives the rows of one file the columns of the table, with the functions of pyiceberg's own scan.
-
-    Attributes:
-        values: of the identity partitions by field id, for files that do not store them.
-    """
-
-    schema: Schema
-    mapping: NameMapping | None
-    format_version: Any
-    values: dict[int, Any]
-
-    def __call__(self, rows: pa.Table) -> pa.Table:
-        has_microseconds = self.format_version <= 2
-        stored = arrow_io.pyarrow_to_schema(rows.schema, self.mapping, has_microseconds, self.format_version)
-        target = arrow_io.schema_to_pyarrow(self.schema, include_field_ids=False)
-        tables = []
-        for batch in rows.to_batches():
-            if any(map(_has_null_lists_of_structs, batch.columns)):
-                raise TableError(
-                    "A column of the Iceberg table has a null list or map of structs.",
-                    why="pyiceberg would read it as an empty one.",
-                    todo="Export the table to Parquet with the engine that wrote it.",
-                )
-            projected = arrow_io._to_requested_schema(
-                self.schema,
-                stored,
-                batch,
-                downcast_ns_timestamp_to_us=has_microseconds,
-                projected_missing_fields=self.values,
-                allow_timestamp_tz_mismatch=True,
-            )
-            tables.append(pa.Table.from_batches([projected]).cast(target))
-        return pa.concat_tables(tables)
-
-
-def _has_null_lists_of_structs(array: Any) -> bool:
-    if pa.types.is_struct(array.type):
-        return any(map(_has_null_lists_of_structs, array.flatten()))
-    if not pa.types.is_nested(array.type):
-        return False
-    values = array.items if pa.types.is_map(array.type) else array.values
-    return bool(array.null_count and pa.types.is_struct(values.type)) or _has_null_lists_of_structs(values)

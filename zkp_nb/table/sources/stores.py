@@ -30,7 +30,10 @@ _S3_OPTIONS: Final = {
     "anon": ("anonymous", "skip_signature"),
 }
 _S3_PREFIX: Final = re.compile(r"^(aws_|s3\.|client\.)")
+_BOOLEANS: Final = {"true": True, "false": False}
 _DELTA_OPTIONS: Final = ("allow_http", "conditional_put")
+# Object stores have no folders, so writers mark them with empty objects.
+_FOLDER_MARKS: Final = ("/", "_$folder$")
 _CHANGE_MARKS: Final = (
     "etag",
     "lastmodified",
@@ -70,7 +73,9 @@ class Store:
     def _connected(self) -> tuple[Any, str]:
         import fsspec
 
-        options = _s3_options(self.options) if self.address.startswith("s3://") else self.options
+        # The command line gives strings, and "false" would count as true.
+        options = {key: _BOOLEANS.get(str(value).lower(), value) for key, value in self.options.items()}
+        options = _s3_options(options) if self.address.startswith("s3://") else options
         # A cached file system would keep the listings and the credentials of an earlier call.
         uncached = {"skip_instance_cache": True, "use_listings_cache": False}
         filesystem, root = fsspec.url_to_fs(self.address, **(uncached | options))
@@ -102,7 +107,7 @@ class Store:
     def open(self, path: str) -> Any:
         """A binary file of the same file system, by its path or its address. Only what is read is fetched."""
         if not self.scheme:
-            return pa.OSFile(_local_path(path))
+            return pa.OSFile(_local_path(path), "rb")
         return self.filesystem.open(re.sub("^s3n:", "s3:", path), "rb", cache_type="none")
 
     def names(self, folder: str) -> list[str]:
@@ -129,7 +134,7 @@ class Store:
         if not self.is_folder:
             return {self.root: _remote_stamp(self.filesystem.info(self.root))}
         found = self.filesystem.find(self.root, detail=True)
-        return {path: _remote_stamp(info) for path, info in found.items() if not path.endswith("/")}
+        return {path: _remote_stamp(info) for path, info in found.items() if not path.endswith(_FOLDER_MARKS)}
 
     @contextmanager
     def on_disk(self) -> Iterator[str]:
@@ -201,6 +206,16 @@ _FAILURES: Final = (
         "FileNotFound|NoSuch",
         "There is no file or table {name!r} at that address, or one of its files is missing.",
         "Check the address. The files of an old version may have been removed.",
+    ),
+    (
+        "support range requests",
+        "The server of {name!r} cannot send parts of a file, which reading Parquet needs.",
+        "Download the file, and name the copy.",
+    ),
+    (
+        r"__init__\(\) got an unexpected keyword",
+        "A storage option for {name!r} is not known.",
+        "Use those of its fsspec file system. S3 takes key, secret, token, profile, endpoint_url and region_name.",
     ),
     (
         "Protocol not known",
