@@ -17,13 +17,19 @@ from tests.partitions.conftest import in_partitions
 from tests.partitions.test_datasets import Counting
 from tests.partitions.test_forgeries import UNSATISFIED, check, unchecked
 from zkp_nb.circuits.partitions import buckets, statement
+from zkp_nb.circuits.partitions.exchanges import MAX_EXCHANGES
+from zkp_nb.circuits.partitions.splitting import split
+from zkp_nb.circuits.plans.circuit import Circuit, Subject
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import ProofRejected, StatementError, StatementFalse, TableError
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.proving.project import Project
-from zkp_nb.proving.project.partitions import proofs
+from zkp_nb.proving.project.partitions import proofs, work
 from zkp_nb.proving.project.partitions.buckets import Spill
+from zkp_nb.proving.project.partitions.scratch import Scratch
 from zkp_nb.table import ColumnType
 
 ORDERS = pa.table(
@@ -81,6 +87,9 @@ QUERIES = [
     "SELECT city, COUNT(DISTINCT buyer) AS n, COUNT(*) AS m, MIN(day) AS d FROM orders GROUP BY city",
     "SELECT COUNT(DISTINCT day) AS days, SUM(DISTINCT amount) AS total FROM orders",
     "SELECT COUNT(DISTINCT home) AS n FROM orders JOIN buyers ON buyer = number",
+    "SELECT a.id, b.id AS other FROM orders a FULL JOIN orders b ON a.buyer = b.buyer AND a.id < b.id",
+    "SELECT id FROM orders ANTI JOIN buyers ON home IS NOT DISTINCT FROM city AND number > amount",
+    "SELECT city, COUNT(DISTINCT buyer) AS n FROM orders WHERE amount > 100 GROUP BY city",
 ]
 
 
@@ -107,6 +116,48 @@ def test_floats_are_summed(tables, sql):
     project, *parents = tables
     verdict = project.prove(result_of(sql), [zkp.query(sql)], parents=parents, name="result").verify()
     assert verdict.ok, verdict.failure
+
+
+@pytest.mark.parametrize("text", ["upper(city)", "CASE WHEN amount > 2 THEN 'OVER' ELSE 'under' END"])
+def test_a_computed_string_can_be_read_after_an_exchange(tables, text):
+    project, *parents = tables
+    sql = (
+        f"SELECT id FROM (SELECT *, {text} AS s FROM orders) JOIN buyers ON buyer = number WHERE s LIKE 'O%'"
+    )
+    with project.dry_run() as dry:
+        assert dry.prove(result_of(sql), [zkp.query(sql)], parents=parents, name="result").sentence
+
+
+def test_an_exchanged_constant_is_not_compared_with_a_float(tables, monkeypatch):
+    """The float 1/3 equals the constant, but exceeds a decimal column with these digits."""
+    project, *parents = tables
+    constants = "SELECT number, 0.3333333333333333 AS c FROM buyers"
+    sql = f"SELECT id FROM orders JOIN ({constants}) ON buyer = number WHERE weight > c"
+    assert result_of(sql)["id"].to_pylist() == [-12]
+    choose = work._Circuit.choose
+
+    def with_floats(circuit, options, pick, reveals, subject=Subject.SIZE, suitable=None):
+        return (Circuit.choose if subject is Subject.FLOATS else choose)(
+            circuit, options, pick, reveals, subject
+        )
+
+    monkeypatch.setattr(work._Circuit, "choose", with_floats)
+    with pytest.raises(StatementError, match="Arithmetic on floats"):
+        project.prove(pa.table({"id": [11, -12, 2**62]}), [zkp.query(sql)], parents=parents, name="result")
+
+
+def test_a_claim_has_a_limited_number_of_exchanges():
+    def distinct_counts(count):
+        measures = (
+            op.Measure(name=f"n{at}", function="count", arg=Column(name=f"c{at}"), distinct=True)
+            for at in range(count)
+        )
+        plan = op.Aggregate(input=op.Scan(table="t"), measures=tuple(measures))
+        return split(plan, ["t"], {"t": [f"c{at}" for at in range(count)]})
+
+    assert len(distinct_counts(MAX_EXCHANGES).exchanges) == MAX_EXCHANGES
+    with pytest.raises(StatementError, match="several queries"):
+        distinct_counts(MAX_EXCHANGES + 1)
 
 
 JOIN = QUERIES[0]
@@ -235,6 +286,15 @@ def test_scratch_files_go_where_the_user_says(tables, monkeypatch, tmp_path):
             dry.prove(result_of(CITIES), [zkp.query(CITIES)], parents=orders)
 
 
+@pytest.mark.parametrize("scheme", ["", "file://"])
+def test_scratch_files_are_private(monkeypatch, tmp_path, scheme):
+    monkeypatch.setenv("ZKP_NB_SCRATCH", f"{scheme}{tmp_path}")
+    with closing(Scratch(tmp_path / "unused")) as scratch:
+        scratch.folder()
+        assert [folder.stat().st_mode & 0o777 for folder in tmp_path.glob("exchange-*")] == [0o700]
+    assert not [*tmp_path.glob("exchange-*")]
+
+
 def test_a_failed_proof_logs_nothing_and_resumes(tmp_path):
     sql = "SELECT city FROM orders GROUP BY city HAVING COUNT(DISTINCT buyer) > 1"
 
@@ -308,6 +368,15 @@ def test_every_part_is_needed_in_its_place(joined):
             check(joined, parts=parts[:at] + parts[at + 1 :])
     with pytest.raises(StatementError, match="not those of its claim"):
         check(joined, parts=(*parts[:-2], parts[-1], parts[-2]))
+
+
+def test_the_verifier_derives_no_more_parts_than_an_entry_has(joined, monkeypatch):
+    derived, run = [], statement.Run
+    monkeypatch.setattr(statement, "Run", lambda *fields: derived.append(fields) or run(*fields))
+    assert len(exchanges_of(joined)[0].partitions) > 2
+    with pytest.raises(StatementError, match="not those of its claim"):
+        check(joined, parts=joined.file.entry.parts[:1])
+    assert len(derived) == 2
 
 
 @pytest.mark.parametrize(

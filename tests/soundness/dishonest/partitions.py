@@ -69,7 +69,7 @@ class OverTotals:
                 totals=self.table.dataset_id,
             )
             statement, factors = Partitioned.of([proof]), (1,) * len(self.table.table.columns)
-            parts = Outline(claim, records).checksum_parts(proof, factors, ())
+            parts = [*Outline(claim, records).checksum_parts(proof, factors, ())]
             try:
                 statement.check_parts([*parts, rest], records)
             except StatementError:

@@ -25,6 +25,9 @@ from zkp_nb.formats.plan.operators import Named, Plan, Schemas
 LIVE: Final = "live"
 """The last column of a bucket, which is false on its padding."""
 
+MAX_EXCHANGES: Final = 64
+"""Of one claim. Each repeats a part of the plan, so this bounds a verifier's work before it compares any part."""
+
 IN_STEPS: Final = "Prove a filtered or grouped table first, and continue from that."
 
 
@@ -158,13 +161,19 @@ class Distribution:
         nulls: Sequence[bool], side: int = 0,
     ) -> tuple[Exchange, Plan]:  # fmt: skip
         """An exchange of the columns that are read, and the plan that takes the place of the rows."""
-        exprs = [*dict.fromkeys([*keys, *(Column(name=name) for name in names if name in read)])]
-        stored = {expr: f"column {number}" for number, expr in enumerate(exprs, 1)}
-        number = sum(map(len, self.groups)) + side + 1
+        if (number := sum(map(len, self.groups)) + side + 1) > MAX_EXCHANGES:
+            raise Unsupported(
+                f"A query may move the rows of partitioned datasets to buckets at most {MAX_EXCHANGES} times.",
+                why="A join of two does so twice, and each argument of a DISTINCT aggregate once.",
+                todo="Split it into several queries.",
+            )
+        exprs = dict.fromkeys([*keys, *(Column(name=name) for name in names if name in read)])
+        places = {expr: place for place, expr in enumerate(exprs)}
+        stored = {expr: f"column {place + 1}" for expr, place in places.items()}
         exchange = Exchange(
             f"{max(self._schemas, key=len)} exchange {number}",  # Longer than any name in the plan.
             op.Project(input=rows, columns=tuple(Named(name=stored[expr], expr=expr) for expr in exprs)),
-            tuple(map(exprs.index, keys)),
+            tuple(places[key] for key in keys),
             tuple(nulls),
         )
         columns = (
@@ -199,11 +208,12 @@ def _inner(plan: op.Aggregate, rows: Plan) -> Plan:
 
 def _equalities(conditions: Sequence[Expr], left: Sequence[str], right: Sequence[str]) -> Iterator[_Equality]:
     """The conditions that equate an expression of some columns with one of others."""
+    left_names, right_names = {*left}, {*right}
     for condition in conditions:
         if not isinstance(condition, Call) or condition.function not in ("=", "not_distinct"):
             continue
         for a, b in (condition.args, condition.args[::-1]) if len(condition.args) == 2 else ():
-            if set() < columns_of(a) <= {*left} and set() < columns_of(b) <= {*right}:
+            if set() < columns_of(a) <= left_names and set() < columns_of(b) <= right_names:
                 yield _Equality(condition, a, b)
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence, Sized
+from collections.abc import Callable, Mapping, Sequence, Sized
 from functools import cache
 from typing import Annotated, ClassVar, Final, NamedTuple, Self
 
@@ -11,7 +11,7 @@ from pydantic import Field, JsonValue, model_validator
 from zkp_nb.circuits.partitions.checksums import Challenges, folded
 from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, Computed, PartitionLowering, Slots, as_cells
 from zkp_nb.circuits.partitions.splitting import EXTREMES
-from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit
+from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Subject, Suitable
 from zkp_nb.circuits.plans.column_types import ColumnTypes
 from zkp_nb.circuits.plans.constraints import (
     Balance,
@@ -24,6 +24,7 @@ from zkp_nb.circuits.plans.floats.gadgets import ranged
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import Key, chain, key_ranks, look_up
+from zkp_nb.circuits.plans.leaks import Reveals
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.statement import Lowered, sized_tasks
 from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, lift, too_large
@@ -61,6 +62,22 @@ class Summed(NamedTuple):
     key: Sequence[Term]
     amounts: Sequence[Term]
     copied: Sequence[SourceColumn] = ()
+
+
+class PartCircuit(Circuit):
+    """From version 2 on, it does not calculate with floats, even exactly.
+
+    A float is compared with the float that is nearest to a constant, but with the exact value of a column. An exchange
+    turns constants into columns, and so would change the result.
+    """
+
+    def choose(
+        self, options: int, pick: Callable[[], int], reveals: Reveals, subject: Subject = Subject.SIZE,
+        suitable: Suitable | None = None,
+    ) -> int:  # fmt: skip
+        if subject is Subject.FLOATS and self.version > 1:
+            raise _float_arithmetic()
+        return super().choose(options, pick, reveals, subject, suitable)
 
 
 class Part(Lowered):
@@ -106,7 +123,7 @@ class Part(Lowered):
 
     def empty_circuit(self) -> Circuit:
         """The circuit into which a verifier lowers it."""
-        return Circuit(self.width, self.choices, version=self.version)
+        return PartCircuit(self.width, self.choices, version=self.version)
 
     def lower(self, circuit: Circuit, builder: Builder) -> tuple[Balance, Sequence[SourceColumn]]:
         """Adds all constraints. Returns the one-sided balance that stands for the checksum, and its copies."""
@@ -189,9 +206,13 @@ def check_width(columns: Sized, types: Sized) -> None:
 def check_exact(circuit: Circuit) -> None:
     """Refuses tolerances: a prover who knows the challenges could use any choice of values to steer a checksum."""
     if leeway_of(circuit).terms() is not None:
-        raise Unsupported(
-            "Arithmetic on floats cannot be proven on the rows of a partitioned dataset.", todo=ROUND_FLOATS
-        )
+        raise _float_arithmetic()
+
+
+def _float_arithmetic() -> Unsupported:
+    return Unsupported(
+        "Arithmetic on floats cannot be proven on the rows of a partitioned dataset.", todo=ROUND_FLOATS
+    )
 
 
 class _Compiler(Compiler):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.partitions.exchanges import Distribution, Exchange, unsupported
@@ -53,7 +53,7 @@ def split(plan: Plan, large: Sequence[str], schemas: Schemas) -> Split:
             has_plain = not operator.measures or not all(map(_is_of_distinct, operator.measures))
             fragments = _fragments(partial, distinct, distribution, has_plain=has_plain)
             return Split(partial, _replaced(plan, operator, final), fragments, distribution.groups)
-    rewritten = distribution.rewritten(plan, op.names_of(plan, schemas))
+    rewritten = distribution.rewritten(plan, {*op.names_of(plan, schemas)})
     return Split(plan, None, [rewritten], distribution.groups)
 
 
@@ -73,8 +73,11 @@ def _fragments(
         has_plain: whether a measure is of all rows. If none is, the first fragment counts the sizes of the groups.
     """
 
-    def only(names: Collection[str]) -> tuple[Measure, ...]:
-        return tuple(it if it.name in names else it.model_copy(update={"arg": NULL}) for it in plan.measures)
+    idle = {measure.name: measure.model_copy(update={"arg": NULL}) for measure in plan.measures}
+
+    def only(names: Iterable[str]) -> tuple[Measure, ...]:
+        wanted = {*names}
+        return tuple(measure if measure.name in wanted else idle[measure.name] for measure in plan.measures)
 
     plain = [measure for measure in plan.measures if measure.name not in distinct]
     read = columns_of(*(key.expr for key in plan.keys), *(it.arg for it in plain), *distinct.values())

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property, partial
-from itertools import accumulate, islice
+from itertools import accumulate, chain, count, islice
 from math import prod
 from typing import Annotated, Any, ClassVar, NamedTuple, TypeAlias
 
@@ -156,14 +156,16 @@ class Outline:
 
     def runs(self, *plans: op.Plan) -> list[Run]:
         """Each plan on each of its partitions. It scans one large table, or the exchanges of one group."""
-        tables, runs = self.tables | self.exchanged, list[Run]()
+        return [*self._runs(*plans)]
+
+    def _runs(self, *plans: op.Plan) -> Iterator[Run]:
+        tables = self.tables | self.exchanged
         for plan in plans:
             names = op.tables_of(plan)
             large = [name for name in names if name in self._large or name in self.exchanged]
             for records in zip(*(partitions_of(tables[name]) for name in large), strict=True):
                 own = tables | dict(zip(large, records, strict=True))
-                runs.append(Run(plan, tuple(own[name].id for name in names), records))
-        return runs
+                yield Run(plan, tuple(own[name].id for name in names), records)
 
     @property
     def partitions(self) -> tuple[DatasetRecord, ...]:
@@ -176,8 +178,12 @@ class Outline:
         rest += "".join(f":{record.id}" for record in self.exchanged.values())
         return sha256_hex(b"zkp_nb/checksums/v1\x00" + self.claim.canonical() + rest.encode())
 
-    def checksum_parts(self, proof: Proof, factors: tuple[int, ...], copied: tuple[int, ...]) -> list[Part]:
+    def checksum_parts(
+        self, proof: Proof, factors: tuple[int, ...], copied: tuple[int, ...]
+    ) -> Iterator[Part]:
         """The parts whose checksums show the result, without what its prover chooses.
+
+        They are made on demand, since a short entry can call for many large parts that it does not have.
 
         Args:
             factors, copied: see `RowsChecksum`.
@@ -194,28 +200,25 @@ class Outline:
         rows = partial(
             RowsChecksum, types=tuple(it.type for it in columns), factors=factors, copied=copied, **shared
         )
-        last = (result.id,) if reads_totals(plan) else ()
-        parts: list[Part] = [
-            rows(inputs=(*run.inputs, *last), row=at, plan=run.plan)
-            for at, run in enumerate(self.runs(*self.fragments))
-        ]
-        for at, each in enumerate(partitions_of(result), len(parts)):
+        last, row = (result.id,) if reads_totals(plan) else (), count()
+        for run in self._runs(*self.fragments):
+            yield rows(inputs=(*run.inputs, *last), row=next(row), plan=run.plan)
+        for each in partitions_of(result):
             if isinstance(plan, op.Aggregate):
                 extremes = tuple(it.function in EXTREMES for it in plan.measures)
                 listed = self.fact.listed() if self.fact else None
                 own: dict[str, Any] = {"keys": len(plan.keys), "extremes": extremes, "listed": listed}
                 own["limits"] = self.fact.bounds() if self.fact else ()
-                parts.append(TotalsChecksum(inputs=(each.id,), row=at, **own, **shared))
+                yield TotalsChecksum(inputs=(each.id,), row=next(row), **own, **shared)
             else:
-                parts.append(rows(inputs=(each.id,), row=at, plan=op.Scan(table=TABLE)))
-        return parts
+                yield rows(inputs=(each.id,), row=next(row), plan=op.Scan(table=TABLE))
 
     def exchange_parts(
         self, exchange: Exchange, checksums: str, seed: str, start: int, copied: tuple[int, ...]
-    ) -> list[Part]:
+    ) -> Iterator[Part]:
         """The same for an exchange, whose checksums begin in the row `start`."""
         record = self.exchanged[exchange.table]
-        types, count = tuple(column.type for column in record.columns[:-1]), len(record.partitions)
+        types, row = tuple(column.type for column in record.columns[:-1]), count(start)
         part = partial(
             ExchangeChecksum,
             version=LATEST,
@@ -225,13 +228,11 @@ class Outline:
             factors=(1,) * len(types),
             copied=copied,
         )
-        runs: list[tuple[Run, Bucket | None]] = [(run, None) for run in self.runs(exchange.plan)]
-        for number, run in enumerate(self.runs(exchange.rows())):
-            runs.append((run, Bucket(number=number, count=count, keys=exchange.keys, nulls=exchange.nulls)))
-        return [
-            part(inputs=run.inputs, row=row, plan=run.plan, bucket=bucket)
-            for row, (run, bucket) in enumerate(runs, start)
-        ]
+        for run in self._runs(exchange.plan):
+            yield part(inputs=run.inputs, row=next(row), plan=run.plan, bucket=None)
+        bucket = partial(Bucket, count=len(record.partitions), keys=exchange.keys, nulls=exchange.nulls)
+        for number, run in enumerate(self._runs(exchange.rows())):
+            yield part(inputs=run.inputs, row=next(row), plan=run.plan, bucket=bucket(number=number))
 
     def _check_totals(self, plan: op.Aggregate, totals: DatasetRecord, factors: Sequence[int]) -> None:
         types = [each.to_json() for each in self.fact.types] if self.fact else []
@@ -278,11 +279,11 @@ class Outline:
             self.bind(group, [*islice(tables, len(group))])
         first = _next_checksum(parts)
         wanted = self.checksum_parts(proof, first.factors, first.copied)
-        _check_balance(first, parts, wanted, proof.sides, len(self.runs(*self.fragments)), first)
+        _check_balance(first, parts, wanted, proof.sides, self._runs(*self.fragments), first)
         for exchange, (start, sides) in zip(exchanges, proof.balances[1:], strict=True):
             own = _next_checksum(parts)
             wanted = self.exchange_parts(exchange, proof.checksums, first.seed, start, own.copied)
-            _check_balance(own, parts, wanted, sides, len(self.runs(exchange.plan)), first)
+            _check_balance(own, parts, wanted, sides, self._runs(exchange.plan), first)
         if isinstance(self.claim, PlanStatement):
             self._check_plan(self.claim, proof, parts)
 
@@ -322,22 +323,28 @@ def _next_checksum(parts: Iterator[Statement]) -> RowsChecksum:
 
 
 def _check_balance(
-    head: Part, parts: Iterator[Statement], wanted: Sequence[Part], sides: Sides, inputs: int, first: Part
+    head: Part,
+    parts: Iterator[Statement],
+    wanted: Iterable[Part],
+    sides: Sides,
+    runs: Iterable[Run],
+    first: Part,
 ) -> None:
-    """Requires `head` and the next parts to be the wanted ones, of which the first `inputs` are one side.
+    """Requires `head` and the next parts to be the wanted ones, of which those of the runs are one side.
 
     Args:
         first: the claim's first part, whose version all share.
     """
-    given = [head, *islice(parts, max(len(wanted) - 1, 0))]
-    if sides != (inputs, len(wanted) - inputs) or len(given) != len(wanted):
-        raise _wrong_parts()
-    for found, part in zip(given, wanted, strict=True):
-        if not isinstance(found, Part):
+    given, total = chain([head], parts), 0
+    for part in wanted:
+        if not isinstance(found := next(given, None), Part):
             raise _wrong_parts()
         chosen = {name: getattr(found, name) for name in ("width", "narrow", "choices", "hides_magnitudes")}
         chosen |= {name: getattr(first, name) for name in ("version", "max_proof")}
         _require_same(found, part, witnesses=(part.witnesses[0], *found.witnesses[1:]), **chosen)
+        total += 1
+    if (sides[0], sum(sides)) != (len([*runs]), total):
+        raise _wrong_parts()
 
 
 def _require_same(found: Statement, wanted: Statement, **changes: object) -> None:

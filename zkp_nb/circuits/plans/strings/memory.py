@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache, partial
 from typing import ClassVar, Final, NamedTuple, Self
 
@@ -143,6 +143,11 @@ class HashedMemory(Memory):
         if self._blocks > MAX_BLOCKS:
             raise too_many_strings()
 
+    def known(self) -> Mapping[int, bytes]:
+        """The literals, and the strings that functions have read or made, by their heads; for the prover."""
+        self._learn(each.encode(errors="replace") for each in self.circuit.string_literals)
+        return self._by_head
+
     def texts_of(self, rows: Rows, value: Value) -> tuple[list[bytes], Places]:
         words = integers.to_words(rows.space.values(value.number)[rows.mask])
         heads, places = np.unique(words, return_inverse=True)
@@ -150,7 +155,7 @@ class HashedMemory(Memory):
             raise too_many_strings()
         wanted = heads.tolist()
         if any(each not in self._by_head for each in wanted):
-            self._learn(each.encode(errors="replace") for each in self.circuit.string_literals)
+            self.known()
         for each in self.circuit.columns():
             missing = [head for head in wanted if head not in self._by_head]
             if not missing:

@@ -20,6 +20,7 @@ from zkp_nb.circuits.partitions.exchanges import LIVE, Exchange
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.integers import Integers, Places
+from zkp_nb.circuits.plans.strings.memory import HashedMemory
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.records import DatasetRecord
@@ -94,7 +95,7 @@ class Spill(NamedTuple):
         order, counts = np.argsort(buckets, kind="stable"), np.bincount(buckets, minlength=self.n_buckets)
         vectors = [vector for column in columns for vector in _vectors(column)]
         texts = [column.number for column in columns if column.type.kind == "text"]
-        strings = [{} if self.is_unique else _strings(circuit, heads) for heads in texts]
+        strings = [{} if self.is_unique else strings_of(circuit, heads) for heads in texts]
         path, offsets, digest = f"{self.folder}/{secrets.token_hex(8)}", [0], sha256()
         with opened(path, "wb") as file:
             for places in np.split(order, np.cumsum(counts)[:-1]):
@@ -138,8 +139,10 @@ def _vectors(column: Stored) -> list[Cells]:
     return [*cells, column.null.astype(np.bool_)]
 
 
-def _strings(circuit: Circuit, heads: Integers) -> dict[int, bytes]:
-    wanted, found = np.unique(heads.astype(np.uint64)), dict[int, bytes]()
+def strings_of(circuit: Circuit, heads: Integers) -> dict[int, bytes]:
+    """The strings with these heads, whether the plan has computed them or read them from a column."""
+    wanted, known = np.unique(heads.astype(np.uint64)), HashedMemory.of(circuit).known()
+    found = {head: known[head] for head in wanted.tolist() if head in known} if known else {}
     for column in circuit.columns():
         if column.type.kind == "text":
             found |= column.strings(wanted)

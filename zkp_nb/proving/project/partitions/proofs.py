@@ -329,7 +329,7 @@ class PartitionedProof:
                 for exchange, (before, after) in zip(exchanges, sides, strict=True)
             ),
         )
-        parts = outline.checksum_parts(proof, measured[0].factors, _copied(measured))
+        parts = [*outline.checksum_parts(proof, measured[0].factors, _copied(measured))]
         large = [[record.id for record in run.large] for run in outline.runs(*outline.fragments)]
         large += [[part.inputs[0]] for part in parts[len(large) :]]
         choices = [own.choices for own in measured] + [of_result] * proof.sides[1]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import secrets
 import shutil
 from collections.abc import Iterator
@@ -23,6 +24,7 @@ class Scratch:
 
     def __init__(self, default: Path) -> None:
         parent = os.environ.get("ZKP_NB_SCRATCH") or str(default)
+        parent = re.sub("^(file|local)://", "", parent)  # fsspec would make a folder that others can read.
         parent = parent if "://" in parent else os.path.abspath(parent)
         self._path, self._exists = f"{parent.rstrip('/')}/exchange-{secrets.token_hex(8)}", False
 

@@ -14,8 +14,8 @@ import numpy as np
 
 from zkp_nb.circuits.facts.distribution import MAX_LISTED
 from zkp_nb.circuits.partitions.checksums import Challenges
-from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, PartitionLowering, Slots, as_cells, type_unit
-from zkp_nb.circuits.partitions.parts import Part, check_exact, check_width
+from zkp_nb.circuits.partitions.columns import PartitionLowering, Slots, as_cells, type_unit
+from zkp_nb.circuits.partitions.parts import Part, PartCircuit, check_exact, check_width
 from zkp_nb.circuits.partitions.splitting import EXTREMES
 from zkp_nb.circuits.plans import column_types, integers
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, Subject, Suitable, TooNarrow
@@ -29,11 +29,10 @@ from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.type_safety import type_statement
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.records import DatasetRecord, PartProof, TypeProof
 from zkp_nb.proving import CommittedTable, Task
 from zkp_nb.proving.project.committing import committed
-from zkp_nb.proving.project.partitions.buckets import CommittedBucket, Spill, Spilled, Stored
+from zkp_nb.proving.project.partitions.buckets import CommittedBucket, Spill, Spilled, Stored, strings_of
 from zkp_nb.proving.project.partitions.tables import Partition, loaded, release
 from zkp_nb.proving.project.partitions.totals import Extreme, Totals, added, groups_of
 from zkp_nb.proving.runner import Site
@@ -89,7 +88,7 @@ class Choices(NamedTuple):
         )
 
 
-class _Circuit(Circuit):
+class _Circuit(PartCircuit):
     """A prover's circuit whose choices are at least the given ones.
 
     Args:
@@ -127,11 +126,6 @@ class _Circuit(Circuit):
         self, options: int, pick: Callable[[], int], reveals: Reveals, subject: Subject = Subject.SIZE,
         suitable: Suitable | None = None,
     ) -> int:  # fmt: skip
-        if subject is Subject.FLOATS:  # No value suits all partitions.
-            raise Unsupported(
-                "Arithmetic on floats cannot be proven on the rows of a partitioned dataset.",
-                todo=ROUND_FLOATS,
-            )
         if subject is Subject.ASCII:  # Other partitions may have other characters.
             return super().choose(options, lambda: 0, reveals)
 
@@ -139,7 +133,7 @@ class _Circuit(Circuit):
             self._sizes.append(max([pick(), *self._least.sizes[len(self._sizes) :][:1]]))
             return min(self._sizes[-1], options - 1)
 
-        return super().choose(options, covering if subject is Subject.SIZE else pick, reveals)
+        return super().choose(options, covering if subject is Subject.SIZE else pick, reveals, subject)
 
     def needs(self, columns: Iterable[tuple[Value, SourceColumn]]) -> Choices:
         """The choices that its data need, given the scanned columns."""
@@ -301,8 +295,7 @@ def _strings(circuit: Circuit, totals: Totals, types: Sequence[ColumnType]) -> d
     found: dict[int, str] = {}
     for heads, type_ in zip(totals.key[::3], types, strict=False):
         if type_.kind == "text" and len(heads) <= MAX_LISTED:
-            for column in (each for each in circuit.columns() if each.type.kind == "text"):
-                found |= {head: it.decode() for head, it in column.strings(heads.astype(np.uint64)).items()}
+            found |= {head: text.decode() for head, text in strings_of(circuit, heads).items()}
     return found
 
 
