@@ -18,7 +18,7 @@ import pytest
 
 from tests.compatibility.examples import EXAMPLES, VARIANTS
 from tests.legacy.examples import RETIRED_EXAMPLES
-from tests.soundness.search.buckets import BucketTarget
+from tests.soundness.search.buckets import BucketTarget, ChecksumTarget
 from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.declarations import with_null_flags
 from tests.soundness.search.forger import Search
@@ -175,6 +175,16 @@ def test_a_missing_bound_of_a_bucket_is_found(
         row_gadgets.Rows, "within_limbs", lambda *args: next(calls) % 3 == missing or within_limbs(*args)
     )
     assert Search("bucket", 400).run(BucketTarget(nulls=True))
+
+
+@pytest.mark.parametrize("is_bucket", [False, True])
+def test_no_checksum_is_that_of_other_rows(is_bucket: bool, either_limbs: None) -> None:
+    assert_no_forgery(ChecksumTarget(is_bucket=is_bucket), f"checksum/{is_bucket}")
+
+
+def test_a_free_witness_of_a_checksum_is_found(compiled_anew: None, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(row_gadgets.Rows, "_require_limbs", lambda *_: None)
+    assert "The rows are" in Search("checksum", 400).run(ChecksumTarget(is_bucket=False)).why_false
 
 
 def test_every_kind_is_searched() -> None:
