@@ -193,7 +193,7 @@ def test_a_wide_range_or_a_cap_on_proofs_takes_the_copy(project, monkeypatch, va
 @pytest.fixture
 def coarse(project, monkeypatch):
     """Proves claims about floats whose sum is 0.4 with a prover that rounds to whole numbers."""
-    monkeypatch.setattr(fixed_point, "_scale", lambda column: 0)
+    monkeypatch.setattr(fixed_point, "scale_for", lambda column: 0)
     frame = pd.DataFrame({"x": [1 / 3, 1 / 15], "n": [1, 2]})
     return lambda *claims: project.prove(frame, claims, name="t")
 

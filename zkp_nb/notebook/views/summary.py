@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from zkp_nb.circuits.facts.sums import Means, Sums
 from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.circuits.wording import count_of, listed, name_of, names_of, quoted
@@ -80,7 +81,7 @@ def summarize(statements: Sequence[Statement], records: Records, names: Mapping[
         )
     results = Results(each for part in drawn for each in results_of(part, records, names))
     notes = [sentence_with_notes(part, records, names).removeprefix(part.sentence(names)) for part in drawn]
-    notes += _rounding_notes(results, names)
+    notes += _rounding_notes(drawn, names)
     body: Content = [
         element("div", map(figure, results.tables), class_="zkp-figures" + " zkp-several" * (len(drawn) > 1)),
         listing,
@@ -102,7 +103,7 @@ def key_figures(fact: Statement, records: Records, names: Mapping[str, str]) -> 
     # A summary of groups, such as the ratio of their rates, says less than the groups do.
     main = results.tables[-1 if fact.kind == "group-rates" else 0]
     figures = inline_figures(main, _KEY_FIGURES) if not main.across and main.index != ("bin",) else []
-    notes = " ".join([sentence.removeprefix(fact.sentence(names)), *_rounding_notes(results, names)])
+    notes = " ".join([sentence.removeprefix(fact.sentence(names)), *_rounding_notes([fact], names)])
     return [prose(subject[0].upper() + subject[1:]), ": " if figures else None, figures, ".", prose(notes)]
 
 
@@ -114,13 +115,14 @@ def _step(part: Statement, records: Records, names: Mapping[str, str]) -> Summar
     return Summary(element("span", prose(text + _proven_columns(part, records))), body, not is_short)
 
 
-def _rounding_notes(results: Results, names: Mapping[str, str]) -> list[str]:
+def _rounding_notes(facts: Sequence[Statement], names: Mapping[str, str]) -> list[str]:
     """The prover picks the unit of a sum of floats, and a figure replaces the sentence that names it."""
     notes = (
-        f"The sum of {quoted(result.columns[0])} in {name_of(names, result.dataset)} is rounded to a multiple of "
-        f"{result.rounding:f}."
-        for result in results
-        if result.rounding
+        f"The sum of {quoted(total.column)} in {name_of(names, fact.inputs[0])} is rounded to a multiple of {unit:f}."
+        for fact in facts
+        if isinstance(fact, Sums | Means)
+        for total in fact.columns
+        if (unit := fact.rounding_of(total))
     )
     return [*dict.fromkeys(notes)]
 

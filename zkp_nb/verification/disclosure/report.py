@@ -171,7 +171,7 @@ class Disclosure:
             steps=(*(part.kind for part in parts), *("asserted" for _ in asserted)),
             constants=tuple(constants.values()),
             results=(
-                *(_result(part, names) for part in parts if part.result_fields),
+                *(_result(part, records, names) for part in parts if part.result_fields),
                 *(bound for part in parts for bound in _bounds(part, records, names)),
             ),
             code=tuple(each.code for each in asserted if each.code),
@@ -254,5 +254,8 @@ def _bounds(
             yield DisclosedResult(statement.kind, sentence, {"near": name, "bits": width - 1})
 
 
-def _result(statement: Statement, names: Mapping[str, str]) -> DisclosedResult:
-    return DisclosedResult(statement.kind, statement.sentence(names), statement.document()["results"])
+def _result(
+    statement: Statement, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> DisclosedResult:
+    sentence = statement.sentence_for(records, names)
+    return DisclosedResult(statement.kind, sentence, statement.document()["results"])

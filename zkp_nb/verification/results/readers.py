@@ -64,7 +64,7 @@ class _Subject:
         return self._with(condition=condition)
 
     def rounded(self, unit: Decimal | None) -> _Subject:
-        return self._with(rounding=unit)
+        return self._with(rounding=unit or self.template.rounding)
 
     def at(self, dimension: str, key: Value) -> _Subject:
         return self._with(group=(*self.template.group, (dimension, key)))
@@ -98,7 +98,8 @@ def _reads(*kinds: str) -> Callable[[_R], _R]:
 def results_of(statement: Statement, records: Records, names: Mapping[str, str]) -> Found:
     """Yields the results of a statement, or of each of its claims. Nothing is verified here."""
     for part in statement.parts:
-        subject = _Subject(records, names, Result("", None, kind=part.kind))
+        unit = part.rounding if getattr(part, "decimals", ()) else None
+        subject = _Subject(records, names, Result("", None, kind=part.kind, rounding=unit))
         if part.kind in READERS:
             yield from READERS[part.kind](part, subject.table(part.inputs[0]))
         elif part.outputs:

@@ -28,7 +28,8 @@ class Result:
         dataset: the id of the table.
         kind: the kind of the statement.
         rounding: for a sum of floats or its mean, the unit that the prover rounded the sum to. `value` and `exact`
-            are then those of the rounded sum.
+            are then those of the rounded sum. If a fact about a partitioned dataset rounds its floats first, all its
+            results have the largest of their units.
     """
 
     metric: str
