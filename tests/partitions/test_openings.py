@@ -128,3 +128,13 @@ def test_a_dataset_without_a_project_says_what_to_do(folder, tmp_path):
         sales.prove(zkp.sum("units"))
     with closing(Project(tmp_path / "project")) as project:
         assert project.commit(folder).id == sales.id
+
+
+def test_a_copy_must_have_a_column_without_values(project, tmp_path):
+    table = pa.table({"n": [1, 2, 3], "empty": pa.nulls(3, pa.int64())})
+    dataset = project.commit(in_partitions(table, 2), "t")
+    opened = dataset.receipt, project.opening(dataset)
+    pq.write_table(table, tmp_path / "whole.parquet")
+    pq.write_table(table.drop_columns("empty"), tmp_path / "narrow.parquet")
+    assert not failure(opened, tmp_path / "whole.parquet")
+    assert "no column 'empty'" in failure(opened, tmp_path / "narrow.parquet")

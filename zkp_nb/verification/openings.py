@@ -179,8 +179,10 @@ class Opening(Document):
                 self._check_frame(rows, record, verification_key, verifier)
                 return ""
             _check_size(rows.n_rows, record)
+            unseen = {column.name for column in record.columns}
             for at, piece in enumerate(rows.cut(sizes)):
                 found = from_frame(piece.read(omitted))
+                unseen -= {*found.names}
                 # A column that the files of a partition lack is null there.
                 missing = (it.name for it in record.columns if it.nullable and it.name not in found.names)
                 nulls = (
@@ -188,6 +190,10 @@ class Opening(Document):
                 )
                 found = Table(found.n_rows, (*found.columns, *nulls))
                 self._check_partition(found, record, at, verification_key, verifier)
+        if unseen:
+            raise ProofRejected(
+                f"Your table is not {_called(record)}.", why=f"It has no column {min(unseen)!r}."
+            )
         return " ".join(dict.fromkeys(omitted))
 
     def _check_partition(
