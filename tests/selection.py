@@ -57,6 +57,7 @@ RULES: dict[str, dict[str, int]] = {
         "partitions/test_exchanges.py": 8,
         "partitions/test_facts.py::test_every_exact_fact": NONE,
         "partitions/test_facts.py::test_a_policy": NONE,
+        "partitions/test_facts.py::test_an_audit": NONE,
         "partitions/test_facts.py": 4,
         "partitions/test_fact_forgeries.py": 3,
         "soundness/test_partition_fact_search.py::test_a_missing": NONE,

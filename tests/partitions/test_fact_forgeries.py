@@ -11,15 +11,22 @@ import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions
 from tests.partitions.test_forgeries import UNSATISFIED, check, unchecked
 from zkp_nb.circuits.facts.keys import Unique
+from zkp_nb.circuits.operations.formulas import constant
 from zkp_nb.circuits.partitions import facts, parts
 from zkp_nb.circuits.partitions.statement import Outline
-from zkp_nb.circuits.plans.floats import gadgets, units
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.floats import gadgets, reals, units
 from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.values import of_literal
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Literal, call
+from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.partitions import facts as stating
 from zkp_nb.proving.project.partitions import proofs, work
+from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.table import ColumnType
 
 TABLE = pa.table({"x": [1 / 3, -20 / 7, None, 0.0, 9.5, 2.25], "n": [5, 1, 3, 3, 8, None]})
@@ -163,3 +170,35 @@ def test_a_key_is_not_rounded(held):
     fact = Unique(inputs=(held[1].id,), columns=("x",), decimals=(("x", 0),))
     with pytest.raises(StatementError, match="no keys"):
         Outline(fact, {held[1].id: held[1].record})
+
+
+@pytest.mark.parametrize(
+    ("claim", "version"), [(zkp.sum("n"), 4), (zkp.sum("x"), 5), (zkp.histogram("n", [0, 9]), 5)], ids=repr
+)
+def test_only_the_claims_of_format_4_have_that_version(held, claim, version):
+    """Whatever the version of their parts is."""
+    with held[0].dry_run() as dry:
+        assert parse(dry.prove(held[1], [claim]).file.entry.statement).format_version == version
+
+
+def test_a_sum_that_rounds_to_zero_may_be_negative():
+    """Otherwise the root of a small negative sum could be proven to be 0, where it is null."""
+    rows = Rows(Circuit(64, version=2).space(1))
+    total, error = (of_literal(Literal(type="number", value=text)) for text in ("0", "0.5"))
+    assert not reals.about(units.within_error(rows, total, error)).unsigned
+
+
+def test_an_ordinary_plan_cannot_round_floats_or_hide_an_error(held):
+    def proven(function, *constants):
+        value = call(function, Column(name="x"), *map(constant, constants))
+        plan = op.Project(input=op.Scan(table="few"), columns=(op.Named(name="y", expr=value),))
+        claim = Claim("plan", lambda subject: state_plan(plan, {"few": subject.parents[0]}, subject))
+        with held[0].dry_run() as dry:
+            few = dry.commit(pa.table({"x": [1 / 3, 2 / 3]}), "few")
+            return dry.prove(pa.table({"y": [1 / 3, 2 / 3]}), [claim], name="copy", parents=few)
+
+    assert "to within" in proven("within_error", 1e-12).sentence
+    with pytest.raises(StatementError, match="useful tolerance"):
+        proven("within_error", 1)
+    with pytest.raises(StatementError, match="floats of a partitioned dataset"):
+        proven("float_units", 2, 3)

@@ -120,6 +120,7 @@ def test_a_fact_reads_as_for_one_table(large, small, claim, monkeypatch):
     found, expected = stated(large, claim), stated(small, claim)
     assert found.sentence == expected.sentence
     assert found.results.to_dict() == expected.results.to_dict()
+    assert not any(result.rounding for result in found.results)
 
 
 ROUNDED = [
@@ -140,6 +141,10 @@ def test_floats_are_rounded_as_in_the_copy_of_one_table(large, small, claim):
     assert found.results.to_dict() == {name.replace(" as decimals", ""): in_copy[name] for name in in_copy}
     assert "is first rounded to a multiple of" in found.sentence
     assert any("follows from its largest magnitude" in line for line in found.disclosed.properties)
+    assert all("is first rounded to a multiple of" in result.sentence for result in found.disclosed.results)
+    assert {result.rounding for result in found.results} == {
+        parse(found.file.entry.statement).parts[0].rounding
+    }
 
 
 def test_both_verifiers_accept_floats_and_hidden_totals(large):
@@ -174,6 +179,7 @@ def test_every_exact_fact_has_a_proof(large):
         (zkp.variance("x", ddof=2), StatementError, "ddof"),
         (zkp.conforms({"x": {"high": 0, "nullable": False}}), StatementFalse, "2 checks fail"),
         (zkp.conforms({"city": ["Oslo"]}), StatementFalse, "9 values of column 'city'"),
+        (zkp.conforms({"city": [["Oslo"]]}), StatementError, "Column 'city'"),
         (zkp.contains(units=1000), StatementFalse, "is not in"),
         (zkp.lacks(late=2), StatementFalse, "is in"),
         (zkp.sum_between("x", 0, 1), StatementFalse, "not between"),
@@ -197,6 +203,13 @@ def test_a_schema_without_bounds_still_proves_the_types(large):
     records = receipt.file.records() | {each.id: each for each in (*record.partitions, *part.records)}
     relied = parse(part.statement).type_usage(records, part.layouts).relied
     assert all(Property.IN_RANGE in relied.of(record.partitions[0].id, name) for name in ("x", "day"))
+
+
+def test_a_profile_leaves_out_a_deviation_that_fits_no_total(project):
+    table = pa.table({"hash": [2**63 - 1 - row for row in range(4)], "n": [1, 1, 3, 5]})
+    sentence = stated((project, project.commit(in_partitions(table, 2), "t")), zkp.profile()).sentence
+    assert "standard deviation of n in" in sentence
+    assert "No value of hash occurs twice" in sentence
 
 
 def test_quantiles_take_several_rounds_of_few_bins(large, small, monkeypatch):
@@ -228,6 +241,20 @@ def test_a_query_adds_up_floats(large, sql):
     assert verdict.exact, verdict.failure
     assert "to within 1e-9 relative" in verdict.sentence
     assert any("the unit of a sum of floats" in line for line in receipt.disclosed.properties)
+
+
+def test_an_audit_bounds_the_error_of_a_sum_of_floats(large, tmp_path):
+    (project, dataset), sql = large, "SELECT SUM(y) AS s FROM t"
+    project.prove(result_of(sql), [zkp.query(sql)], name="sum", parents=dataset).save(tmp_path / "sum")
+
+    def precision(limit):
+        (tmp_path / "policy.toml").write_text(
+            f'[tables.t]\nid = "{dataset.id}"\n[tables.sum]\nfrom = ["t"]\nmax_relative_error = {limit}'
+        )
+        audit = zkp.audit(tmp_path / "sum.zkp", policy=tmp_path / "policy.toml")
+        return [finding.ok for finding in audit.findings if finding.rule == "precision"]
+
+    assert (precision("1e-8"), precision("1e-12")) == ([True], [False])
 
 
 def test_a_wrong_or_infinite_sum_of_floats_is_refused(large):

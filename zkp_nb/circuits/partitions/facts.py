@@ -19,6 +19,12 @@ from zkp_nb.formats.plan.expressions import Column, Expr
 TABLE: Final = "table"
 """The table name in the aggregate of a fact."""
 
+FORMAT_4_KINDS: Final = frozenset({
+    "plan", "sum", "mean", "variance", "null-count", "not-null", "minimum", "maximum", "min-max", "between", "share",
+    "value-counts", "group-by",
+})  # fmt: skip
+"""The claims that a verifier of format version 4 accepts over partitions."""
+
 _Interval: TypeAlias = tuple[int, int] | None
 """The least and the greatest cell that a total may have; None if it is null."""
 

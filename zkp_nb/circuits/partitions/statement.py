@@ -15,7 +15,7 @@ from zkp_nb.circuits.decimals import decimal_text
 from zkp_nb.circuits.facts.keys import Unique
 from zkp_nb.circuits.partitions.buckets import Bucket, ExchangeChecksum, hashed_as
 from zkp_nb.circuits.partitions.exchanges import Exchange
-from zkp_nb.circuits.partitions.facts import TABLE, Aggregated
+from zkp_nb.circuits.partitions.facts import FORMAT_4_KINDS, TABLE, Aggregated
 from zkp_nb.circuits.partitions.parts import MAX_TERMS, Part, RowsChecksum, TotalsChecksum, reads_totals
 from zkp_nb.circuits.partitions.repeats import Repeats
 from zkp_nb.circuits.partitions.splitting import EXTREMES, split, split_fact, totals_names, with_errors
@@ -392,7 +392,8 @@ class Partitioned(Statement):
     @property
     def format_version(self) -> FormatVersion:
         has_exchanges = any(proof.exchanges for proof in self.claims)
-        return 5 if has_exchanges or any(claim.format_version == 5 for claim in self.parts) else 4
+        has_later = any(claim.format_version == 5 or claim.kind not in FORMAT_4_KINDS for claim in self.parts)
+        return 5 if has_exchanges or has_later else 4
 
     @property
     def has_size_classes(self) -> bool:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from fractions import Fraction
 from functools import lru_cache
 from typing import Final
 
 from zkp_nb.circuits.plans.floats.decoding import BIAS, FRACTION_BITS, IMPLICIT, TOP_EXPONENT, codes
 from zkp_nb.circuits.plans.floats.gadgets import quotient, ranged
-from zkp_nb.circuits.plans.floats.reals import real, with_error
+from zkp_nb.circuits.plans.floats.reals import about, real, with_error
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import constants, look_up
 from zkp_nb.circuits.plans.rows import Rows
@@ -73,4 +74,6 @@ def within_error(rows: Rows, value: Value, error: Value) -> Value:
     """The value as a real. What is proven of it holds for every number that is within a constant of it."""
     if rows.circuit.version == 1 or not error.literal or error.kind != "number" or error.number.low < 0:
         raise Unsupported("The function 'within_error' takes a constant that is not negative.")
-    return with_error(real(rows, value), error.number.low * error.unit)
+    found = with_error(real(rows, value), error.number.low * error.unit)
+    # A number near one that is not negative may be negative.
+    return replace(found, approximation=replace(about(found), unsigned=False))

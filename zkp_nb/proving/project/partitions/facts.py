@@ -260,11 +260,20 @@ class _Facts:
         if ordered:
             self._add_by_column(MinMax, ordered)
         for names in filter(None, (exact, rounded)):
-            self._add_by_column(Variances, names, ddof=1, measure="standard deviation")
+            self._add_deviations(names)
         for column in columns:
             if self._count < MAX_CLAIMS:
                 with suppress(StatementError):
                     self._add_unique([column.name])
+
+    def _add_deviations(self, names: Sequence[str]) -> None:
+        """The standard deviations of those columns whose squares fit a total. Those of hashes, for one, do not."""
+        try:
+            self._add_by_column(Variances, names, ddof=1, measure="standard deviation")
+        except StatementError:
+            if len(names) > 1:
+                self._add_deviations(names[: len(names) // 2])
+                self._add_deviations(names[len(names) // 2 :])
 
     def _largest(self, names: Sequence[str]) -> Iterator[Column]:
         """Float columns that hold only their greatest magnitude, which decides how they are rounded."""

@@ -119,7 +119,7 @@ def _rule(column: SourceColumn, given: object) -> Rule:
     for side in ("low", "high"):
         fields[side] = None if fields[side] is None else document_of(fields[side], column)
     if fields["allowed"] is not None:
-        fields["allowed"] = tuple(document_of(each, column) for each in dict.fromkeys(fields["allowed"]))
+        fields["allowed"] = tuple(dict.fromkeys(document_of(each, column) for each in fields["allowed"]))
     return Rule(column=column.name, type=column.type.to_json(), **fields)
 
 
