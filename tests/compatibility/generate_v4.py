@@ -1,4 +1,4 @@
-"""Writes the stored data of format version 4. Run it once, with a build of commit 68f67a4:
+"""Writes the stored data of format version 4 with a build of commit 68f67a4, and that of version 5 for `generate_v5`:
 
     python -m tests.compatibility.generate_v4 tests/compatibility/v4
 
@@ -52,6 +52,7 @@ def described(project: Project, **more: Any) -> dict[str, Any]:
         "ledger_key": project.ledger.key,
         "entries": [logged.entry.model_dump(mode="json") for logged in project.ledger.entries()],
         "statuses": [line.status for line in reversed(project.log())],
+        "verdicts": [project.receipt(index).verify().status for index in range(project.ledger.size)],
     }
 
 

@@ -21,22 +21,28 @@ from zkp_nb.table.streams import Stream
 from zkp_nb.verdict import verify
 from zkp_nb.verification.provenance.reading import trace
 
-FILES = fixtures.archived(Path(__file__).with_name("v4") / "stored.tar.xz")
-EXPECTED = json.loads(FILES["expected.json"])
 
-
-@pytest.fixture
-def stored(released_setup: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A fresh copy of all that the released build left behind, in use as this user's."""
+@pytest.fixture(params=["v4", "v5"])
+def stored(
+    request: pytest.FixtureRequest, released_setup: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> Path:
+    """A fresh copy of all that a released build left behind, in use as this user's."""
     monkeypatch.setenv("ZKP_NB_CACHE", str(released_setup))
     monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / "data"))
-    return fixtures.unpack(FILES, tmp_path)
+    return fixtures.unpack(
+        fixtures.archived(Path(__file__).with_name(request.param) / "stored.tar.xz"), tmp_path
+    )
+
+
+def expected_of(stored: Path, name: str) -> dict[str, Any]:
+    return json.loads((stored / "expected.json").read_text())[name]
 
 
 def assert_whole(project: Project, expected: dict[str, Any]) -> None:
     entries = [logged.entry.model_dump(mode="json") for logged in project.ledger.entries()]
     assert fixtures.holds(entries, expected["entries"])
-    for index, status in enumerate(expected["statuses"]):
+    # From version 5 on, the log's lines leave out witness tables.
+    for index, status in enumerate(expected.get("verdicts", expected["statuses"])):
         verdict = project.receipt(index).verify(verifier="native", ledger_keys=[expected["ledger_key"]])
         assert (verdict.failure, verdict.status) == ("", status)
 
@@ -67,15 +73,16 @@ def prove_further(project: Project, expected: dict[str, Any]) -> None:
 
 @pytest.mark.parametrize("name", ["project", "partitioned"])
 def test_a_project_opens_whole(name: str, stored: Path) -> None:
+    expected = expected_of(stored, name)
     with closing(Project(stored / name)) as project:
-        assert_whole(project, EXPECTED[name])
-        assert project.ledger.check().size == len(EXPECTED[name]["entries"])
-        assert [line.status for line in reversed(project.log())] == EXPECTED[name]["statuses"]
+        assert_whole(project, expected)
+        assert project.ledger.check().size == len(expected["entries"])
+        assert [line.status for line in reversed(project.log())] == expected["statuses"]
 
 
 def test_a_project_can_be_proven_on(stored: Path) -> None:
     with closing(Project(stored / "project")) as project:
-        prove_further(project, EXPECTED["project"])
+        prove_further(project, expected_of(stored, "project"))
 
 
 def test_an_opening_of_packed_strings_tells_its_table_from_another(stored: Path) -> None:
@@ -86,7 +93,7 @@ def test_an_opening_of_packed_strings_tells_its_table_from_another(stored: Path)
 
 
 def test_a_partitioned_dataset_is_found_by_content_and_can_be_proven_on(stored: Path) -> None:
-    expected = EXPECTED["partitioned"]
+    expected = expected_of(stored, "partitioned")
     with closing(Project(stored / "partitioned")) as project:
         sales = project.commit(
             Stream(stored / "sales.parquet", partition_rows=2), widths={"shop": 8, "amount": 8}
@@ -99,7 +106,7 @@ def test_a_partitioned_dataset_is_found_by_content_and_can_be_proven_on(stored: 
 
 
 def test_a_server_starts_on_its_old_folder_and_proves_on(stored: Path) -> None:
-    expected = EXPECTED["server"]
+    expected = expected_of(stored, "server")
     with fixtures.server(stored / "server") as url:
         with httpx.Client(base_url=f"{url}/api/v1", headers=bearer(expected["valid_key"])) as client:
             answers = {

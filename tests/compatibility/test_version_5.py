@@ -1,0 +1,31 @@
+"""Receipts of format version 5 keep their meaning, their programs and their verdict."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from tests.compatibility import fixtures
+from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
+from zkp_nb.verdict import verify
+
+FOLDER = Path(__file__).with_name("v5")
+RECEIPTS = fixtures.archived(FOLDER / "receipts.tar.xz")
+PINNED = json.loads((FOLDER / "manifest.json").read_text())
+
+
+@pytest.mark.parametrize("name", RECEIPTS)
+def test_a_released_receipt_verifies(name: str) -> None:
+    assert fixtures.pinned(RECEIPTS[name]) == PINNED[name], (
+        "A released statement or program has changed: see docs/compatibility.md."
+    )
+    verdict = verify(RECEIPTS[name], verifier="both")
+    assert (verdict.failure, verdict.status) == ("", "proven")
+
+
+def test_every_new_kind_has_a_receipt() -> None:
+    assert {*RECEIPTS} == {*PINNED}
+    kinds = {kind for pin in PINNED.values() for kind in pin["kinds"]}
+    assert {*OPERATION_MODULE_OF, "plan", "partitioned", "trained", "sum", "mean"} - kinds == set()
