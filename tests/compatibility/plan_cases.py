@@ -393,6 +393,7 @@ def _operators() -> Iterator[tuple[str, Case]]:
         "sort descending": select(op.Sort(input=T, keys=descending), "id"),
         "sort reals": select(sort(T, "(sqrt pos)"), "id"),
         "sort tied reals": select(sort(T, "(sqrt (abs f))"), "id"),
+        "limit tied reals": select(sort(T, "(sqrt (abs f))", limit=4), "id"),
         "sort quotients": select(sort(T, "(/ x y)"), "id"),
         "sort wide": select(sort(T, "wide"), "id"),
         "limit": select(sort(T, "x", "id", limit=3), "id x"),
