@@ -9,18 +9,22 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import sys
 import tempfile
 from contextlib import closing
 from pathlib import Path
 
+from deltalake import write_deltalake
 from IPython.core.interactiveshell import InteractiveShell
 from traitlets.config import Config
 
 from tests.compatibility import fixtures, generate, generate_partitions, generate_v4
+from tests.compatibility.generate_partition_facts import write_facts
 from zkp_nb.notebook import session
 from zkp_nb.proving import claims as zkp
 from zkp_nb.proving.project import Project
+from zkp_nb.table.streams import Stream
 from zkp_nb.verdict import read_receipt
 
 VISITS = """
@@ -50,6 +54,12 @@ def main(target: Path) -> None:
         for variant in ("plain", "nullable"):
             generate.write_variant(variant, receipts / variant, work / variant)
         generate_partitions.main(receipts / "partitions")
+        generate_partitions.write_exchanges(receipts / "partitions")
+        write_facts(receipts / "partitions")
+        (target / "opening").mkdir()
+        for path in [*receipts.glob("partitions/facts-trial.*")]:
+            shutil.move(path, target / "opening")
+        write_source(target / "source", work)
         write_floats(receipts / "floats", work / "floats")
         write_models(receipts / "models", work / "models")
         for path in [*receipts.glob("*/*.zkp")]:
@@ -59,6 +69,14 @@ def main(target: Path) -> None:
     files = fixtures.archived(target / "receipts.tar.xz")
     pins = (f"{json.dumps(name)}: {json.dumps(fixtures.pinned(files[name]))}" for name in sorted(files))
     (target / "manifest.json").write_text("{\n" + ",\n".join(pins) + "\n}\n")
+
+
+def write_source(folder: Path, work: Path) -> None:
+    """The record of a version of a Delta table."""
+    folder.mkdir()
+    write_deltalake(work / "sales", fixtures.sales())
+    with closing(Project(work / "sources")) as project:
+        project.commit(Stream(work / "sales", partition_rows=2)).receipt.save(folder / "delta")
 
 
 def write_floats(folder: Path, project_folder: Path) -> None:

@@ -62,7 +62,7 @@ def required(version: int) -> set[str]:
             for variant in ("", *(f" with {encoding}" for encoding in encodings))
             if version == 1
         ),
-        *("function float_units", "function within_error"),  # Only proofs over partitions use these.
+        *("function float_units", "function within_error"),  # Only for partitions: see the receipts of v5.
         "open output order" if version == 1 else "narrow",  # Only the other version has it.
         *(f"function {name}" for name in (*quantizing.FUNCTIONS, "checked", "shuffled") if version == 1),
         *(["operator predict"] if version == 1 else []),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pyarrow.parquet as pq
 import pytest
 
 from tests.compatibility import fixtures
@@ -29,3 +30,18 @@ def test_every_new_kind_has_a_receipt() -> None:
     assert {*RECEIPTS} == {*PINNED}
     kinds = {kind for pin in PINNED.values() for kind in pin["kinds"]}
     assert {*OPERATION_MODULE_OF, "plan", "partitioned", "trained", "sum", "mean"} - kinds == set()
+
+
+def test_a_record_keeps_the_version_of_its_source() -> None:
+    verdict = verify(FOLDER / "source" / "delta.zkp", verifier="both")
+    assert verdict.failure == ""
+    assert "version 0 of a Delta table" in verdict.sentence
+
+
+def test_an_opening_of_a_partitioned_dataset_tells_its_table_from_another() -> None:
+    receipt, opening, copy = (
+        FOLDER / "opening" / f"facts-trial.{end}" for end in ("zkp", "opening", "parquet")
+    )
+    assert verify(receipt, table=copy, opening=opening).failure == ""
+    refused = verify(receipt, table=pq.read_table(copy)[::-1], opening=opening)
+    assert [check.name for check in refused.checks if not check.ok] == ["table"]
