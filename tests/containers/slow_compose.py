@@ -63,8 +63,9 @@ def stack(tmp_path_factory, checkout, environment):
         files = [checkout / "docker-compose.production.yml"]
         stack.resolve(files, environment)
         stack.resolve(files, environment | {"ZKP_PUBLIC_NAME": stack.addresses["nginx"]})
-        stack.execute("setup")
         stack.execute("backup-folder")
+        assert stack.execute(POSTGRES[0], "zkp-container", "needs-restore") == "no\n"
+        stack.execute("setup")
         stack.start("etcd-1", "etcd-2", "etcd-3", "valkey", "nginx", *POSTGRES)
         stack.start(*NODES)
         yield stack
@@ -257,6 +258,7 @@ def test_a_large_job_is_proven_on_a_dask_worker(stack, client, checkout, environ
     stack.start("dask-scheduler", "dask-worker", *NODES)
     client.prove("large", "remote", copies=7000)
     assert list(stack.volume("dask-cache").rglob("vk"))
+    stack.execute("dask-worker", "python", "-c", "import deltalake, pyiceberg.io.pyarrow, s3fs")
     # One after the other: a Dask worker may hang if its scheduler closes while it handles SIGTERM.
     assert stack.stop("dask-worker") + stack.stop("dask-scheduler") == [0, 0]
     workers(0)
@@ -279,11 +281,17 @@ def test_a_restore_with_another_password_keeps_the_log(stack, client, checkout, 
     until(lambda: len(servers(stack, "streaming")) == 2, "the former primary does not follow")
     mount = [f"{checkout / 'backups'}:/opt/zkp-ledger/restore:ro"]
     source = "--restore-from=/opt/zkp-ledger/restore"
+    check = ("zkp-container", "check-backup", source)
+    refused = subprocess.run(
+        stack.command(POSTGRES[0], *check, "--backup=absent", volumes=mount), capture_output=True, text=True
+    )
+    assert (refused.returncode, "There is no backup absent" in refused.stderr) == (1, True), refused.stderr
+    stack.execute(POSTGRES[0], *check, volumes=mount)
     assert stack.stop(*NODES) == [0, 0, 0]
     assert stack.stop(*POSTGRES) == [0, 0, 0]
+    assert stack.execute(POSTGRES[0], "zkp-container", "needs-restore") == "no\n"
     stack.resolve([checkout / "docker-compose.production.yml"], environment | {"DB_PASSWORD": "another"})
-    for step in ("check-backup", "restore"):
-        stack.execute(POSTGRES[0], "zkp-container", step, source, volumes=mount)
+    stack.execute(POSTGRES[0], "zkp-container", "restore", source, volumes=mount)
     for name in POSTGRES[1:]:
         stack.execute(name, "zkp-container", "set-aside")
     stack.start(POSTGRES[0])
