@@ -94,7 +94,7 @@ class DataFile:
             object.__setattr__(self, "table", self.path)
             object.__setattr__(self, "path", _address_of(self.table))
         version: Any = self.version
-        if isinstance(version, Integral) and type(version) is not bool:  # such as a NumPy integer
+        if not isinstance(version, bool) and isinstance(version, Integral):  # such as a NumPy integer
             object.__setattr__(self, "version", int(version))
         self._require(type(self.version) in (int, str, type(None)), "version", "a number or a name")
         self._require(isinstance(self.storage_options, Mapping), "storage_options", "a dictionary")

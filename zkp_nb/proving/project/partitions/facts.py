@@ -331,8 +331,8 @@ class _Facts:
         except ValidationError as error:
             raise StatementError("The claim cannot be stated.", why=first_complaint(error)) from None
         Aggregated(fact, self._source).listed()  # Refuses undefined results before the totals are committed.
-        logged = proof.logged_totals(outline, table, self._record.id)
-        proof.add_totals(fact, measured, partials, totals, logged, None)
+        totals_id = proof.commit_totals(outline, table, self._record.id)
+        proof.add_totals(fact, measured, partials, totals, totals_id, None)
         self._count += 1
         return fact
 

@@ -143,11 +143,15 @@ class PartitionedProof:
         totals, partials, table = self.totals(outline, measured)
         if table.columns[0].data[0].any():
             raise false
-        held = self.logged_totals(outline, table, record.id)
+        held = self.commit_totals(outline, table, record.id)
         self.add_totals(claim, measured, partials, totals, held, None, outline.exchanged)
 
     def add_plan(self, plan: op.Plan, tables: Mapping[str, DatasetRecord], output: DatasetRecord) -> None:
-        """Adds the claim that a dataset is the result of a plan. Raises as `add_fact`."""
+        """Adds the claim that a dataset is the result of a plan.
+
+        Raises:
+            StatementError: it does not hold, or has no proof over partitions.
+        """
         claim = plan_claim(plan, tables, output)
         outline = Outline(claim, self.records)
         if not outline.partitions:
@@ -170,12 +174,12 @@ class PartitionedProof:
         tried = uncommitted(table, "totals", subject)
         final = outline.rest_over(tried.record)
         state_plan(final, {**inputs, outline.large: tried}, _trial(subject))
-        logged = self.logged_totals(outline, table, output.id)
-        bound = BoundTable(logged, self.records[logged], table)
+        totals_id = self.commit_totals(outline, table, output.id)
+        bound = BoundTable(totals_id, self.records[totals_id], table)
         rest = state_plan(final, {**inputs, outline.large: bound}, subject)
         whole = {name: getattr(claim, name) for name in ("inputs", "witnesses", "plan", "has_rowid")}
         claim = rest.model_copy(update=whole)
-        self.add_totals(claim, measured, partials, totals, logged, (rest, witnesses), outline.exchanged)
+        self.add_totals(claim, measured, partials, totals, totals_id, (rest, witnesses), outline.exchanged)
 
     def _exchange(self, outline: Outline) -> None:
         """Fills and commits the buckets of the outline's exchanges, and binds their tables."""
@@ -287,7 +291,7 @@ class PartitionedProof:
         measured: Sequence[Measured],
         partials: Sequence[Totals],
         totals: Totals,
-        logged: str,
+        totals_id: str,
         rest: tuple[Statement, Sequence[CommittedTable]] | None,
         exchanged: Mapping[str, DatasetRecord] | None = None,
     ) -> None:
@@ -295,14 +299,14 @@ class PartitionedProof:
         outline = Outline(claim, self.records)
         outline.exchanged.update(exchanged or {})
         challenges, sides = (
-            Challenges.of(outline.seed(logged, measured[0].factors)),
+            Challenges.of(outline.seed(totals_id, measured[0].factors)),
             [*partials, *([totals] if totals.rows else [])],
         )
         self._add(
             outline,
             measured,
             [checksum(it.rows, it.key, it.amounts, challenges) for it in sides],
-            logged,
+            totals_id,
             rest,
             Choices(),
         )
@@ -370,7 +374,7 @@ class PartitionedProof:
         (subject, *_) = (*outline.claim.outputs, *outline.claim.inputs)
         return self._shared(witness_tables_of(circuit)[0], subject, "checksums")
 
-    def logged_totals(self, outline: Outline, table: Table, subject: str) -> str:
+    def commit_totals(self, outline: Outline, table: Table, subject: str) -> str:
         """Commits the table of totals, and gives its id. It is logged with the finished entry."""
         # Tables of one name and content are one dataset, which would show that two aggregates have equal totals.
         plans = (*outline.fragments, *(exchange.plan for exchange in chain(*outline.exchanges)))
