@@ -142,8 +142,28 @@ def test_an_exchanged_constant_is_not_compared_with_a_float(tables, monkeypatch)
         )
 
     monkeypatch.setattr(work._Circuit, "choose", with_floats)
+    monkeypatch.setattr(buckets, "check_constants", lambda _: None)  # Each of the two rules suffices.
     with pytest.raises(StatementError, match="Arithmetic on floats"):
         project.prove(pa.table({"id": [11, -12, 2**62]}), [zkp.query(sql)], parents=parents, name="result")
+
+
+@pytest.mark.parametrize(
+    "rows",
+    [
+        "orders JOIN (SELECT number, {} AS c FROM buyers) ON buyer = number",
+        "(SELECT c, count(*) FROM (SELECT {} AS c FROM orders) GROUP BY c)",
+        "(SELECT city, max({}) AS c FROM orders GROUP BY city)",
+    ],
+)
+def test_a_constant_becomes_a_column_only_if_a_float_equals_it(tables, rows):
+    """The constant 0.1 equals the float 0.1, and a column with these digits does not."""
+    project, *parents = tables
+    sql = f"SELECT count(*) AS n FROM {rows} WHERE c = CAST({{}} AS FLOAT)"
+    exact, inexact, parents = sql.format(0.5, 0.5), sql.format(0.1, 0.1), parents[: 1 + ("buyers" in rows)]
+    with project.dry_run() as dry:
+        assert dry.prove(result_of(exact), [zkp.query(exact)], parents=parents, name="result").sentence
+        with pytest.raises(StatementError, match="constant that no float equals"):
+            dry.prove(pa.table({"n": [0]}), [zkp.query(inexact)], parents=parents, name="forged")
 
 
 def test_a_claim_has_a_limited_number_of_exchanges():

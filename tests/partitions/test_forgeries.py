@@ -101,6 +101,17 @@ def test_all_parts_have_one_version_and_one_proof_limit(receipts, fields):
         check(receipts[0], parts=(first, other, *others))
 
 
+def test_a_plan_of_version_2_has_no_parts_of_version_1(shared):
+    project, sales = shared
+    sql = "SELECT count(*) AS n FROM sales"
+    with project.dry_run() as dry:
+        receipt = dry.prove(result_of(sql), [zkp.query(sql)], parents=sales)
+    first, *others = receipt.file.entry.parts
+    earlier = parse(first.statement).model_copy(update={"version": 1}).document()
+    with pytest.raises(StatementError, match="earlier version"):
+        check(receipt, parts=(first.model_copy(update={"statement": earlier}), *others))
+
+
 def test_parts_of_version_2_need_format_version_5(shared):
     project, sales = shared
     sql = "SELECT units FROM sales"

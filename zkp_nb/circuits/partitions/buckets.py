@@ -9,7 +9,7 @@ from typing import Annotated, ClassVar, Final, Self
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.partitions.columns import Computed
-from zkp_nb.circuits.partitions.parts import Natural, RowsChecksum
+from zkp_nb.circuits.partitions.parts import Natural, RowsChecksum, check_constants
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ZERO, all_bits
 from zkp_nb.circuits.plans.values import Value, of_column
@@ -81,6 +81,7 @@ class ExchangeChecksum(RowsChecksum):
         return self
 
     def require(self, rows: Rows, columns: Sequence[Computed], like: Source) -> None:
+        check_constants(columns)
         for column, type_ in zip(columns, map(ColumnType.from_json, self.types), strict=True):
             stored, value = (
                 of_column(SourceColumn(like, 0, column.name, type_, False), rows.space),

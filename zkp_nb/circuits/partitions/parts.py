@@ -203,6 +203,19 @@ def check_width(columns: Sized, types: Sized) -> None:
         raise StatementFalse(f"The plan has {len(columns)} columns, and the table has {len(types)}.")
 
 
+def check_constants(columns: Sequence[Computed]) -> None:
+    """Refuses to store a constant that no float equals: only while it is a constant does it mean its nearest float."""
+    for value in (column.value for column in columns):
+        number = (value.number.constant or 0) * value.unit
+        if value.kind == "number" and float(number) != number:
+            raise Unsupported(
+                "Over partitions, a constant that no float equals, such as 0.1, cannot be a group key, a minimum "
+                "or a maximum, or pass through a join of two partitioned datasets.",
+                why="It would become a column, which is compared with floats in another way.",
+                todo="Write the constant where it is used, after the join or the aggregate.",
+            )
+
+
 def check_exact(circuit: Circuit) -> None:
     """Refuses tolerances: a prover who knows the challenges could use any choice of values to steer a checksum."""
     if leeway_of(circuit).terms() is not None:
@@ -276,7 +289,9 @@ class RowsChecksum(Part):
         return self.plan, dict(zip(names, sources, strict=True))
 
     def require(self, rows: Rows, columns: Sequence[Computed], like: Source) -> None:
-        """Adds what a subclass requires of the plan's result. `like` is any table, and only used as a template."""
+        """Adds what is required of the plan's result. `like` is any table, and only used as a template."""
+        if self.version > 1 and isinstance(self.plan, op.Aggregate):
+            check_constants([column for column in columns if column.function in ("", *EXTREMES)])
 
     def summed(self, circuit: Circuit, sources: Sequence[Source], column_types: ColumnTypes | None) -> Summed:
         names = op.tables_of(self.plan)

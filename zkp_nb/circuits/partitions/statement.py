@@ -278,6 +278,9 @@ class Outline:
         for group in self.exchanges:
             self.bind(group, [*islice(tables, len(group))])
         first = _next_checksum(parts)
+        if isinstance(self.claim, PlanStatement) and first.version < self.claim.version:
+            # Otherwise a prover could avoid `check_constants`.
+            raise StatementError("The parts of the proof have an earlier version than its plan.")
         wanted = self.checksum_parts(proof, first.factors, first.copied)
         _check_balance(first, parts, wanted, proof.sides, self._runs(*self.fragments), first)
         for exchange, (start, sides) in zip(exchanges, proof.balances[1:], strict=True):
