@@ -16,7 +16,7 @@ from zkp_nb.proving.project import Project
 
 
 def result_of(sql):
-    connection = duckdb.connect()
+    connection = duckdb.connect(config={"threads": 1})  # for the same order of rows in every call
     connection.register("sales", sales_table())
     connection.register("shops", SHOPS)
     return pa.table(connection.sql(sql))

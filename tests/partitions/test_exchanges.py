@@ -53,7 +53,7 @@ BUYERS = pa.table(
 
 
 def result_of(sql):
-    connection = duckdb.connect()
+    connection = duckdb.connect(config={"threads": 1})  # for the same order of rows in every call
     connection.register("orders", ORDERS)
     connection.register("buyers", BUYERS)
     return pa.table(connection.sql(sql))

@@ -221,7 +221,7 @@ def test_quantiles_take_several_rounds_of_few_bins(large, small, monkeypatch):
 def result_of(sql):
     """NaN counts as null."""
     table = pa.Table.from_pandas(measurements_table().to_pandas())
-    connection = duckdb.connect()
+    connection = duckdb.connect(config={"threads": 1})  # for the same order of rows in every call
     connection.register("t", table)
     connection.register("u", pa.table({"k": range(-9, 41)}))
     return pa.table(connection.sql(sql))
