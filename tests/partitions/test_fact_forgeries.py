@@ -22,10 +22,12 @@ from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, call
+from zkp_nb.proving import LocalProver
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.partitions import facts as stating
 from zkp_nb.proving.project.partitions import proofs, work
+from zkp_nb.proving.runner import Site
 from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.table import ColumnType
 
@@ -164,6 +166,16 @@ def test_a_fact_says_no_more_than_its_totals(held, claim, changes, words):
     fact, records = dry_fact(held, claim), {held[1].id: held[1].record}
     with pytest.raises(StatementError, match=words):
         Outline(fact.model_copy(update=changes(fact)), records).fact.listed()
+
+
+def test_only_floats_are_summed_as_floats(held):
+    """An integer column among the `floats` would be left out of the range analysis."""
+    project, dataset = held
+    fact = dry_fact(held, zkp.sum("n")).model_copy(update={"floats": ("n",)})
+    plan = Outline(fact, {dataset.id: dataset.record}).fact.plan
+    partition = project._tables[project.commit(TABLE, "rows").id]
+    with pytest.raises(StatementError, match="takes floats"):
+        work.measure(Site(LocalProver()), plan, [partition], [partition.record.id])
 
 
 def test_a_key_is_not_rounded(held):

@@ -12,7 +12,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import zkp_nb as zkp
-from zkp_nb.circuits.partitions.facts import Aggregated
 from zkp_nb.circuits.statement import parse
 from zkp_nb.circuits.type_safety import relied_on
 from zkp_nb.errors import StatementError
@@ -155,8 +154,6 @@ def test_only_floats_among_the_columns_are_rounded(table):
         claimed(case, floats=("n",))
     with pytest.raises(StatementError, match="not among"):
         claimed(case, floats=("x",))
-    with pytest.raises(StatementError):  # Partitions would leave the column out of the range analysis.
-        Aggregated(case.statement.model_copy(update={"floats": ("n",)}), table.source)
     document = Case(claims.sum("y"), table).statement.document()
     with pytest.raises(StatementError):
         parse(document | {"parameters": {}}).programs(case.records)
