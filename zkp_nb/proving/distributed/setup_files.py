@@ -11,7 +11,7 @@ from typing import Final
 from zkp_nb import _core
 from zkp_nb.proving.distributed.cluster import Cluster
 from zkp_nb.proving.distributed.placement import Lanes
-from zkp_nb.srs import cache_folder, check_grid, current_srs, setups_folder, srs_id_of
+from zkp_nb.srs import DEVELOPMENT_FOLDER, cache_folder, check_grid, current_srs, setups_folder, srs_id_of
 
 _CHUNK: Final = 8 * 1024**2
 """Bytes per message."""
@@ -77,7 +77,7 @@ def folder_for(key: bytes) -> Path:
     """On a worker: the folder of a setup. It is its own installation, or else one for files that it is sent."""
     srs_id = srs_id_of(key)
     copy = cache_folder() / "worker-setups" / srs_id
-    for folder in (setups_folder() / srs_id, cache_folder() / "dev-srs", copy):
+    for folder in (setups_folder() / srs_id, cache_folder() / DEVELOPMENT_FOLDER, copy):
         with suppress(OSError):
             if (folder / "vk").read_bytes() == key:
                 return folder
