@@ -24,6 +24,8 @@ from zkp_nb.verdict import read_receipt
 SERVER_ANSWERS = ("entries", "keys", "audit", "jobs")
 """Listings of the API that are recorded beside a server folder."""
 
+PASSPHRASE = "of the encrypted snapshot"
+
 SPEEDS = "SELECT id, city, 100 / hours AS speed FROM trips WHERE city LIKE '_%' AND hours > 0 ORDER BY id"
 
 

@@ -24,6 +24,7 @@ from tests.compatibility.generate_partition_facts import write_facts
 from zkp_nb.notebook import session
 from zkp_nb.proving import claims as zkp
 from zkp_nb.proving.project import Project
+from zkp_nb.server.backup import backup
 from zkp_nb.table.streams import Stream
 from zkp_nb.verdict import read_receipt
 
@@ -48,6 +49,7 @@ MODELS = {
 
 def main(target: Path) -> None:
     generate_v4.main(target)
+    write_encrypted(target)
     with tempfile.TemporaryDirectory() as temporary:
         work, receipts = Path(temporary), Path(temporary, "receipts")
         os.environ |= {"ZKP_NB_CACHE": str(fixtures.unpack_setup(work)), "ZKP_NB_DATA": str(work / "data")}
@@ -69,6 +71,14 @@ def main(target: Path) -> None:
     files = fixtures.archived(target / "receipts.tar.xz")
     pins = (f"{json.dumps(name)}: {json.dumps(fixtures.pinned(files[name]))}" for name in sorted(files))
     (target / "manifest.json").write_text("{\n" + ",\n".join(pins) + "\n}\n")
+
+
+def write_encrypted(target: Path) -> None:
+    """An encrypted snapshot of the stored server folder."""
+    with tempfile.TemporaryDirectory() as temporary:
+        stored = fixtures.unpack(fixtures.archived(target / "stored.tar.xz"), Path(temporary))
+        backup(stored / "server", stored / "snapshot", fixtures.PASSPHRASE)
+        fixtures.write_archive(stored / "snapshot", target / "encrypted.tar.xz")
 
 
 def write_source(folder: Path, work: Path) -> None:

@@ -1,4 +1,4 @@
-"""Receipts of format version 5 keep their meaning, their programs and their verdict."""
+"""What format version 5 added keeps its meaning, its programs and its verdict."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ import pytest
 
 from tests.compatibility import fixtures
 from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
+from zkp_nb.server.backups import single
 from zkp_nb.verdict import verify
 
 FOLDER = Path(__file__).with_name("v5")
@@ -45,3 +46,11 @@ def test_an_opening_of_a_partitioned_dataset_tells_its_table_from_another() -> N
     assert verify(receipt, table=copy, opening=opening).failure == ""
     refused = verify(receipt, table=pq.read_table(copy)[::-1], opening=opening)
     assert [check.name for check in refused.checks if not check.ok] == ["table"]
+
+
+def test_an_encrypted_snapshot_restores(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("BACKUP_PASSPHRASE", fixtures.PASSPHRASE)
+    snapshot = fixtures.unpack(fixtures.archived(FOLDER / "encrypted.tar.xz"), tmp_path / "snapshot")
+    sizes, _ = single.restore(snapshot, tmp_path / "data", None, None)
+    expected = json.loads(fixtures.archived(FOLDER / "stored.tar.xz")["expected.json"])
+    assert [*sizes.values()] == [len(expected["server"]["entries"])]
