@@ -26,6 +26,16 @@ def test_row_local_claims_about_parquet_files_fetch_no_rows(project, loans, tmp_
     assert all(zkp.verify(each).ok for each in (total, adults, older))
 
 
+@pytest.fixture
+def without_stealing(client):
+    """On a busy machine, Dask may move a task away from the worker that it was meant for."""
+    stealing = client.cluster.scheduler.extensions["stealing"]
+    client.cluster.sync(stealing.stop)
+    yield
+    client.cluster.sync(stealing.start)
+
+
+@pytest.mark.usefixtures("without_stealing")
 def test_a_derived_frame_joins_its_parents_lanes_so_that_proofs_move_no_rows(project, loans, monkeypatch):
     # Enough lanes for the range table, which would otherwise add some.
     frame = dd.from_pandas(pd.concat([loans, loans], ignore_index=True), npartitions=5)
