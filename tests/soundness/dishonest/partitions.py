@@ -69,7 +69,8 @@ class OverTotals:
                 totals=self.table.dataset_id,
             )
             statement, factors = Partitioned.of([proof]), (1,) * len(self.table.table.columns)
-            parts = [*Outline(claim, records).checksum_parts(proof, factors, ())]
+            checksums = Outline(claim, records).checksum_parts(proof, factors, ())
+            parts = [part.model_copy(update={"version": claim.version}) for part in checksums]
             try:
                 statement.check_parts([*parts, rest], records)
             except StatementError:
