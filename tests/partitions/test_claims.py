@@ -56,7 +56,7 @@ def test_both_verifiers_accept_several_claims(shared):
     verdict = receipt.verify(verifier="both")
     assert verdict.ok, verdict.failure
     assert verdict.results["sum"] == sum(sales_table()["units"].to_pylist())
-    assert receipt.file.version == receipt.file.entry.version == 5
+    assert receipt.file.version == receipt.file.entry.version == 6
     assert {record.version for part in receipt.file.entry.parts for record in part.records} == {5}
 
 

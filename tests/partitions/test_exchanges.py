@@ -19,7 +19,6 @@ from tests.partitions.test_forgeries import UNSATISFIED, check, unchecked
 from zkp_nb.circuits.partitions import buckets, statement
 from zkp_nb.circuits.partitions.exchanges import MAX_EXCHANGES
 from zkp_nb.circuits.partitions.splitting import split
-from zkp_nb.circuits.plans.circuit import Circuit, Subject
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import ProofRejected, StatementError, StatementFalse, TableError
@@ -27,7 +26,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.proving.project import Project
-from zkp_nb.proving.project.partitions import proofs, work
+from zkp_nb.proving.project.partitions import proofs
 from zkp_nb.proving.project.partitions.buckets import Spill
 from zkp_nb.proving.project.partitions.scratch import Scratch
 from zkp_nb.table import ColumnType
@@ -128,23 +127,15 @@ def test_a_computed_string_can_be_read_after_an_exchange(tables, text):
         assert dry.prove(result_of(sql), [zkp.query(sql)], parents=parents, name="result").sentence
 
 
-def test_an_exchanged_constant_is_not_compared_with_a_float(tables, monkeypatch):
-    """The float 1/3 equals the constant, but exceeds a decimal column with these digits."""
+def test_an_exchanged_constant_means_its_nearest_float(tables):
+    """The float 1/3 equals the constant, but differs from a decimal column with these digits."""
     project, *parents = tables
     constants = "SELECT number, 0.3333333333333333 AS c FROM buyers"
     sql = f"SELECT id FROM orders JOIN ({constants}) ON buyer = number WHERE weight > c"
-    assert result_of(sql)["id"].to_pylist() == [-12]
-    choose = work._Circuit.choose
-
-    def with_floats(circuit, options, pick, reveals, subject=Subject.SIZE, suitable=None):
-        return (Circuit.choose if subject is Subject.FLOATS else choose)(
-            circuit, options, pick, reveals, subject
-        )
-
-    monkeypatch.setattr(work._Circuit, "choose", with_floats)
-    monkeypatch.setattr(buckets, "check_constants", lambda _: None)  # Each of the two rules suffices.
-    with pytest.raises(StatementError, match="Arithmetic on floats"):
-        project.prove(pa.table({"id": [11, -12, 2**62]}), [zkp.query(sql)], parents=parents, name="result")
+    with project.dry_run() as dry:
+        assert dry.prove(pa.table({"id": [-12]}), [zkp.query(sql)], parents=parents, name="result").sentence
+        with pytest.raises(StatementFalse):
+            dry.prove(pa.table({"id": [11, -12, 2**62]}), [zkp.query(sql)], parents=parents, name="forged")
 
 
 @pytest.mark.parametrize(
@@ -155,15 +146,17 @@ def test_an_exchanged_constant_is_not_compared_with_a_float(tables, monkeypatch)
         "(SELECT city, max({}) AS c FROM orders GROUP BY city)",
     ],
 )
-def test_a_constant_becomes_a_column_only_if_a_float_equals_it(tables, rows):
-    """The constant 0.1 equals the float 0.1, and a column with these digits does not."""
+@pytest.mark.parametrize(
+    ("constant", "condition"), [(0.1, "c = CAST(0.1 AS FLOAT)"), (16777217, "CAST(c AS FLOAT) = 16777216")]
+)
+def test_a_constant_keeps_its_meaning_in_totals_and_exchanges(tables, rows, constant, condition):
     project, *parents = tables
-    sql = f"SELECT count(*) AS n FROM {rows} WHERE c = CAST({{}} AS FLOAT)"
-    exact, inexact, parents = sql.format(0.5, 0.5), sql.format(0.1, 0.1), parents[: 1 + ("buyers" in rows)]
+    sql = f"SELECT count(*) AS n FROM {rows.format(constant)} WHERE {condition}"
+    parents = parents[: 1 + ("buyers" in rows)]
     with project.dry_run() as dry:
-        assert dry.prove(result_of(exact), [zkp.query(exact)], parents=parents, name="result").sentence
-        with pytest.raises(StatementError, match="constant that no float equals"):
-            dry.prove(pa.table({"n": [0]}), [zkp.query(inexact)], parents=parents, name="forged")
+        assert dry.prove(result_of(sql), [zkp.query(sql)], parents=parents, name="result").sentence
+        with pytest.raises(StatementFalse):
+            dry.prove(pa.table({"n": [0]}), [zkp.query(sql)], parents=parents, name="forged")
 
 
 def test_a_claim_has_a_limited_number_of_exchanges():
@@ -196,7 +189,7 @@ def exchanges_of(receipt):
 
 def test_a_join_reads_as_for_one_table(joined, project):
     assert joined.verify(verifier="both").exact
-    assert joined.file.version == joined.file.entry.version == 5
+    assert joined.file.version == joined.file.entry.version == 6
     with project.dry_run() as dry:
         parents = [dry.commit(table, name) for name, table in (("orders", ORDERS), ("buyers", BUYERS))]
         expected = dry.prove(result_of(JOIN), [zkp.query(JOIN)], parents=parents, name="joined")

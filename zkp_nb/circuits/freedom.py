@@ -29,6 +29,8 @@ class Cause(StrEnum):
     """A comparison or a rounding of floats may go either way."""
     TOLERANCE = "tolerance"
     """A tolerance is not small relative to each value."""
+    MEANING = "meaning"
+    """An earlier version of the lowering let the prover's choices decide what a constant means."""
     ASSERTED = "asserted"
     """Some columns are not proven."""
 

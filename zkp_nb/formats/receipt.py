@@ -45,7 +45,7 @@ SUFFIX: Final = ".zkp"
 MAX_RECEIPT_BYTES: Final = 4 * 1024 * 1024
 """A longer file is refused before it is read as JSON."""
 
-VERSION: Final = 5
+VERSION: Final = 6
 """The newest receipt format. A receipt has the lowest version that can hold it; all versions up to this are read."""
 
 _ENDORSED: Final = 3
@@ -131,7 +131,7 @@ class ReceiptFile(Document):
         stamps: this or earlier checkpoints, with cosignatures or timestamps.
     """
 
-    version: Literal[1, 2, 3, 4, 5] = 1
+    version: Literal[1, 2, 3, 4, 5, 6] = 1
     entry: Entry
     steps: Annotated[tuple[ProvenStep, ...], Field(max_length=MAX_STEPS)] = ()
     datasets: Annotated[tuple[NamedDataset, ...], Field(max_length=10_000)]

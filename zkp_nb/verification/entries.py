@@ -65,13 +65,12 @@ def verify_entry(
 
 def entry_version(
     statement: Statement, type_proofs: Sized, unordered: Sized, parts: Sequence[PartProof] = ()
-) -> Literal[1, 2, 4, 5]:
+) -> Literal[1, 2, 4, 5, 6]:
     """The lowest format version of an entry that can hold these."""
-    if (
-        unordered
-        or has_compact_records(parts)
-        or any(parse(part.statement).format_version == 5 for part in parts)
-    ):
+    versions = {statement.format_version, *(parse(part.statement).format_version for part in parts)}
+    if 6 in versions:
+        return 6
+    if 5 in versions or unordered or has_compact_records(parts):
         return 5
     return 2 if type_proofs and statement.format_version == 1 else statement.format_version
 

@@ -45,7 +45,7 @@ def test_a_plan_has_version_2_and_needs_no_type_proof(project, loans):
     parent, sql = project.commit(loans, "loans"), "SELECT SUM(id * age) AS total FROM loans WHERE age >= 90"
     result = (loans.id * loans.age)[loans.age >= 90].agg(["sum"]).to_frame("total").reset_index(drop=True)
     receipt = project.prove(result, [zkp.query(sql)], parents=parent)
-    assert receipt.file.entry.statement["parameters"]["version"] == 2
+    assert receipt.file.entry.statement["parameters"]["version"] == 3
     assert not receipt.file.entry.type_proofs
     assert zkp.verify(receipt, verifier="both").ok
 

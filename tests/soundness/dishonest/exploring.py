@@ -97,7 +97,7 @@ class Exploration:
         """Tries results of one type with their own choices and those of the first, and yields further attempts."""
         results = [(committed(candidate.table, "result"), candidate) for candidate in group]
         is_real = bool(re.search(r"\b(x|d|sqrt|avg)\b|/", self.drawn.query))
-        for version, floating in product((1, 2), (False, True)[: 1 + is_real]):
+        for version, floating in product((1, 2, 3), (False, True)[: 1 + is_real]):
             honest = None
             for result, candidate in results:
                 strategy = Strategy(version, floating, candidate.nudge if floating else Fraction(0))

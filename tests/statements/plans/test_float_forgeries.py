@@ -253,7 +253,7 @@ def sentence_of(plan, frame, result):
 def test_a_cast_to_float32_that_is_not_carried_out_is_not_called_exact():
     assert not (VALUES.astype(np.float32) == VALUES).any()
     sentence = sentence_of(project(r=f("=", f("to_float32", X), X)), {"x": VALUES}, {"r": [True] * 3})
-    assert "is the result (casts to FLOAT are taken not to round) of" in sentence
+    assert "is the result (casts to FLOAT are taken not to round, except for constants) of" in sentence
     assert "is exactly" in sentence_of(
         project(r=f(">", X, f("to_float32", 0.1))), {"x": VALUES}, {"r": [True] * 3}
     )

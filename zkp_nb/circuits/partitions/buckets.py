@@ -81,7 +81,8 @@ class ExchangeChecksum(RowsChecksum):
         return self
 
     def require(self, rows: Rows, columns: Sequence[Computed], like: Source) -> None:
-        check_constants(columns)
+        if self.version == 2:
+            check_constants(columns)
         for column, type_ in zip(columns, map(ColumnType.from_json, self.types), strict=True):
             stored, value = (
                 of_column(SourceColumn(like, 0, column.name, type_, False), rows.space),

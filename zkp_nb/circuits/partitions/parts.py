@@ -65,11 +65,7 @@ class Summed(NamedTuple):
 
 
 class PartCircuit(Circuit):
-    """From version 2 on, it does not calculate with floats, even exactly.
-
-    A float is compared with the float that is nearest to a constant, but with the exact value of a column. An exchange
-    turns constants into columns, and so would change the result.
-    """
+    """From version 2 on, it does not calculate with floats, even exactly."""
 
     def choose(
         self, options: int, pick: Callable[[], int], reveals: Reveals, subject: Subject = Subject.SIZE,
@@ -108,7 +104,7 @@ class Part(Lowered):
 
     @property
     def format_version(self) -> FormatVersion:
-        return 5 if self.version > 1 else 4
+        return 6 if self.version > 2 else 5 if self.version > 1 else 4
 
     def sentence(self, names: Mapping[str, str]) -> str:
         return f"Row {self.row} of {name_of(names, self.witnesses[0])} is a checksum for a larger proof."
@@ -204,7 +200,7 @@ def check_width(columns: Sized, types: Sized) -> None:
 
 
 def check_constants(columns: Sequence[Computed]) -> None:
-    """Refuses to store a constant that no float equals: only while it is a constant does it mean its nearest float."""
+    """Version 2 cannot store a constant that no float equals: only a constant term meant its nearest float."""
     for value in (column.value for column in columns):
         number = (value.number.constant or 0) * value.unit
         if value.kind == "number" and float(number) != number:
@@ -290,7 +286,7 @@ class RowsChecksum(Part):
 
     def require(self, rows: Rows, columns: Sequence[Computed], like: Source) -> None:
         """Adds what is required of the plan's result. `like` is any table, and only used as a template."""
-        if self.version > 1 and isinstance(self.plan, op.Aggregate):
+        if self.version == 2 and isinstance(self.plan, op.Aggregate):
             check_constants([column for column in columns if column.function in ("", *EXTREMES)])
 
     def summed(self, circuit: Circuit, sources: Sequence[Source], column_types: ColumnTypes | None) -> Summed:

@@ -14,13 +14,14 @@ from zkp_nb.circuits.conjunctions import MAX_CLAIMS
 from zkp_nb.circuits.decimals import decimal_text
 from zkp_nb.circuits.facts.keys import Unique
 from zkp_nb.circuits.partitions.buckets import Bucket, ExchangeChecksum, hashed_as
-from zkp_nb.circuits.partitions.exchanges import Exchange
+from zkp_nb.circuits.partitions.exchanges import IN_STEPS, Exchange
 from zkp_nb.circuits.partitions.facts import FORMAT_4_KINDS, TABLE, Aggregated
 from zkp_nb.circuits.partitions.parts import MAX_TERMS, Part, RowsChecksum, TotalsChecksum, reads_totals
 from zkp_nb.circuits.partitions.repeats import Repeats
 from zkp_nb.circuits.partitions.splitting import EXTREMES, split, split_fact, totals_names, with_errors
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS
+from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Version
 from zkp_nb.circuits.plans.floats.units import REACH
+from zkp_nb.circuits.plans.meaning.resolution import resolve
 from zkp_nb.circuits.plans.statement import PlanStatement, stated_of_tables
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
@@ -123,7 +124,9 @@ class Outline:
             partitioned = [name for name, record in self.tables.items() if record.partitions]
             self._large = partitioned or [max(self.tables, key=lambda name: self.tables[name].n_rows)]
             schemas = {name: [it.name for it in record.columns] for name, record in self.tables.items()}
-            parts = split(claim.plan, self._large, schemas)
+            # The parts cannot tell which columns of the totals or of an exchange were constants.
+            plan = resolve(claim.plan, self.tables) if claim.version > 2 else claim.plan
+            parts = split(plan, self._large, schemas)
         self.large = self._large[0]
         self.each, self.rest, self.fragments, self.exchanges = parts
         if self.rest is not None and records[claim.outputs[0]].partitions:
@@ -281,6 +284,12 @@ class Outline:
         if isinstance(self.claim, PlanStatement) and first.version < self.claim.version:
             # Otherwise a prover could avoid `check_constants`.
             raise StatementError("The parts of the proof have an earlier version than its plan.")
+        if (
+            isinstance(self.claim, PlanStatement)
+            and first.version > 2
+            and first.version != self.claim.version
+        ):
+            raise StatementError("The parts of the proof have a later version than its plan.")
         wanted = self.checksum_parts(proof, first.factors, first.copied)
         _check_balance(first, parts, wanted, proof.sides, self._runs(*self.fragments), first)
         for exchange, (start, sides) in zip(exchanges, proof.balances[1:], strict=True):
@@ -290,8 +299,23 @@ class Outline:
         if isinstance(self.claim, PlanStatement):
             self._check_plan(self.claim, proof, parts)
 
+    def _check_resolved(self, totals: str | None) -> None:
+        """Requires that no part adds a conversion, since the prover picks the types of the totals and exchanges."""
+        plans = (*self.fragments, *(exchange.plan for exchange in chain(*self.exchanges)))
+        parts = [(plan, self.tables | self.exchanged) for plan in plans]
+        if self.rest is not None and totals is not None:
+            record = self._records[totals]
+            parts.append((self.rest_over(record), self.tables | {self.large: record}))
+        if any(resolve(plan, tables) != plan for plan, tables in parts):
+            raise Unsupported(
+                "The types of the totals or of an exchange would change what a constant of the plan means.",
+                todo=IN_STEPS,
+            )
+
     def _check_plan(self, claim: PlanStatement, proof: Proof, parts: Iterator[Statement]) -> None:
-        plain = plan_claim(claim.plan, self.tables, self._records[claim.outputs[0]])
+        plain = plan_claim(claim.plan, self.tables, self._records[claim.outputs[0]], claim.version)
+        if claim.version > 2:
+            self._check_resolved(proof.totals)
         if self.rest is None or proof.totals is None:
             _require_same(claim, plain)
             return
@@ -304,13 +328,16 @@ class Outline:
         )
 
 
-def plan_claim(plan: op.Plan, tables: Mapping[str, DatasetRecord], output: DatasetRecord) -> PlanStatement:
-    """The claim that the output is the result of a plan, in any order."""
+def plan_claim(
+    plan: op.Plan, tables: Mapping[str, DatasetRecord], output: DatasetRecord, version: Version = LATEST
+) -> PlanStatement:
+    """The claim that the output is the result of a plan, in any order. Version 2 wrote it as version 1."""
     sources = {name: Source(tables[name].id, tables[name]) for name in op.tables_of(plan)}
     return PlanStatement(
         inputs=tuple(each.dataset for each in sources.values()),
         outputs=(output.id,),
         plan=plan,
+        version=version if version > 2 else 1,
         width=WIDTHS[0],
         narrow=(),
         choices=(),
@@ -394,6 +421,8 @@ class Partitioned(Statement):
 
     @property
     def format_version(self) -> FormatVersion:
+        if any(claim.format_version == 6 for claim in self.parts):
+            return 6
         has_exchanges = any(proof.exchanges for proof in self.claims)
         has_later = any(claim.format_version == 5 or claim.kind not in FORMAT_4_KINDS for claim in self.parts)
         return 5 if has_exchanges or has_later else 4

@@ -47,7 +47,8 @@ def evaluate(rows: Rows, name: str, args: Sequence[Value]) -> Value:
 def _converted(rows: Rows, name: str, args: Sequence[Value]) -> list[Value]:
     """The arguments, after the conversions that need constraints."""
     found, unifies = [*args], DECLARED.get(name, UNKNOWN).unifies
-    if unifies and len(zones := {arg.zone for arg in args if arg.zone and not _is_constant(arg)}) == 1:
+    zones = {arg.zone for arg in args if arg.zone and not _is_constant(arg)}
+    if unifies and len(zones) == 1 and not rows.circuit.is_resolved:
         found = [times.in_zone(rows, arg, *zones) if _is_constant(arg) else arg for arg in args]
     if unifies and any(arg.kind in ("text", "time", "zoned time") for arg in args):
         return [_without_numbers(rows, arg) for arg in found]
@@ -136,6 +137,8 @@ def _map(rows: Rows, value: Value, first: Value, *others: Value) -> Value:
         raise Unsupported("The function 'map' takes a value, keys and results in pairs, and then a default.")
     *pairs, default = first, *others
     keys, results = pairs[::2], pairs[1::2]
+    if rows.circuit.is_resolved and all(result.kind == "float64" for result in results):
+        value = replace(value, origin=None)  # The conversion of constants to floats has no margin.
     found = _looked_up(rows, value, keys, results) if len(keys) > _FEW else None
     if found is None:
         found = [each if at % 2 else apply(rows, "=", [value, each]) for at, each in enumerate(pairs)]

@@ -27,12 +27,12 @@ from zkp_nb.util.arrays import np
 if TYPE_CHECKING:
     from zkp_nb.table import Table
 
-Version: TypeAlias = Literal[1, 2]
+Version: TypeAlias = Literal[1, 2, 3]
 
 Suitable: TypeAlias = Callable[[], Iterable[int]]
 """Gives the options of a choice with which the prover's rows can be proven, the best first."""
 
-LATEST: Final = 2
+LATEST: Final = 3
 """The version of the lowering that the prover uses."""
 
 WIDTHS: Final = (64, 128, 192)
@@ -72,7 +72,7 @@ class Circuit:
         width: no range check is wider. Any of `WIDTHS` is sound; one that is too small cannot be satisfied.
         choices: those that the prover made; None for the prover.
         tables: the data by dataset id, for the prover.
-        version: of the lowering. Version 1 is released, so its constraints never change.
+        version: of the lowering. Versions 1 and 2 are released, so their constraints never change.
     """
 
     def __init__(
@@ -112,6 +112,11 @@ class Circuit:
         self._made: dict[Hashable, Any] = {}
         self._deferred: list[Callable[[], None]] = []
         self._is_finished = False
+
+    @property
+    def is_resolved(self) -> bool:
+        """Whether the plan has its conversions written out, so that the lowering must preserve every value."""
+        return self.version > 2
 
     def once(self, key: Hashable, make: Callable[[], T]) -> T:
         """Builds a gadget on the first request for its key, and caches it."""

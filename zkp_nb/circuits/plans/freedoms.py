@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 
 from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.plans.floats.leeway import FloatTerms, margin_text
+from zkp_nb.circuits.plans.meaning.resolution import ambiguities
 from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.operators import Plan, Schemas
 from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.formats.plan.ties import numbered, open_ties
+from zkp_nb.formats.records import DatasetRecord
 
 
 def tie_freedoms(plan: Plan, schemas: Schemas, settled: Collection[int], output: str) -> Iterator[Freedom]:
@@ -38,6 +40,18 @@ def margin_freedoms(plan: Plan, floats: FloatTerms | None, output: str) -> Itera
     if margins:
         clauses = listed(margin_text(*margin) for margin in margins)
         yield Freedom(Cause.MARGIN, f"In {output}, {clauses}: the prover could pick.")
+
+
+def meaning_freedoms(
+    plan: Plan, tables: Mapping[str, DatasetRecord], output: str, *, is_split: bool
+) -> Iterator[Freedom]:
+    """The constants whose meaning versions 1 and 2 of the lowering did not fix. Arguments as for `ambiguities`."""
+    if constants := ambiguities(plan, tables, is_split=is_split):
+        yield Freedom(
+            Cause.MEANING,
+            f"{output} depends on {listed(constants)}. In the earlier release that proved it, the prover's choice of "
+            "windows, joins or partitions could change such a value. Prove it again in a new project.",
+        )
 
 
 def shuffle_notes(plan: Plan) -> list[str]:

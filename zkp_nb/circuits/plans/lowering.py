@@ -12,9 +12,11 @@ from zkp_nb.circuits.plans.aggregates import Picking, aggregate, check_measure, 
 from zkp_nb.circuits.plans.circuit import SMALL, Circuit
 from zkp_nb.circuits.plans.column_types import ColumnTypes
 from zkp_nb.circuits.plans.floats.decisions import as_key
+from zkp_nb.circuits.plans.floats.leeway import float32_casts, leeway_of
 from zkp_nb.circuits.plans.floats.measures import Measures
 from zkp_nb.circuits.plans.guide import Guide
 from zkp_nb.circuits.plans.joins import inner_join, outer_join
+from zkp_nb.circuits.plans.meaning.resolution import resolve
 from zkp_nb.circuits.plans.ordering import Order, sliced
 from zkp_nb.circuits.plans.output import about_column, require_output
 from zkp_nb.circuits.plans.placement import Placement
@@ -56,6 +58,10 @@ class Lowering:
     """
 
     def __init__(self, circuit: Circuit, plan: Plan, sources: Mapping[str, Source], output: Source) -> None:
+        self._records = {name: source.record for name, source in sources.items()}
+        if circuit.is_resolved:
+            leeway_of(circuit).saw_float32 |= bool(float32_casts(plan))
+            plan = resolve(plan, self._records)
         self._circuit, self._plan, self._sources, self._output = circuit, plan, sources, output
         self._schemas = {name: source.names for name, source in sources.items()}
         parts = (it for each in op.operators_of(plan) for expr in expressions_of(each) for it in walk(expr))

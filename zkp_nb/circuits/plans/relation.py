@@ -29,7 +29,12 @@ class Relation:
         if isinstance(expr, Column):
             return self.columns[expr.name]
         if isinstance(expr, Literal):
-            return of_literal(expr)
+            value = of_literal(expr)
+            if self.rows.circuit.is_resolved and value.kind == "number":
+                # `unified` turns a number that has its literal into a float, which must not change it.
+                number = value.number.low * value.unit
+                return value if float(number) == number else replace(value, literal=None)
+            return value
         if isinstance(expr, Opaque):
             raise Unsupported(expr.reason or "Only a whole output column can be left unproven.")
         if expr not in self._values:

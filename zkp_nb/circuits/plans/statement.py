@@ -23,7 +23,7 @@ from zkp_nb.circuits.plans.constraints import (
     wires_of,
 )
 from zkp_nb.circuits.plans.floats.leeway import FloatTerms, cast_notes, leeway_of
-from zkp_nb.circuits.plans.freedoms import margin_freedoms, shuffle_notes, tie_freedoms
+from zkp_nb.circuits.plans.freedoms import margin_freedoms, meaning_freedoms, shuffle_notes, tie_freedoms
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.quantizing import quantized, settings_of
 from zkp_nb.circuits.plans.terms import Wire
@@ -131,6 +131,8 @@ class PlanStatement(Lowered):
 
     @property
     def format_version(self) -> FormatVersion:
+        if self.version > 2:
+            return 6
         return 5 if self.version > 1 else 4 if self.floats and self.floats.compact else 1
 
     @property
@@ -164,6 +166,12 @@ class PlanStatement(Lowered):
 
     def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
         output = name_of(names, self.outputs[0])
+        if self.version < 3:
+            tables = {
+                name: records[table] for name, table in zip(tables_of(self.plan), self.scanned, strict=True)
+            }
+            # An aggregate or a join has witness tables, unless it is the claim of a proof over partitions.
+            yield from meaning_freedoms(self.plan, tables, output, is_split=not self.witnesses)
         if self.version > 1 and chooses_places(self.plan):
             source = name_of(names, self.inputs[0])
             yield Freedom(
@@ -217,7 +225,9 @@ class PlanStatement(Lowered):
         columns = {
             column.name for table in (*self.inputs, *self.outputs) for column in records[table].columns
         }
-        return self.sentence(names, has_ties=self.has_ties(records, names), columns=columns)
+        causes = {freedom.cause for freedom in self.freedoms(records, names)}
+        is_open = not causes.isdisjoint((Cause.TIES, Cause.SPLIT, Cause.MEANING))
+        return self.sentence(names, has_ties=is_open, columns=columns)
 
     def sentence(
         self, names: Mapping[str, str], *, has_ties: bool = False, columns: Collection[str] = ()

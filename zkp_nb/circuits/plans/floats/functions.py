@@ -7,7 +7,6 @@ from dataclasses import replace
 from fractions import Fraction
 from functools import partial, reduce
 from math import inf
-from struct import pack, unpack
 from typing import Final, Literal, TypeAlias
 
 from zkp_nb.circuits.plans.floats import arithmetic, decisions, exponentials, reals
@@ -16,6 +15,7 @@ from zkp_nb.circuits.plans.floats.gadgets import sign_and_size
 from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
 from zkp_nb.circuits.plans.floats.reals import constant_of, error_of, fixed, origin_of, real
 from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.meaning.constants import FLOAT32_LIMIT, nearest_float32
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, TooLarge, all_bits, any_bit, lift, select
 from zkp_nb.circuits.plans.values import Origin, Value, unified
@@ -152,15 +152,13 @@ def extreme(rows: Rows, sign: int, values: Sequence[Value]) -> Value:
 
 
 def _to_float32(rows: Rows, value: Value) -> Value:
-    """A constant is rounded. Other values stay as they are, which the sentence says; see `cast_notes`."""
+    """The identity, which the sentence says; see `cast_notes`. Versions 1 and 2 round a constant term."""
     leeway_of(rows.circuit).saw_float32 = True
     if (number := _number_of(value)) is not None:
-        if abs(number) >= 2**128 - 2**103:
+        if abs(number) >= FLOAT32_LIMIT:
             raise Unsupported("A constant is too large for a cast to float32.")
-        # As a committed float32 is: the shortest decimal that gives it.
-        single = pack("f", float(number))
-        decimals = (float(f"{unpack('f', single)[0]:.{digits}e}") for digits in range(9))
-        return Value("float64", lift(code_of(next(it for it in decimals if pack("f", it) == single))))
+        if not rows.circuit.is_resolved:
+            return Value("float64", lift(code_of(nearest_float32(number))))
     return real(rows, value, "A cast to float32")
 
 
@@ -221,7 +219,7 @@ def apply(rows: Rows, name: str, function: Function, args: Sequence[Value]) -> V
             )
         return function(rows, *args)
     has_floats = not kinds.isdisjoint(_FLOATS)
-    coded = [_as_code(each) if at in values else each for at, each in enumerate(args)]
+    coded = [_as_code(rows, each) if at in values else each for at, each in enumerate(args)]
     if (
         name in _ON_CODES
         and "float64" in kinds
@@ -274,9 +272,9 @@ def _number_of(value: Value) -> Fraction | None:
     return value.number.constant * value.unit if is_known and value.number.constant is not None else None
 
 
-def _as_code(value: Value) -> Value:
-    """A constant number as the nearest float."""
+def _as_code(rows: Rows, value: Value) -> Value:
+    """A constant term as the float that equals it. Versions 1 and 2 take the nearest float."""
     number = _number_of(value)
-    return (
-        value if number is None or abs(number) >= 2**1023 else Value("float64", lift(code_of(float(number))))
-    )
+    if number is None or abs(number) >= 2**1023 or (rows.circuit.is_resolved and float(number) != number):
+        return value
+    return Value("float64", lift(code_of(float(number))))

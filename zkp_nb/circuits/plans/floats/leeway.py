@@ -67,13 +67,17 @@ def margin_text(decision: Decision, exponent: int) -> str:
     return _OPEN[decision].format(number_text(power_of_ten(exponent)))
 
 
-def cast_notes(plan: Plan) -> list[str]:
-    """The clause of the sentence for casts to float32, which the circuit carries out only for constants."""
+def float32_casts(plan: Plan) -> list[expressions.Expr]:
+    """The expressions that a plan casts to float32."""
     exprs = (expr for each in operators_of(plan) for expr in expressions_of(each))
     calls = (it for expr in exprs for it in expressions.walk(expr) if isinstance(it, expressions.Call))
-    casts = (arg for each in calls if each.function == "to_float32" for arg in each.args)
-    is_skipped = not all(isinstance(each, expressions.Literal) for each in casts)
-    return ["casts to FLOAT are taken not to round"] if is_skipped else []
+    return [arg for call in calls if call.function == "to_float32" for arg in call.args]
+
+
+def cast_notes(plan: Plan) -> list[str]:
+    """The clause of the sentence for casts to float32, which are carried out only for constants."""
+    is_skipped = not all(isinstance(arg, expressions.Literal) for arg in float32_casts(plan))
+    return ["casts to FLOAT are taken not to round, except for constants"] if is_skipped else []
 
 
 @dataclass

@@ -13,7 +13,7 @@ from zkp_nb.circuits.plans.floats.reals import about, real, with_error
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import constants, look_up
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.terms import lift
+from zkp_nb.circuits.plans.terms import ONE, ZERO, lift
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -72,7 +72,9 @@ def float_units(rows: Rows, value: Value, places: Value, digits: Value) -> Value
 
 def within_error(rows: Rows, value: Value, error: Value) -> Value:
     """The value as a real. What is proven of it holds for every number that is within a constant of it."""
-    if rows.circuit.version == 1 or not error.literal or error.kind != "number" or error.number.low < 0:
+    is_folded = error.number.constant is not None and (error.null, error.divisor) == (ZERO, ONE)
+    is_constant = is_folded if rows.circuit.is_resolved else error.literal
+    if rows.circuit.version == 1 or not is_constant or error.kind != "number" or error.number.low < 0:
         raise Unsupported("The function 'within_error' takes a constant that is not negative.")
     found = with_error(real(rows, value), error.number.low * error.unit)
     # A number near one that is not negative may be negative.

@@ -1,0 +1,303 @@
+"""Writes every conversion that changes a value into the plan.
+
+From version 3 on, the lowering only gets resolved plans and converts nothing that changes a value. Resolution sees
+no circuit, row count or nullability, so no choice of the prover can change what a plan means.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import replace
+from fractions import Fraction
+from typing import NamedTuple, TypeAlias
+
+from zkp_nb.circuits.plans.meaning.constants import (
+    FLOAT32_LIMIT,
+    are_float32s,
+    are_floats,
+    exact_expression,
+    float_literal,
+    nearest_float32,
+)
+from zkp_nb.circuits.plans.meaning.folding import Folding
+from zkp_nb.circuits.plans.meaning.logical_types import (
+    Kind,
+    LogicalType,
+    call_type,
+    choice_type,
+    column_type,
+    literal_type,
+    measure_type,
+)
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, Unsupported, call
+from zkp_nb.formats.plan.operators import Plan
+from zkp_nb.formats.plan.ties import numbered
+from zkp_nb.formats.records import DatasetRecord
+
+Columns: TypeAlias = dict[str, LogicalType]
+
+
+class _Typed(NamedTuple):
+    """A resolved expression."""
+
+    expr: Expr
+    type: LogicalType
+    args: Sequence[_Typed] = ()
+
+
+def resolve(plan: Plan, tables: Mapping[str, DatasetRecord]) -> Plan:
+    """The plan with its conversions written out. Resolving that again changes nothing."""
+    resolved = _Resolver(_input_types(plan, tables)).resolve(plan)[0]
+    if resolved == plan:
+        return plan
+    if len(numbered(resolved)) != len(numbered(plan)):  # A statement names ties by these numbers.
+        raise Unsupported(
+            "Two subqueries differ only in how they write the same constant.",
+            todo="Write it in the same way in both.",
+        )
+    return resolved
+
+
+def ambiguities(plan: Plan, tables: Mapping[str, DatasetRecord], *, is_split: bool) -> list[str]:
+    """What versions 1 and 2 of the lowering could read in another way than `resolve` does.
+
+    Args:
+        is_split: the plan was proven partition by partition.
+    """
+    partitioned = [name for name, record in tables.items() if record.partitions]
+    resolver = _Resolver(_input_types(plan, tables), partitioned if is_split else None)
+    resolver.resolve(plan)
+    return sorted(resolver.ambiguities)
+
+
+def _input_types(plan: Plan, tables: Mapping[str, DatasetRecord]) -> dict[str, Columns]:
+    types = {
+        table: {
+            column.name: column_type(column.name, ColumnType.from_json(column.type))
+            for column in tables[table].columns
+        }
+        for table in op.tables_of(plan)
+    }
+    op.names_of(plan, {table: [*columns] for table, columns in types.items()})  # Refuses unknown columns.
+    return types
+
+
+class _Resolver:
+    """One pass over a plan. `partitioned` names the partitioned tables of a split plan, for `ambiguities` only."""
+
+    def __init__(self, tables: Mapping[str, Columns], partitioned: Collection[str] | None = None) -> None:
+        self._tables, self._partitioned = tables, partitioned
+        self.ambiguities = set[str]()
+
+    def resolve(self, plan: Plan) -> tuple[Plan, Columns]:
+        """The resolved operator, and the types of its columns in their order."""
+        if isinstance(plan, op.Scan):
+            added = [] if plan.position is None else [plan.position]
+            return plan, self._tables[plan.table] | dict.fromkeys(
+                added, column_type("", ColumnType.integer())
+            )
+        inputs = [*map(self.resolve, op.inputs_of(plan))]
+        if isinstance(plan, op.Union):
+            return self._union(inputs)
+        columns = {name: type_ for _, own in inputs for name, type_ in own.items()}
+        if isinstance(plan, op.Join) and all(map(self._is_partitioned, op.inputs_of(plan))):
+            columns = _stored_columns(columns)
+        typed = {expr: self._expression(expr, columns) for expr in op.expressions_of(plan)}
+        match plan:
+            case op.Project():
+                columns = {column.name: typed[column.expr].type for column in plan.columns}
+            case op.Aggregate() | op.Window():
+                if isinstance(plan, op.Aggregate):
+                    columns = {key.name: typed[key.expr].type for key in plan.keys}
+                for measure in plan.measures:
+                    columns[measure.name] = measure_type(
+                        measure, typed[measure.arg].type if measure.arg else None
+                    )
+                if self._partitioned is not None:
+                    columns = _stored_columns(columns)
+            case op.Predict():
+                columns |= {output.name: LogicalType(sources=frozenset({""})) for output in plan.outputs}
+            case op.Join():
+                columns = _join_columns(plan.how, columns, inputs[0][1])
+        plan = op.with_expressions(plan, lambda expr: typed[expr].expr)
+        return op.with_inputs(plan, [resolved for resolved, _ in inputs]), columns
+
+    def _is_partitioned(self, plan: Plan) -> bool:
+        return any(table in op.tables_of(plan) for table in self._partitioned or ())
+
+    def _union(self, inputs: Sequence[tuple[Plan, Columns]]) -> tuple[Plan, Columns]:
+        sides = [[_Typed(Column(name=name), type_) for name, type_ in own.items()] for _, own in inputs]
+        merged = [self._choose(options, is_pairwise=True) for options in zip(*sides, strict=True)]
+        plans = []
+        for at, (plan, names) in enumerate(inputs):
+            exprs = [options[at].expr for options, _ in merged]
+            named = tuple(op.Named(name=name, expr=expr) for name, expr in zip(names, exprs, strict=True))
+            is_unchanged = all(isinstance(expr, Column) for expr in exprs)
+            plans.append(plan if is_unchanged else op.Project(input=plan, columns=named))
+        types = (type_ for _, type_ in merged)
+        return op.Union(inputs=tuple(plans)), dict(zip(inputs[0][1], types, strict=True))
+
+    def _expression(self, expr: Expr, columns: Columns) -> _Typed:
+        if isinstance(expr, Column):
+            return _Typed(expr, columns[expr.name])
+        if not isinstance(expr, Call):
+            return _Typed(expr, literal_type(expr) if isinstance(expr, Literal) else LogicalType())
+        args = [self._expression(arg, columns) for arg in expr.args]
+        if expr.function == "to_float32" and len(args) == 1:
+            return self._cast(args[0])
+        if expr.definition.unifies:
+            args = self._localize(args)
+        if places := _compared_places(expr):
+            args = _with_items(args, places, self._compare([args[at] for at in places]))
+        if places := _returned_places(expr):
+            is_pairwise = expr.function in ("least", "greatest")
+            options, type_ = self._choose([args[at] for at in places], is_pairwise=is_pairwise)
+            args = _with_items(args, places, options)
+        else:
+            type_ = call_type(expr, [arg.type for arg in args])
+        return _Typed(call(expr.function, *(arg.expr for arg in args)), type_, args)
+
+    def _compare(self, operands: Sequence[_Typed]) -> Sequence[_Typed]:
+        """Converts a value and those that it is compared with."""
+        first, *others = types = [operand.type for operand in operands]
+        converts = (
+            first.kind is Kind.FLOAT
+            or {other.kind for other in others} == {Kind.FLOAT}
+            or choice_type(types).kind is Kind.FLOAT
+        )
+        self._note_floats(types, converts=converts)
+        return [*map(_beside_float, operands)] if converts else operands
+
+    def _choose(
+        self, options: Sequence[_Typed], *, is_pairwise: bool
+    ) -> tuple[Sequence[_Typed], LogicalType]:
+        """Converts values of which one is the result, and gives the result's type."""
+        types = [option.type for option in options]
+        result = choice_type(types)
+        is_open = self._note_floats(types, converts=result.kind is Kind.FLOAT, is_pairwise=is_pairwise)
+        result = replace(result, folding=replace(result.folding, has_open_type=is_open))
+        return [*map(_beside_float, options)] if result.kind is Kind.FLOAT else options, result
+
+    def _note_floats(
+        self, types: Sequence[LogicalType], *, converts: bool, is_pairwise: bool = False
+    ) -> bool:
+        """Whether versions 1 and 2 may have decided `converts` otherwise. Notes it if that changes a number."""
+        numbers = [type_.folding for type_ in types if type_.kind not in (Kind.FLOAT, Kind.NULL)]
+        is_open = any(type_.folding.has_open_type for type_ in types)
+        if converts:
+            is_open |= not all(number.is_literal if is_pairwise else number.is_certain for number in numbers)
+            # Two constants that met before any float were merged into an exact column.
+            is_open |= is_pairwise and len(numbers) > 1 and all(t.kind is not Kind.FLOAT for t in types[:2])
+        elif any(type_.kind is Kind.FLOAT for type_ in types):
+            is_open |= is_pairwise or all(number.is_possible for number in numbers)
+        if is_open and any(number.may_round for number in numbers):
+            self.ambiguities.add("a constant that is compared or combined with floats")
+        return is_open
+
+    def _cast(self, arg: _Typed) -> _Typed:
+        """A cast to float32. It rounds the plan's constants; the call that remains otherwise is the identity."""
+        type_, folding = arg.type, arg.type.folding
+        is_open = folding.is_possible and not folding.is_certain
+        if is_open and (folding.values is None or not are_float32s(folding.values)):
+            self.ambiguities.add("a constant that is cast to FLOAT")
+        fits = type_.is_enumerated and all(abs(number) < FLOAT32_LIMIT for number in type_.constants)
+        if fits and (type_.is_constant or not are_float32s(type_.constants)):
+            result = LogicalType(Kind.FLOAT, sources=type_.sources, folding=Folding(has_open_type=is_open))
+            return _Typed(_round_constants(arg, nearest_float32), result)
+        result = LogicalType(sources=type_.sources, folding=Folding(has_open_type=is_open))
+        return _Typed(call("to_float32", arg.expr), result)
+
+    def _localize(self, args: list[_Typed]) -> list[_Typed]:
+        """Reads constant local times in the zone of the other arguments, if these have exactly one."""
+        zoned = [arg.type for arg in args if arg.type.zone]
+        may_fold = any(type_.folding.is_possible and not type_.folding.is_certain for type_ in zoned)
+        if may_fold and len({type_.zone for type_ in zoned}) > 1 and any(map(_is_local_time, args)):
+            self.ambiguities.add("a local time beside times of several zones")
+        zones = {type_.zone for type_ in zoned if type_.zone and type_.sources}
+        if len(zones) != 1:
+            return args
+        return [
+            _in_zone(arg, *zones) if _is_local_time(arg) and not arg.type.sources else arg for arg in args
+        ]
+
+
+def _is_local_time(value: _Typed) -> bool:
+    return value.type.text is not None or (value.type.kind is Kind.TIME and not value.type.zone)
+
+
+def _in_zone(value: _Typed, zone: str) -> _Typed:
+    if value.type.text is not None:
+        literal = Literal(type="timestamp", value=value.type.text)
+        value = _Typed(literal, literal_type(literal))
+    if value.type.zone:
+        return value
+    expr = call("timezone", Literal(type="string", value=zone), value.expr)
+    return _Typed(expr, replace(value.type, zone=zone))
+
+
+def _compared_places(expr: Call) -> Sequence[int]:
+    """The argument that a call compares, then those that it is compared with."""
+    if expr.function == "map" and expr.args:
+        return [0, *range(1, len(expr.args) - 1, 2)]
+    return range(len(expr.args)) if expr.definition.unifies and expr.definition.result == "bool" else ()
+
+
+def _returned_places(expr: Call) -> Sequence[int]:
+    """The arguments of which a call returns one."""
+    count = len(expr.args)
+    if count and expr.function in ("case", "map", "checked"):
+        return [*range(2 if expr.function == "map" else 1, count - 1, 2), count - 1]
+    return range(count) if expr.function in ("coalesce", "least", "greatest") else ()
+
+
+def _with_items(args: Sequence[_Typed], places: Sequence[int], items: Sequence[_Typed]) -> list[_Typed]:
+    changed = dict(zip(places, items, strict=True))
+    return [changed.get(at, arg) for at, arg in enumerate(args)]
+
+
+def _beside_float(value: _Typed) -> _Typed:
+    return (
+        value if are_floats(value.type.constants) else _Typed(_round_constants(value, float), LogicalType())
+    )
+
+
+def _round_constants(value: _Typed, rounding: Callable[[Fraction], float]) -> Expr:
+    """The expression with a float in place of each constant that it can be."""
+    expr, numbers = value.expr, sorted(value.type.constants)
+    if not numbers:
+        return expr
+    if value.type.is_constant:
+        return float_literal(rounding(numbers[0]))
+    if isinstance(expr, Call) and (places := {*_returned_places(expr)}):
+        args = (
+            _round_constants(arg, rounding) if at in places else arg.expr for at, arg in enumerate(value.args)
+        )
+        return call(expr.function, *args)
+    pairs = (
+        part for number in numbers for part in (exact_expression(number), float_literal(rounding(number)))
+    )
+    return call("map", expr, *pairs, NULL if value.type.is_enumerated else expr)
+
+
+def _join_columns(how: str, columns: Columns, left: Collection[str]) -> Columns:
+    if how in ("inner", "semi", "anti"):
+        return {name: type_ for name, type_ in columns.items() if how == "inner" or name in left}
+    return {
+        name: replace(type_, folding=replace(type_.folding, is_literal=False))
+        if how == ("left" if name in left else "right")
+        else type_.or_null()
+        for name, type_ in columns.items()
+    }
+
+
+def _stored_columns(columns: Columns) -> Columns:
+    """The columns after a table of totals or an exchange, where the prover picks the type of a column of nulls."""
+    return {
+        name: replace(
+            type_,
+            folding=Folding(has_open_type=True) if type_.kind is Kind.NULL else type_.folding.as_column(),
+        )
+        for name, type_ in columns.items()
+    }
