@@ -106,6 +106,7 @@ nav:
       - specification/statements.md
       - specification/plans.md
       - specification/operations.md
+      - specification/meaning.md
       - specification/floats.md
       - specification/trees.md
       - specification/training.md

@@ -12,6 +12,7 @@ import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions
 from tests.partitions.test_claims import result_of
 from zkp_nb.circuits.conjunctions import Conjunction
+from zkp_nb.circuits.partitions.statement import Outline
 from zkp_nb.circuits.plans import column_types
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.programs.usage import Property
@@ -23,6 +24,7 @@ from zkp_nb.proving import LocalProver
 from zkp_nb.proving.project.partitions import proofs, work
 from zkp_nb.proving.project.partitions.totals import Extreme, Totals, merged
 from zkp_nb.srs import MAX_SMALL_ROWS
+from zkp_nb.table import ColumnType
 from zkp_nb.verification.entries import entry_version, verify_entry
 
 UNSATISFIED = "does not hold for these cells"
@@ -101,18 +103,37 @@ def test_all_parts_have_one_version_and_one_proof_limit(receipts, fields):
         check(receipts[0], parts=(first, other, *others))
 
 
-def test_a_plan_of_version_2_has_no_parts_of_version_1(shared):
+@pytest.mark.parametrize("version", [1, 2])
+@pytest.mark.parametrize("sql", ["SELECT count(*) AS n FROM sales", "SELECT units FROM sales"])
+def test_a_plan_has_no_parts_of_an_earlier_version(shared, sql, version):
     project, sales = shared
-    sql = "SELECT count(*) AS n FROM sales"
     with project.dry_run() as dry:
         receipt = dry.prove(result_of(sql), [zkp.query(sql)], parents=sales)
     first, *others = receipt.file.entry.parts
-    earlier = parse(first.statement).model_copy(update={"version": 1}).document()
+    earlier = parse(first.statement).model_copy(update={"version": version}).document()
     with pytest.raises(StatementError, match="earlier version"):
         check(receipt, parts=(first.model_copy(update={"statement": earlier}), *others))
 
 
-def test_parts_of_version_2_need_format_version_5(shared):
+def test_the_types_of_the_totals_cannot_add_a_conversion(shared):
+    """A key of nulls fits any type. As a float it would make the constant beside it a float."""
+    project, sales = shared
+    sql = "SELECT coalesce(c, 0.1) AS c FROM (SELECT DISTINCT NULL AS c FROM sales)"
+    with project.dry_run() as dry:
+        receipt = dry.prove(result_of(sql), [zkp.query(sql)], parents=sales)
+    statement, records = parse(receipt.file.entry.statement), dict(receipt.file.records())
+    (proof,), (claim,) = statement.claims, statement.parts
+    key, *others = records[proof.totals].columns
+    key = key.model_copy(update={"type": ColumnType("float64").to_json()})
+    records[proof.totals] = records[proof.totals].model_copy(update={"columns": (key, *others)})
+    first, *_, rest = (parse(part.statement) for part in receipt.file.entry.parts)
+    checksums = Outline(claim, records).checksum_parts(proof, first.factors, first.copied)
+    parts = [part.model_copy(update={"version": claim.version}) for part in checksums]
+    with pytest.raises(StatementError, match="what a constant of the plan means"):
+        statement.check_parts([*parts, rest], records)
+
+
+def test_parts_need_their_format_version(shared):
     project, sales = shared
     sql = "SELECT units FROM sales"
     receipt = project.prove(result_of(sql), [zkp.query(sql)], parents=sales)
