@@ -2,6 +2,7 @@
 
 import gzip
 import pickle
+import shutil
 import socket
 import sys
 import threading
@@ -21,6 +22,7 @@ from deltalake import DeltaTable, write_deltalake
 import zkp_nb as zkp
 from tests.server.sockets import abandoned_sockets  # noqa: F401
 from tests.sources.conftest import rows
+from tests.sources.test_folders import numbers, write_files, write_jobs, write_stream
 from zkp_nb.cli.commit import commit
 from zkp_nb.cli.reading import FileOptions
 from zkp_nb.errors import TableError
@@ -76,8 +78,25 @@ def test_files_folders_and_tables(bucket, objects):
 
 def test_a_table_is_never_taken_for_one_with_the_same_url(bucket, objects):
     assert read_file(f"{objects}/delta#2") == rows(0, 3)
-    with pytest.raises(TableError, match="no file or table"):  # deltalake decodes it twice
+    with pytest.raises(TableError, match="has the escape %61"):
         read_file(f"{objects}/delt%61")
+
+
+def test_commit_markers_and_copies(bucket, server, objects, catalog):
+    folder = server[1]
+    write_stream(folder / "stream")
+    write_jobs(folder / "jobs")
+    write_files(folder / "unfinished", {"a.parquet": 0, "_temporary/0/b.parquet": 1})
+    table = catalog.create_table("shop.sales", rows(0, 1).schema)
+    table.append(rows(0, 3))
+    shutil.move(table.location().removeprefix("file://"), folder / "moved")
+    time.sleep(0.2)
+    options = {"endpoint_url": bucket.endpoint, "key": bucket.access_key, "secret": bucket.secret_key}
+    for name in ("stream", "jobs/", "moved", f"moved/metadata/{Path(table.metadata_location).name}"):
+        assert numbers(DataFile(f"{objects}/{name}", storage_options=options)) == [0, 1, 2]
+    for name, cause in (("unfinished", "_temporary"), ("stream/city=c", "Spark streaming format")):
+        with pytest.raises(TableError, match=cause):
+            read_file(DataFile(f"{objects}/{name}", storage_options=options))
 
 
 def test_an_unknown_storage_option(bucket, objects):

@@ -174,13 +174,67 @@ def test_what_cannot_be_read_is_refused(sales):
         read_file(sales)
     features = {"readerFeatures": ["teleportation"], "writerFeatures": ["teleportation"]}
     delta_commit(sales, {"protocol": {"minReaderVersion": 3, "minWriterVersion": 7, **features}})
-    with pytest.raises(TableError, match=r"Delta table.* cannot be read|cannot be read as a Delta table"):
+    with pytest.raises(TableError, match="the reader feature teleportation"):
         read_file(sales)
+
+
+def test_faults_of_the_log_are_named(sales):
+    delta_commit(sales, {"protocol": {"minReaderVersion": 4, "minWriterVersion": 7, "writerFeatures": []}})
+    with pytest.raises(TableError, match="version 4 of the reader protocol"):
+        read_file(DataFile(sales, version=3))
+    (sales / f"_delta_log/{1:020}.json").unlink()
+    with pytest.raises(TableError, match="gap in its log at version 1"):
+        read_file(sales)
+
+
+def test_a_table_whose_catalog_holds_commits_is_refused(sales):
+    (metadata,) = (action for action in delta_actions(sales, 0) if "metaData" in action)
+    metadata["metaData"]["configuration"] = {"delta.enableInCommitTimestamps": "true"}
+    features = {
+        "readerFeatures": ["catalogManaged"],
+        "writerFeatures": ["catalogManaged", "inCommitTimestamp"],
+    }
+    delta_commit(sales, metadata, {"protocol": {"minReaderVersion": 3, "minWriterVersion": 7, **features}})
+    with pytest.raises(TableError, match="catalogManaged"):
+        read_file(sales)
+
+
+@pytest.mark.parametrize("count", [0, 9, 11])
+def test_a_wrong_row_count_never_drops_rows(sales, count):
+    (add,) = (action["add"] for action in delta_actions(sales, 1) if "add" in action)
+    delta_commit(sales, {"add": add | {"stats": json.dumps({"numRecords": count})}})
+    with pytest.raises(TableError, match=r"wrong row count|another number of rows"):
+        read_file(sales)
+
+
+@pytest.mark.parametrize("scheme", ["", "file:", "file://"])
+def test_absolute_paths_are_decoded_once(sales, scheme):
+    pq.write_table(rows(30, 32), path := sales.parent / "a%20b.parquet")
+    (add,) = (action["add"] for action in delta_actions(sales, 1) if "add" in action)
+    uri = path.as_uri().replace("file://", scheme)
+    delta_commit(sales, {"add": add | {"path": uri, "stats": '{"numRecords": 2}'}})
+    delete_from_delta(sales, 3, [1])
+    assert sorted(read_file(sales)["n"].to_pylist()) == [*range(31)]
+    path.rename(sales.parent / "a b.parquet")
+    with pytest.raises(TableError, match="one of its files is missing"):
+        read_file(sales)
+
+
+def test_an_escape_in_the_path_never_leads_to_another_table(tmp_path):
+    for size, name in enumerate(("a b", "a%20b", "100%"), 1):
+        write_deltalake(tmp_path / "new", rows(0, size))
+        (tmp_path / "new").rename(tmp_path / name)
+    (tmp_path / "link").symlink_to(tmp_path / "a%20b")
+    for source in (tmp_path / "a%20b", tmp_path / "link", DeltaTable(tmp_path / "a%20b")):
+        with pytest.raises(TableError, match="has the escape %20"):
+            read_file(source)
+    assert read_file(DeltaTable(tmp_path / "a b")) == rows(0, 1)
+    assert read_file(tmp_path / "100%") == rows(0, 3)
 
 
 def test_neither_a_part_nor_a_parent_is_a_parquet_folder(tmp_path):
     write_deltalake(tmp_path / "lake/sales", rows(0, 3), partition_by="shop")
     with pytest.raises(TableError, match="is a part of a table in the Delta format"):
         read_file(tmp_path / "lake/sales/shop=1")
-    with pytest.raises(TableError, match="holds a Delta or Hudi table"):
+    with pytest.raises(TableError, match="holds files of a Delta table"):
         read_file(tmp_path / "lake")

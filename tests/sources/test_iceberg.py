@@ -189,6 +189,57 @@ def test_an_ambiguous_folder_is_refused(sales):
         read_file(folder_of(sales))
 
 
+def test_uncommitted_metadata_of_a_file_system_table_is_ignored(sales):
+    *committed, last = sorted((folder_of(sales) / "metadata").glob("*.json"))
+    for number, path in enumerate(committed, 5):
+        path.rename(path.with_name(f"v{number}.metadata.json"))
+    with pytest.raises(TableError, match="does not show which version is current"):
+        read_file(folder_of(sales))
+    last.rename(last.with_name("12345678-65ad-45fc-b665-ec16dcbf647e.metadata.json"))
+    assert read_file(folder_of(sales)) == rows(0, 20)
+
+
+def test_a_copy_is_read_from_its_own_files(project, sales, tmp_path, rows_read):
+    first = sales.scan("n = 0").plan_files()[0].file.file_path
+    delete_from_iceberg(sales, pa.table({"file_path": [first], "pos": [0]}))
+    delete_from_iceberg(sales, pa.table({"n": [29]}), [1])
+    copy = shutil.copytree(folder_of(sales), tmp_path / "a%20copy/sales")
+    newest = copy / "metadata" / Path(sales.metadata_location).name
+    (tmp_path / "metadata").mkdir()
+    assert read_file(shutil.copy(newest, tmp_path / "metadata")) == rows(1, 29)
+    project.commit(Stream(folder_of(sales), partition_rows=20))
+    shutil.rmtree(folder_of(sales))
+    rows_read.clear()
+    assert "another location" in project.commit(Stream(copy, partition_rows=20)).omitted
+    assert rows_read == {*range(1, 29)}
+    assert read_file(copy) == read_file(newest) == rows(1, 29)
+    assert in_slices(copy, 7) == rows(1, 29).to_pylist()
+
+
+def test_a_copy_never_reads_files_outside_it(sales, tmp_path):
+    pa.parquet.write_table(rows(30, 31), tmp_path / "outside.parquet")
+    sales.add_files([str(tmp_path / "outside.parquet")])
+    (tmp_path / "link").symlink_to(folder_of(sales))
+    assert read_file(tmp_path / "link") == rows(0, 31)
+    with pytest.raises(TableError, match="copied or moved without some of its files"):
+        read_file(shutil.copytree(folder_of(sales), tmp_path / "copy"))
+
+
+def test_files_that_a_manifest_counts_as_empty_are_checked(sales):
+    first = sales.scan("n = 0").plan_files()[0].file.file_path
+    deletes = pa.table({"file_path": [first], "pos": [0]})
+    delete_from_iceberg(sales, deletes[:0])
+    (delete_file,) = folder_of(sales).glob("*.parquet")
+    pa.parquet.ParquetWriter(data_file := folder_of(sales) / "empty.parquet", rows(0, 0).schema).close()
+    sales.add_files([str(data_file)])
+    assert read_file(sales) == rows(0, 30)
+    pa.parquet.write_table(deletes, delete_file)
+    assert read_file(sales) == rows(1, 30)
+    pa.parquet.write_table(rows(30, 31), data_file)
+    with pytest.raises(TableError, match="wrong row count"):
+        read_file(sales)
+
+
 def test_nested_columns_are_cut_within_a_row_group(catalog):
     point = pa.struct({"x": pa.int64()})
     nested = pa.table(

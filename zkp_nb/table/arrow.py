@@ -19,21 +19,7 @@ from zkp_nb.formats.cells.vectors import hash_values, known
 from zkp_nb.table import column_cache
 from zkp_nb.table.natural import empty, natural_decimals, natural_floats, natural_integers, natural_times
 from zkp_nb.table.texts import Texts
-
-_UTC_NAMES: Final = {
-    "utc",
-    "etc/utc",
-    "uct",
-    "etc/uct",
-    "zulu",
-    "etc/zulu",
-    "universal",
-    "etc/universal",
-    "z",
-    "+00:00",
-    "-00:00",
-    "+0000",
-}
+from zkp_nb.table.zones import UTC_NAMES
 
 MAX_TEXTS: Final = 128
 """The maximum number of distinct strings that a column keeps."""
@@ -271,7 +257,7 @@ def _times(name: str, data: pa.ChunkedArray[Any], null: Cells | None) -> tuple[C
     cells = filled(data, np.int64, np.int64, null)
     unit, kind = data.type.unit, "timestamp" if pt.is_timestamp(data.type) else "duration"
     zone = data.type.tz if kind == "timestamp" else None
-    if zone is not None and zone.lower() in _UTC_NAMES:
+    if zone is not None and zone.lower() in UTC_NAMES:
         zone = "UTC"
     if unit in ("s", "ms"):
         ratio = UNITS["us"] // UNITS[unit]

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import lzma
 import os
-import re
 import zipfile
 import zlib
 from collections.abc import Collection, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any, Final
 
@@ -18,6 +17,7 @@ from zkp_nb.errors import TableError, ZkpError, reporting_memory
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.table.exports import is_of, is_stored
 from zkp_nb.table.readers.options import DataFile, Expected, Reading
+from zkp_nb.table.sources.folders import check_parents, folder_format
 from zkp_nb.table.sources.listings import Listing
 from zkp_nb.table.sources.stores import Store, access_error
 from zkp_nb.util.addresses import CATALOG, is_iceberg_metadata, scheme_of
@@ -135,31 +135,16 @@ def list_files(reading: Reading) -> Listing | None:
 
 
 def _table_format(file: DataFile, store: Store) -> str | None:
-    """Delta or Iceberg; None for a plain file or folder."""
+    """Delta, Iceberg or Spark streaming; None for a plain file or folder."""
     if file.table is not None:
         return "Delta" if is_of(file.table, "deltalake", "DeltaTable") else "Iceberg"
     if store.address.startswith(CATALOG) or is_iceberg_metadata(store.location):
         return "Iceberg"
     if not store.is_folder:
         return None
-    if found := _format_of_folder(store, folder := store.root):
-        return found
-    # These are the names that writers give to the folders within a table.
-    with suppress(PermissionError):
-        while match := re.fullmatch(r"(.+)/([^/]+=[^/]*|data|\w\w)", folder):
-            if found := _format_of_folder(store, folder := match[1]):
-                raise TableError(
-                    f"The folder {file.name!r} is a part of a table in the {found} format.",
-                    why="Its Parquet files may hold rows that were deleted.",
-                    todo="Name the whole table, and prove the part with a filter.",
-                )
-    return None
-
-
-def _format_of_folder(store: Store, folder: str) -> str | None:
-    if store.has_folder(f"{folder}/_delta_log"):
-        return "Delta"
-    return "Iceberg" if any(map(is_iceberg_metadata, store.names(f"{folder}/metadata"))) else None
+    if (table_format := folder_format(store, store.root)) is None:
+        check_parents(store, file.name)
+    return table_format
 
 
 def check_unchanged(file: DataFile, listing: Listing) -> None:

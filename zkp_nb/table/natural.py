@@ -31,6 +31,7 @@ from zkp_nb.formats.cells.types import MAX_SCALE, TEXT, UNITS, ColumnType
 from zkp_nb.table.mixed import MIXED, as_mixed
 from zkp_nb.table.repacking import as_hashed, as_packed
 from zkp_nb.table.rounding import rounded
+from zkp_nb.table.zones import zone_rules
 
 _I64: Final = (-(2**63), 2**63 - 1)
 _PROBE: Final = 4096  # rows checked before the whole column, since most failures show early
@@ -163,7 +164,12 @@ def cast(column: Column, target: ColumnType) -> Column:
         cells = _rescaled(column, target)
     elif type_.kind in ("int", "decimal") and target.kind == "float64":
         cells = _zeroed(_as_floats(column, target), null)
-    elif type_.kind == target.kind and type_.zone == target.zone and type_.unit and target.unit:
+    elif (
+        type_.kind == target.kind
+        and zone_rules(type_.zone) == zone_rules(target.zone)
+        and type_.unit
+        and target.unit
+    ):
         cells = _rescaled(column, target)
     else:
         raise TableError(

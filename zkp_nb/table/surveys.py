@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from fractions import Fraction
 from typing import Any, NamedTuple
 
@@ -14,6 +15,7 @@ from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.types import UNITS, ColumnType
 from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
+from zkp_nb.table.zones import zone_rules
 
 
 class ColumnSurvey(NamedTuple):
@@ -102,8 +104,9 @@ def common_type(
         if any(each.wide for each in types) or max(each.largest for each in columns) * 10**scale >= 2**63:
             return ColumnType.decimal(scale, 128)
         return ColumnType.decimal(scale)
-    if len({(each.kind, each.zone) for each in types}) == 1:
-        return max(types, key=lambda each: UNITS[each.unit or "s"])
+    if len({(type_.kind, zone_rules(type_.zone)) for type_ in types}) == 1:
+        zone = next(column.type.zone for column in columns if column.type)
+        return replace(max(types, key=lambda type_: UNITS[type_.unit or "s"]), zone=zone)
     raise TableError(
         f"Column {name!r} is {' in some rows and '.join(sorted({it.describe() for it in types})[:2])} in others.",
         todo="Convert it to one type in all files or partitions. The command line can also declare one with --type.",

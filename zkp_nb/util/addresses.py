@@ -31,6 +31,14 @@ def redacted(path: str | os.PathLike[str]) -> str:
     return _LOGIN.sub(r"\1\2", text).partition("?")[0] if scheme_of(text) else text
 
 
+def literal_path(address: str) -> str:
+    """One spelling of an address without escapes, as Iceberg writes them: a local path, or `s3://` for S3."""
+    if not address.startswith("file:/"):
+        return re.sub("^s3[an]:", "s3:", address)
+    path = re.sub("^file:(//(localhost(?=/))?)?", "", address)
+    return re.sub("^/(?=[A-Za-z]:)", "", path) if os.name == "nt" else path
+
+
 def base_name(path: str | os.PathLike[str]) -> str:
     """The last part of a path or an address. For an Iceberg metadata file, that of its table's folder."""
     if scheme := scheme_of(path):

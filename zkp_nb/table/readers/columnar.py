@@ -10,7 +10,6 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
-from urllib.parse import unquote
 
 import numpy as np
 import pyarrow as pa
@@ -25,12 +24,12 @@ from zkp_nb.table.index import omitted_index, with_index_of_rows, with_pandas_in
 from zkp_nb.table.readers.fields import Fields, typed_columns
 from zkp_nb.table.readers.merging import merged
 from zkp_nb.table.readers.options import Reading
+from zkp_nb.table.sources.folders import committed_files, partition_values
 from zkp_nb.table.sources.listings import Listing, RowRange, StoredFile, identity_of
-from zkp_nb.table.sources.stores import Store
+from zkp_nb.table.sources.stores import READ_THREADS, Store
 from zkp_nb.util.addresses import base_name
 
 _HIVE_NULL: Final = "__HIVE_DEFAULT_PARTITION__"
-_FOOTER_THREADS: Final = 16
 
 
 def check_row_count(name: str, rows: int) -> None:
@@ -85,14 +84,15 @@ def list_parquet(reading: Reading, store: Store) -> Listing:
         TableError: the folder holds something else.
     """
     name = reading.file.name
-    stamps = _parts(store, name)
+    stamps, n_skipped = committed_files(store, name)
+    if n_skipped:
+        reading.notes.append(
+            f"Left out: {n_skipped:,} of the folder's files, which Spark does not list as committed."
+        )
     paths = [*stamps]
     relatives = [path.removeprefix(store.root) for path in paths]
-    named = [
-        {unquote(key): unquote(value) for key, value in re.findall("([^/=]+)=([^/]*)/", relative)}
-        for relative in relatives
-    ]
-    with ThreadPoolExecutor(_FOOTER_THREADS) as threads:
+    named = [partition_values(name, relative) for relative in relatives]
+    with ThreadPoolExecutor(READ_THREADS) as threads:
         footers = [*threads.map(partial(_footer, store, name), paths)]
     schemas = [footer.schema.to_arrow_schema() for footer in footers]
     if len({frozenset([*schema.names, *keys]) for schema, keys in zip(schemas, named, strict=True)}) > 1:
@@ -112,7 +112,9 @@ def list_parquet(reading: Reading, store: Store) -> Listing:
         identity = identity_of(store.location, relative, stamp, str(own.schema), own.to_pylist())
         files.append(StoredFile(store.open, path, footers[at].num_rows, identity, own))
     schema = pa.schema([*schemas[0], *keys.schema])
-    return Listing(files, schema, store.location, has_changed=lambda: _parts(store, name) != stamps)
+    return Listing(
+        files, schema, store.location, has_changed=lambda: committed_files(store, name).stamps != stamps
+    )
 
 
 def _key_column(reading: Reading, key: str, values: list[str], stored: Sequence[pa.DataType]) -> Any:
@@ -164,26 +166,6 @@ def read_ranges(reading: Reading, ranges: Sequence[RowRange]) -> pa.Table:
     return table.select([*names]) if keys else table
 
 
-def _parts(store: Store, name: str) -> dict[str, str]:
-    """The stamps of the data files, by path."""
-    stamps = {}
-    for path, stamp in sorted(store.stamps().items()):
-        # Writers keep markers and checksums in names like _SUCCESS and .part.crc.
-        parts = path.removeprefix(store.root).split("/")
-        hidden = next((part for part in parts if part.startswith((".", "_")) and "=" not in part), None)
-        if hidden in ("_delta_log", ".hoodie"):
-            raise TableError(
-                f"The folder {name!r} holds a Delta or Hudi table.",
-                why="Its Parquet files may hold rows that were deleted.",
-                todo="Name the folder of a Delta table itself. Export a Hudi table to Parquet.",
-            )
-        if hidden is None:
-            stamps[path] = stamp
-    if not stamps:
-        raise TableError(f"{name!r} is a folder without Parquet files.", todo="Name a data file.")
-    return stamps
-
-
 def _footer(store: Store, name: str, path: str) -> pq.FileMetaData:
     if store.scheme or not store.is_folder or Path(path).is_file():
         with store.open(path) as source:
@@ -203,7 +185,7 @@ def _range_rows(reading: Reading, wanted: RowRange) -> pa.Table:
         if footer.num_rows != stored.size:
             raise TableError(
                 f"{reading.file.name!r} has changed since it was committed or listed.",
-                why="One of its files has another number of rows.",
+                why="One of its files has another number of rows than was listed.",
                 todo="Restore it, or commit it again when nothing writes to it.",
             )
         table = _parquet_rows(reading, source, footer, wanted)

@@ -10,8 +10,10 @@ import pyarrow as pa
 
 from zkp_nb.errors import TableError
 from zkp_nb.table.arrow import is_binary, is_text, plain
+from zkp_nb.table.extensions import converted
 from zkp_nb.table.readers import numbers
 from zkp_nb.table.readers.options import DataFile
+from zkp_nb.table.zones import zone_rules
 
 
 def merged(file: DataFile, parts: Sequence[pa.Table]) -> pa.Table:
@@ -36,7 +38,7 @@ def _merged_column(file: DataFile, name: str, pieces: list[Any]) -> Any:
         # Writers give any type to a column without values.
         pieces = [piece if piece.null_count < len(piece) else pa.nulls(len(piece)) for piece in pieces]
     if len(_types(pieces)) > 1:
-        pieces = [_decoded(name, piece) for piece in pieces]
+        pieces = _with_one_zone_name([_decoded(name, piece) for piece in pieces])
     types = _types(pieces)
     # Arrow would round decimals, and give a 32-bit float digits that it never had.
     fractional = [type_ for type_ in types if pa.types.is_floating(type_) or pa.types.is_decimal(type_)]
@@ -67,13 +69,32 @@ def _types(pieces: list[Any]) -> list[pa.DataType]:
     return [*dict.fromkeys(piece.type for piece in pieces if not pa.types.is_null(piece.type))]
 
 
+def _with_one_zone_name(pieces: list[Any]) -> list[Any]:
+    """Timestamps take the first piece's name for their zone, if all have the same zone."""
+    zones = [getattr(type_, "tz", None) for type_ in _types(pieces)]
+    if not all(zones) or len({*map(zone_rules, zones)}) > 1:
+        return pieces
+    return [
+        piece if pa.types.is_null(piece.type) else piece.cast(pa.timestamp(piece.type.unit, zones[0]))
+        for piece in pieces
+    ]
+
+
 def _decoded(name: str, piece: Any) -> Any:
-    """Without dictionaries, and with one layout for strings and one for bytes."""
     if pa.types.is_null(piece.type):
         return piece
     piece = plain(name, piece)
-    if pa.types.is_dictionary(piece.type):
-        piece = piece.cast(piece.type.value_type)
-    if is_text(piece.type):
-        return piece.cast(pa.large_string())
-    return piece.cast(pa.large_binary()) if is_binary(piece.type) else piece
+    if isinstance(piece.type, pa.BaseExtensionType):
+        piece = converted(name, piece)
+    return piece.cast(_plain_type(piece.type))
+
+
+def _plain_type(type_: Any) -> pa.DataType:
+    """Without dictionaries, and with one layout each for strings, bytes and lists, at any depth."""
+    if pa.types.is_dictionary(type_):
+        return _plain_type(type_.value_type)
+    if pa.types.is_struct(type_):
+        return pa.struct([(field.name, _plain_type(field.type)) for field in type_])
+    if isinstance(type_, (pa.ListType, pa.LargeListType, pa.FixedSizeListType)):
+        return pa.large_list(_plain_type(type_.value_type))
+    return pa.large_string() if is_text(type_) else pa.large_binary() if is_binary(type_) else type_

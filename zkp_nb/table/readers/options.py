@@ -10,11 +10,12 @@ from collections.abc import Collection, Mapping
 from dataclasses import KW_ONLY, dataclass, field, fields
 from numbers import Integral
 from typing import Any, Final
+from urllib.parse import unquote
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.table.exports import is_of, is_table_object
-from zkp_nb.util.addresses import CATALOG, base_name, redacted
+from zkp_nb.util.addresses import CATALOG, base_name, literal_path, redacted
 from zkp_nb.util.flags import flag_of
 
 CHARACTERS: Final = {
@@ -214,7 +215,8 @@ def rows_words(count: int) -> str:
 
 def _address_of(table: Any) -> str:
     if is_of(table, "deltalake", "DeltaTable"):
-        return str(table.table_uri)
+        url = str(table.table_uri)
+        return literal_path(unquote(url)) if url.startswith("file:") else url
     if is_of(table, "pyiceberg.table", "StaticTable"):
         return str(table.metadata_location)
     return f"{CATALOG}{table.catalog.name}/{'.'.join(table.name())}"

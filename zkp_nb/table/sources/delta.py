@@ -21,14 +21,21 @@ from deltalake.fs import DeltaStorageHandler
 from zkp_nb.errors import TableError
 from zkp_nb.formats.records import TableVersion
 from zkp_nb.table.readers.options import DataFile
-from zkp_nb.table.sources.listings import Listing, StoredFile, identity_of
+from zkp_nb.table.sources.listings import Listing, StoredFile, files_with_rows, identity_of
 from zkp_nb.table.sources.stores import S3_SCHEMES, Store, access_error
-from zkp_nb.util.addresses import redacted
+from zkp_nb.util.addresses import literal_path, redacted
 
 _READER_FEATURES: Final = {
     *("columnMapping", "deletionVectors", "timestampNtz", "typeWidening", "typeWidening-preview"),
     *("v2Checkpoint", "vacuumProtocolCheck", "variantType", "variantType-preview"),
 }
+# deltalake refuses these while it loads the log. The rest of its messages may hold addresses.
+_LOG_FAULTS: Final = (
+    (r"Feature '([\w-]+)'", r"the reader feature \1"),
+    (r"(?i)catalog.managed table", "the reader feature catalogManaged"),
+    (r"minimum reader version (\d+)", r"version \1 of the reader protocol"),
+    (r"version (\d+) is missing", r"a gap in its log at version \1"),
+)
 
 
 def list_delta(file: DataFile, store: Store) -> Listing:
@@ -37,7 +44,14 @@ def list_delta(file: DataFile, store: Store) -> Listing:
     Raises:
         TableError: there is no such version, or the table has a feature that cannot be read.
     """
-    table = _loaded(file, store)
+    _check_path(file, store)
+    try:
+        table = _loaded(file, store)
+    except DeltaError as error:
+        for pattern, cause in _LOG_FAULTS:
+            if match := re.search(pattern, str(error)):
+                raise _unreadable(file, match.expand(cause)) from None
+        raise
     _check_features(file, table)
     schema, root = pa.schema(table.schema().to_arrow()), table.table_uri.rstrip("/") + "/"
     protocol = table.protocol()
@@ -63,11 +77,11 @@ def list_delta(file: DataFile, store: Store) -> Listing:
     for action in sorted(
         actions.to_pylist(), key=lambda action: (action["modification_time"], action["path"])
     ):
-        path = unquote(action["path"] if urlsplit(action["path"]).scheme else root + action["path"])
+        path = _file_address(root, action["path"])
         if (size := action.get("num_records")) is None:
             with open_file(path) as source:
                 size = pq.read_metadata(source).num_rows
-        positions = deleted.get(path, np.zeros(0, np.int64))
+        positions = deleted.get(literal_path(path), np.zeros(0, np.int64))
         if len(positions) != (action.get("deletion_vector") or {}).get("cardinality", 0):
             raise _unreadable(file, "a deletion vector that does not match its entry in the log")
         values = action.get("partition") or {}
@@ -77,7 +91,25 @@ def list_delta(file: DataFile, store: Store) -> Listing:
         projection = _Projection(schema, mode.lower(), values)
         files.append(StoredFile(open_file, path, size, identity, projection=projection, deleted=positions))
     version = TableVersion(format="delta", id=str(table.version()))
-    return Listing([stored for stored in files if stored.n_rows], schema, store.location, version)
+    return Listing(files_with_rows(file.name, files), schema, store.location, version)
+
+
+def _check_path(file: DataFile, store: Store) -> None:
+    """deltalake decodes a table's path twice, and takes a backslash for a slash."""
+    is_url = store.scheme in ("http", "https") or (store.scheme and file.table is not None)
+    path = store.location if store.scheme else Path(store.location).as_posix()
+    if match := re.search(r"%[0-9A-Fa-f]{2}|\\", unquote(path) if is_url else path):
+        raise TableError(
+            f"The path of the Delta table {file.name!r} has the escape {match[0]}.",
+            why="deltalake would decode it, and read the log of another folder.",
+            todo="Move or copy the table to a path without it.",
+        )
+
+
+def _file_address(root: str, uri: str) -> str:
+    """Resolves and decodes a path of the log. `urljoin` knows no schemes of object stores."""
+    base = "/".join(root.split("/")[:3]) if uri.startswith("/") else root
+    return unquote(uri if urlsplit(uri).scheme else base + uri)
 
 
 def _loaded(file: DataFile, store: Store) -> DeltaTable:
@@ -148,7 +180,7 @@ def _deleted(table: DeltaTable) -> dict[str, npt.NDArray[np.int64]]:
     """The positions of deleted rows, by the address of their file."""
     batches: Any = pa.RecordBatchReader.from_stream(table.deletion_vectors())
     return {
-        unquote(path.as_py()): np.flatnonzero(~kept.values.to_numpy(zero_copy_only=False))
+        literal_path(unquote(path.as_py())): np.flatnonzero(~kept.values.to_numpy(zero_copy_only=False))
         for batch in batches
         for path, kept in zip(batch["filepath"], batch["selection_vector"], strict=True)
     }

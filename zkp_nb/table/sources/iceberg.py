@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import os
 import re
 from dataclasses import dataclass
 from functools import cache, partial
-from typing import Any
+from typing import Any, Final, NamedTuple
 
 import numpy as np
 import pyarrow as pa
+import pyarrow.parquet as pq
 from pyiceberg.io import FileIO
 from pyiceberg.io import pyarrow as arrow_io
+from pyiceberg.manifest import DataFile as ManifestedFile
 from pyiceberg.manifest import DataFileContent, FileFormat, ManifestEntry
 from pyiceberg.schema import Schema
 from pyiceberg.serializers import FromInputFile
@@ -23,9 +26,12 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.records import TableVersion
 from zkp_nb.table.readers.options import DataFile, Reading
 from zkp_nb.table.sources.iceberg_rows import EqualityDeletes, Projection
-from zkp_nb.table.sources.listings import Listing, StoredFile, identity_of
+from zkp_nb.table.sources.listings import Listing, StoredFile, files_with_rows, identity_of
 from zkp_nb.table.sources.stores import S3_SCHEMES, Store
-from zkp_nb.util.addresses import CATALOG, is_iceberg_metadata, scheme_of
+from zkp_nb.util.addresses import CATALOG, is_iceberg_metadata, literal_path, scheme_of
+
+# An uncommitted file is named by a bare UUID, which may begin with eight digits.
+_NUMBERED: Final = re.compile(r"(?!\d{8}(?:-\w{4}){3}-\w{12}\.)v?(\d+)[-.]")
 
 
 def list_iceberg(reading: Reading, store: Store) -> Listing:
@@ -38,7 +44,8 @@ def list_iceberg(reading: Reading, store: Store) -> Listing:
     metadata, io = _loaded(reading, store)
     snapshot, schema = _snapshot(file, metadata)
     arrow_schema = pa.schema(arrow_io.schema_to_pyarrow(schema, include_field_ids=False))
-    location = Store(metadata.location, {}).location
+    copy = io.copy if isinstance(io, _StoreIO) else None
+    location = copy.folder.location if copy else _location(metadata.location)
     if snapshot is None:
         return Listing([], arrow_schema, location)
     times = {known.snapshot_id: known.timestamp_ms for known in metadata.snapshots}
@@ -65,8 +72,10 @@ def list_iceberg(reading: Reading, store: Store) -> Listing:
         time = 0 if entry.sequence_number else times.get(entry.snapshot_id or 0, 0)
         return entry.sequence_number or 0, time, entry.data_file.file_path
 
-    tasks = ManifestGroupPlanner(metadata, io).plan_files(snapshot.manifests(io), is_planned)
-    read_deletes, mapping = cache(partial(arrow_io._read_deletes, io)), metadata.name_mapping()
+    # By default pyiceberg skips data and delete files whose manifest counts no rows, whatever they hold.
+    planner = ManifestGroupPlanner(metadata, io, options={"include_empty_files": "true"})
+    tasks = planner.plan_files(snapshot.manifests(io), is_planned)
+    read_deletes, mapping = cache(partial(_read_deletes, io)), metadata.name_mapping()
     columns = identity_of(schema.as_struct().model_dump_json(), mapping and mapping.model_dump_json())
     files = []
     for entry, task in sorted(zip(entries, tasks, strict=True), key=lambda pair: order(pair[0])):
@@ -78,13 +87,18 @@ def list_iceberg(reading: Reading, store: Store) -> Listing:
         deleted = np.unique(np.concatenate([np.zeros(0, np.int64), *lists]).astype(np.int64))
         projection = Projection.of(task.file, schema, metadata)
         # A later snapshot may add another file at the same path.
-        identity = identity_of(path, entry.snapshot_id, sorted(projection.values.items()), columns)
+        identity = identity_of(
+            (location, copy.relative_path(path)) if copy else path,
+            entry.snapshot_id,
+            sorted(projection.values.items()),
+            columns,
+        )
         deleted = deleted[(deleted >= 0) & (deleted < size)]
         files.append(
             StoredFile(partial(_open, io), path, size, identity, projection=projection, deleted=deleted)
         )
     version = TableVersion(format="iceberg", id=str(snapshot.snapshot_id))
-    return Listing([stored for stored in files if stored.n_rows], arrow_schema, location, version)
+    return Listing(files_with_rows(file.name, files), arrow_schema, location, version)
 
 
 def _loaded(reading: Reading, store: Store) -> tuple[TableMetadata, FileIO]:
@@ -108,16 +122,59 @@ def _loaded(reading: Reading, store: Store) -> tuple[TableMetadata, FileIO]:
     io, path = _StoreIO(store), store.address
     if store.is_folder:
         path = f"{path.rstrip('/')}/metadata/{_newest_metadata(reading, store)}"
-    return FromInputFile.table_metadata(io.new_input(path)), io
+    metadata = FromInputFile.table_metadata(io.new_input(path))
+    if copy := _find_copy(file, store, metadata):
+        reading.notes.append("Its metadata names another location. The files in its own folder were read.")
+    return metadata, _StoreIO(store, copy)
+
+
+class _Copy(NamedTuple):
+    """The folder of a table that was copied or moved. Its metadata still has the absolute paths of the original."""
+
+    name: str
+    original: str
+    folder: Store
+
+    def relative_path(self, address: str) -> str:
+        prefix, path = literal_path(self.original).rstrip("/") + "/", literal_path(address)
+        if not path.startswith(prefix) or ".." in path.removeprefix(prefix).split("/"):
+            raise TableError(
+                f"The Iceberg table {self.name!r} was copied or moved without some of its files.",
+                why="Its metadata names another location, and files outside that location.",
+                todo="Name the original table, or rewrite the paths of the copy, as Spark's rewrite_table_path does.",
+            )
+        return path.removeprefix(prefix)
+
+
+def _find_copy(file: DataFile, store: Store, metadata: TableMetadata) -> _Copy | None:
+    """None if a table is where its metadata says. A metadata file with no manifest beside it only points there."""
+    if not (is_folder := store.is_folder):
+        address = store.address if store.scheme else store.location.replace(os.sep, "/")
+        if not (match := re.fullmatch("(.+)/metadata/[^/]+", address)):
+            return None
+        store = Store(match[1], store.options)
+    metadata_folder = metadata.properties.get("write.metadata.path", metadata.location)
+    homes = (metadata.location, metadata_folder.rstrip("/").removesuffix("/metadata"))
+    if store.location in map(_location, homes):
+        return None
+    if is_folder or any(name.endswith(".avro") for name in store.names(f"{store.root}/metadata")):
+        return _Copy(file.name, metadata.location, store)
+    return None
+
+
+def _location(address: str) -> str:
+    return Store(literal_path(address), {}).location
 
 
 def _newest_metadata(reading: Reading, store: Store) -> str:
     """The metadata file with the highest number, unless the folder shows signs of several histories."""
     numbered: dict[int, list[str]] = {}
     for name in filter(is_iceberg_metadata, store.names(f"{store.root}/metadata")):
-        if match := re.match(r"v?(\d+)[-.]", name):
+        if match := _NUMBERED.match(name):
             numbered.setdefault(int(match[1]), []).append(name)
-    if not numbered or len(numbered[max(numbered)]) > 1 or len(numbered[min(numbered)]) > 1:
+    # A catalog that takes over a table of the file system may number its files anew.
+    schemes = {name.startswith("v") for names in numbered.values() for name in names}
+    if len(schemes) != 1 or len(numbered[max(numbered)]) > 1 or len(numbered[min(numbered)]) > 1:
         raise TableError(
             f"The folder of the Iceberg table {reading.file.name!r} does not show which version is current.",
             todo="Name its metadata file, or the table in its catalog: iceberg://CATALOG/NAMESPACE.TABLE.",
@@ -147,6 +204,15 @@ def _snapshot(file: DataFile, metadata: TableMetadata) -> tuple[Snapshot | None,
     return snapshot, metadata.schema_by_id(snapshot.schema_id) or metadata.schema()
 
 
+def _read_deletes(io: FileIO, file: ManifestedFile) -> dict[str, pa.ChunkedArray[Any]]:
+    """The deleted positions by data file. pyiceberg fails on a delete file without rows."""
+    if not file.record_count and file.file_format == FileFormat.PARQUET:
+        with _open(io, file.file_path) as source:
+            if not pq.read_metadata(source).num_rows:
+                return {}
+    return dict(arrow_io._read_deletes(io, file))
+
+
 def _open(io: FileIO, path: str) -> Any:
     return io.new_input(path).open()
 
@@ -165,15 +231,18 @@ class _Input:
 class _StoreIO(FileIO):  # type: ignore[misc]
     """Reads a table with the credentials of its address, which the table's own properties cannot redirect."""
 
-    def __init__(self, store: Store) -> None:
+    def __init__(self, store: Store, copy: _Copy | None = None) -> None:
         super().__init__()
+        self.copy = copy
         self._options = store.options
         self._stores = {_family(store.scheme): store}
 
     def new_input(self, location: str) -> Any:
+        if self.copy:
+            return _Input(self.copy.folder, f"{self.copy.folder.root}/{self.copy.relative_path(location)}")
         if (family := _family(scheme_of(location))) not in self._stores:
             # Options go to another kind of store only if the metadata file is local.
-            self._stores[family] = Store(location, self._options if "" in self._stores else {})
+            self._stores[family] = Store(literal_path(location), self._options if "" in self._stores else {})
         return _Input(self._stores[family], location)
 
     def new_output(self, location: str) -> Any:

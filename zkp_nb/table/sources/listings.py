@@ -10,7 +10,9 @@ from typing import Any, NamedTuple
 import numpy as np
 import numpy.typing as npt
 import pyarrow as pa
+import pyarrow.parquet as pq
 
+from zkp_nb.errors import TableError
 from zkp_nb.formats.records import TableVersion
 
 
@@ -48,6 +50,23 @@ class StoredFile:
     def row_at(self, position: int) -> int:
         """The number of undeleted rows before a position."""
         return position - int(np.searchsorted(self.deleted, position))
+
+
+def files_with_rows(name: str, files: Sequence[StoredFile]) -> list[StoredFile]:
+    """Drops the files that a log shows as empty. They are never read, so their row counts are checked here.
+
+    Raises:
+        TableError: a count is wrong.
+    """
+    for file in files:
+        if file.n_rows <= 0:
+            with file.open(file.path) as source:
+                if file.n_rows or pq.read_metadata(source).num_rows != file.size:
+                    raise TableError(
+                        f"The metadata of the table {name!r} has a wrong row count for one of its files.",
+                        todo="Restore the table, or rewrite it with the engine that wrote it.",
+                    )
+    return [file for file in files if file.n_rows]
 
 
 class RowRange(NamedTuple):

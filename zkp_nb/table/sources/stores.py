@@ -10,14 +10,16 @@ from functools import cached_property
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, Final
-from urllib.parse import unquote, urlsplit
+from urllib.parse import unquote
 
 import pyarrow as pa
 
 from zkp_nb.errors import TableError
-from zkp_nb.util.addresses import base_name, redacted, scheme_of
+from zkp_nb.util.addresses import base_name, literal_path, redacted, scheme_of
 
 S3_SCHEMES: Final = ("s3", "s3a", "s3n")
+READ_THREADS: Final = 16
+"""How many footers or markers are read at once."""
 
 # The names that deltalake, pyiceberg and boto3 give to the options of s3fs, without prefixes such as `aws_`.
 _S3_OPTIONS: Final = {
@@ -33,7 +35,7 @@ _S3_PREFIX: Final = re.compile(r"^(aws_|s3\.|client\.)")
 _BOOLEANS: Final = {"true": True, "false": False}
 _DELTA_OPTIONS: Final = ("allow_http", "conditional_put")
 # Object stores have no folders, so writers mark them with empty objects.
-_FOLDER_MARKS: Final = ("/", "_$folder$")
+_FOLDER_MARK: Final = "_$folder$"
 _CHANGE_MARKS: Final = (
     "etag",
     "lastmodified",
@@ -56,7 +58,7 @@ class Store:
         self.scheme, self.options = scheme_of(path), dict(options)
         self.address = address = os.fspath(path)
         if self.scheme in ("", "file"):
-            self.scheme, self.address = "", os.fspath(Path(_local_path(address)).absolute())
+            self.scheme, self.address = "", os.fspath(Path(_named_path(address)).absolute())
         elif self.scheme in S3_SCHEMES and address.startswith(self.scheme):
             if login := re.match(r"\w+://([^/:@]*):([^@]*)@", address):
                 self.options |= {"key": unquote(login[1]), "secret": unquote(login[2])}
@@ -107,8 +109,13 @@ class Store:
     def open(self, path: str) -> Any:
         """A binary file of the same file system, by its path or its address. Only what is read is fetched."""
         if not self.scheme:
-            return pa.OSFile(_local_path(path), "rb")
-        return self.filesystem.open(re.sub("^s3n:", "s3:", path), "rb", cache_type="none")
+            return pa.OSFile(literal_path(path), "rb")
+        return self.filesystem.open(literal_path(path), "rb", cache_type="none")
+
+    def read_bytes(self, path: str) -> bytes:
+        """The content of a small file of the same file system."""
+        with self.open(path) as source:
+            return bytes(source.read())
 
     def names(self, folder: str) -> list[str]:
         """The names in a folder of the same file system; none if there is no such folder."""
@@ -123,18 +130,17 @@ class Store:
         return bool(self.filesystem.isdir(path)) if self.scheme else os.path.isdir(path)
 
     def stamps(self) -> dict[str, str]:
-        """For itself, or for each file below it: a string that changes with the file; empty if the store has none."""
+        """For itself, or for each path below it: a string that changes with the file; empty if the store has none.
+
+        The paths of folders end with a slash.
+        """
         if not self.scheme:
-            paths = Path(self.root).rglob("*") if self.is_folder else [Path(self.root)]
-            return {
-                path.as_posix(): _local_stamp(path)
-                for path in paths
-                if path.is_symlink() or not path.is_dir()
-            }
+            paths = _local_paths(self.root) if self.is_folder else [self.root]
+            return {path: _local_stamp(Path(path)) for path in paths}
         if not self.is_folder:
             return {self.root: _remote_stamp(self.filesystem.info(self.root))}
         found = self.filesystem.find(self.root, detail=True)
-        return {path: _remote_stamp(info) for path, info in found.items() if not path.endswith(_FOLDER_MARKS)}
+        return {path: _remote_stamp(info) for path, info in found.items() if not path.endswith(_FOLDER_MARK)}
 
     @contextmanager
     def on_disk(self) -> Iterator[str]:
@@ -147,14 +153,32 @@ class Store:
             yield path
 
 
-def _local_path(path: str) -> str:
-    if not path.startswith("file:/"):
-        return path
-    from urllib.request import url2pathname
+def _named_path(address: str) -> str:
+    """The path that a user means. A `file:` address has escapes if it is a URL, and none if it is Iceberg's."""
+    if not address.startswith("file:/"):
+        return address
+    literal, decoded = literal_path(address), literal_path(unquote(address))
+    if literal != decoded and os.path.exists(literal) and os.path.exists(decoded):
+        raise TableError(
+            f"The address of {base_name(address)!r} is ambiguous.",
+            why="It names one path as it is written, and another if its escapes, such as %20, are decoded.",
+            todo="Give the path without file://.",
+        )
+    return literal if os.path.exists(literal) else decoded
 
-    # Iceberg writes such addresses without escapes.
-    plain = re.sub("^file:(//)?", "", path)
-    return plain if os.path.exists(plain) else url2pathname(urlsplit(path).path)
+
+def _local_paths(folder: str) -> Iterator[str]:
+    """Unlike `Path.rglob`, it fails if a folder that may hold data cannot be listed."""
+    for name in os.listdir(folder):
+        if os.path.islink(path := f"{folder}/{name}") or not os.path.isdir(path):
+            yield path
+            continue
+        yield f"{path}/"
+        try:
+            yield from _local_paths(path)
+        except (PermissionError, FileNotFoundError):
+            if not name.startswith((".", "_")) or "=" in name:
+                raise
 
 
 def _local_stamp(path: Path) -> str:
