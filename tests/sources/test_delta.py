@@ -110,7 +110,7 @@ def test_a_dataset_stays_at_its_version(project, sales):
     dataset = project.commit(Stream(DeltaTable(sales, version=1), partition_rows=10))
     write_deltalake(sales, rows(100, 101), mode="overwrite")
     receipt = project.prove(dataset, [zkp.sum("n")])
-    assert (receipt.verify().results["sum"], receipt.file.version) == (190, 5)
+    assert (receipt.verify().results["sum"], dataset.receipt.file.version) == (190, 5)
     assert "asserted to be version 1 of a Delta table" in str(receipt.disclosed)
     assert str(sales.parent).encode() not in receipt.to_bytes()
 

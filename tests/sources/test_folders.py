@@ -111,6 +111,7 @@ def test_only_a_commit_changes_a_listing(tmp_path):
         ({"_spark_metadata/0": batch("a.parquet")[:-3]}, "is damaged"),
         ({"_spark_metadata/0": batch("b.parquet")}, "'b.parquet', which is missing"),
         ({"day=1/_spark_metadata/0": batch()}, "Spark streaming table"),
+        ({"_committed_1": ""}, "_committed_1 is empty"),
         ({"_committed_1": "{"}, "_committed_1 is damaged"),
         ({"_committed_1": job("b.parquet")}, "'b.parquet', which is missing"),
         ({"k=1/_committed_1": job(), "k=2/_started_1": "", "k=2/b-tid-1-c": 1}, "Only some of the folders"),

@@ -79,6 +79,8 @@ def databricks_files(store: Store, name: str, files: set[str], paths: Iterable[s
     with ThreadPoolExecutor(READ_THREADS) as threads:
         contents = threads.map(partial(_read_commit, store, name), (marker[0] for marker in ends))
         commits = {marker.groups(): commit for marker, commit in zip(ends, contents, strict=True) if commit}
+    if truncated := {marker.groups() for marker in ends} - commits.keys() - started:
+        raise _broken_log(name, f"The marker _committed_{min(truncated)[1]} is empty.")
     added = {folder + file for (folder, _), commit in commits.items() for file in commit.added}
     removed = {folder + file for (folder, _), commit in commits.items() for file in commit.removed}
     if missing := added - removed - files:
