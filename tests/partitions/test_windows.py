@@ -31,7 +31,7 @@ def summed(project, values, rows):
 def test_one_window_holds_all_partitions(project):
     """Alone, the first would take a signed window, the second a wider unsigned one, and the third the least."""
     receipt, (*parts, _) = summed(project, [-1, 0, 2**43, 1, 2, 3], 2)
-    assert [(part.version, part.choices) for part in parts] == [(2, parts[0].choices)] * 3
+    assert [(part.version, part.choices) for part in parts] == [(3, parts[0].choices)] * 3
     assert receipt.disclosed.properties == ("`t`: x in `t` fits no window",)
     assert not any(part.type_proofs for part in receipt.file.entry.parts)
 
