@@ -15,7 +15,9 @@ import pandas as pd
 from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.wording import count_of, quoted
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.frontends.sklearn.feature_names import find_features, order_features
 from zkp_nb.frontends.sklearn.fitted import ModelUnclear
+from zkp_nb.frontends.sklearn.reference import run_model
 from zkp_nb.notebook import session
 from zkp_nb.notebook.arguments import Arguments
 from zkp_nb.notebook.models import find_or_commit_model
@@ -42,6 +44,7 @@ class Evaluation(ModelCard):
         overlap: the receipt that no test row is a training row; None without `train`.
         receipts: all that an auditor needs, back to the sources.
         predictions: the rows of `dataset`, for further claims.
+        cautions: signs of a mistake in the arguments. The card shows them, and no receipt does.
 
     Examples:
         >>> from sklearn.tree import DecisionTreeClassifier
@@ -52,6 +55,10 @@ class Evaluation(ModelCard):
     """
 
     predictions: pd.DataFrame
+    cautions: tuple[str, ...] = ()
+
+    def _warnings(self) -> list[str]:
+        return [*super()._warnings(), *self.cautions]
 
     def __iter__(self) -> Iterator[Receipt]:
         return iter(self.receipts)
@@ -103,7 +110,8 @@ def evaluate(
         label: a column of `test`, or one value for each of its rows, such as `y_test`.
         train: the training table, to prove that it shares no row with `test`.
         by: columns of `test`, or one value for each of its rows, for metrics by group. The groups are disclosed.
-        key: the columns by which `train` and `test` are compared, such as an id; by default all that both have.
+        key: the columns by which `train` and `test` are compared, such as an id; by default all that both have,
+            without the index.
         features: the model's input columns; by default those that it was fitted on, or else all but the label.
         positive: the class of the rates by group; by default the second of two, or else each class.
         name: the public name of the table of predictions; by default the model's, as in "forest predictions".
@@ -128,9 +136,21 @@ def evaluate(
             _check_column(column, parameter, table)
     if key is not None and train is None:
         raise StatementError("`key` compares `test` with `train`, which is not given.", todo="Pass train=.")
-    inputs = _features(model, table, label, features)
+    inputs = _features(model, table, label, features, is_matrix=test is not table)
+    # The committed predictions are the library's own, so a plan that misreads the model does not fit them.
     predicted = _predicted(model, test if test is not table and features is None else table[inputs])
     classes = _classes(model, positive)
+    cautions = [
+        f"`{parameter}` has the index of `test` in another order. Its values were matched by position."
+        for parameter, given in wanted.items()
+        if any(_is_reordered(column, test) for column in given)
+    ]
+    compared = [*inputs, label] if isinstance(label, str) else inputs
+    if training is not None and key is None and _has_copies(table, training, compared):
+        cautions.append(
+            "Some test rows differ from a training row only in columns that the model does not read. "
+            "If an id shows that they are no copies, name it with key=."
+        )
 
     if session.tracking is not None:
         session.tracking.wait()
@@ -171,7 +191,7 @@ def evaluate(
         metrics = project.prove(scored, _metrics(actual, groups, classes), name=name, progress=progress)
         dataset = project.commit(scored, name)
     receipts = tuple(lineage_receipts(dataset))
-    return Evaluation(committed, dataset, metrics, overlap, receipts, scored)
+    return Evaluation(committed, dataset, metrics, overlap, receipts, scored, tuple(cautions))
 
 
 def _are_names(by: object) -> bool:
@@ -204,25 +224,38 @@ def _check_column(column: Any, parameter: str, table: Any) -> None:
         )
 
 
-def _features(model: Any, table: Any, label: Any, features: Sequence[str] | None) -> list[Any]:
-    learned = np.asarray(getattr(model, "feature_names_in_", ())).tolist()
-    if features is None and not (learned and {*learned} <= {*table.columns}):
-        return [name for name in table.columns if not (isinstance(label, str) and name == label)]
-    names = learned if features is None else [*column_names(features)]
-    for name in names:
-        _check_column(name, "features", table)
-    return names
+def _is_reordered(column: object, test: object) -> bool:
+    if not isinstance(column, pd.Series | pd.DataFrame) or not isinstance(test, pd.DataFrame):
+        return False
+    return not column.index.equals(test.index) and {*column.index} == {*test.index}
 
 
-def _predicted(model: Any, inputs: Any) -> Any:
-    try:
-        predicted = np.asarray(model.predict(inputs))
-    except (AttributeError, TypeError, ValueError) as error:
-        # The library's message can quote a cell, so it stays in the cause.
-        raise StatementError(
-            f"This `{type(model).__name__}` cannot predict the rows of `test` ({type(error).__name__}).",
-            todo="Pass a fitted estimator, and name its input columns with features=.",
-        ) from error
+def _has_copies(test: Any, train: Any, columns: Sequence[Any]) -> bool:
+    """Whether a test row equals a training row in those of the columns that both have."""
+    names = [name for name in columns if name in train.columns]
+    with suppress(TypeError, ValueError):  # Committing reports the columns that cannot be compared.
+        rows = [pd.DataFrame({name: table[name].to_numpy() for name in names}) for table in (test, train)]
+        return bool(pd.concat([part.drop_duplicates() for part in rows]).duplicated().any())
+    return False
+
+
+def _features(
+    model: object, table: Any, label: object, features: Sequence[str] | None, *, is_matrix: bool
+) -> list[Any]:
+    if features is not None:
+        names = column_names(features)
+        if missing := [name for name in names if name not in table.columns]:
+            raise StatementError(
+                f"`test` has no column {quoted(str(missing[0]))}.", todo="Correct `features`."
+            )
+        return order_features(model, names)
+    fitted = None if is_matrix else find_features(model, [*table.columns])
+    return fitted or [name for name in table.columns if not (isinstance(label, str) and name == label)]
+
+
+def _predicted(model: object, inputs: object) -> Any:
+    todo = "Pass a fitted estimator, and name its input columns with features=."
+    predicted = run_model(model, "predict", inputs, table="test", todo=todo)
     if predicted.ndim != 1:
         raise StatementError("The model predicts a matrix.", todo="Fit it to one target, given as a vector.")
     return predicted
@@ -274,7 +307,7 @@ def _prove_disjoint(
             raise
         raise StatementFalse(
             error.what,
-            todo="Drop duplicates before the split, name an id column with key=, or leave out train=.",
+            todo="Drop duplicates before the split, name an id column or index with key=, or leave out train=.",
         ) from None
 
 

@@ -59,6 +59,15 @@ def has_row_labels(frame: Any) -> bool:
     return bool(index.dtype.kind in "iu" or (not len(index) and index.dtype == object))
 
 
+def index_columns(frame: Any) -> list[str]:
+    """The committed columns that hold the index of a pandas frame, or of an Arrow table that was made from one."""
+    if isinstance(frame, pa.Table):
+        return [level for level in _stored_levels(frame) if isinstance(level, str)]
+    if not is_of(frame, "pandas", "DataFrame") or has_row_labels(frame):
+        return []
+    return level_names(frame.index.names, [*map(name_text, frame.columns)])
+
+
 def omitted_index(frame: Any) -> str:
     """A note for the user if a frame has an index that is not committed and is not 0, 1, 2, ...; else "".
 

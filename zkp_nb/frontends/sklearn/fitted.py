@@ -67,10 +67,16 @@ def parts_of(model: object) -> tuple[object, list[Feature]]:
         )
     model = attributes_of(model).get("best_estimator_", model)
     *before, last = _steps(model)
-    names = next((names for each in (model, *_steps(model)) if (names := _names(each))), [])
+    names = input_names(model)
     if not names:
         raise ModelUnclear("The model does not know its columns by name.", todo="Fit it to a frame.")
     return last, _after(before, [Feature(name) for name in names])
+
+
+def input_names(model: object) -> list[str]:
+    """The columns that a model of scikit-learn was fitted on; empty if they had no names."""
+    model = attributes_of(model).get("best_estimator_", model)
+    return next(filter(None, map(_names, (model, *_steps(model)))), [])
 
 
 def attributes_of(estimator: object) -> dict[str, Any]:

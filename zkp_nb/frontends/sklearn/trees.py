@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import reduce
 from typing import Final
 
@@ -32,11 +33,10 @@ def tree_output(model: Estimator, method: str, frame: DataFrame) -> list[Col] | 
         model.trees = found, CONTEXT.get().add_source(found.frame, model.table_name())
     table, source = model.trees
     named = dict(zip(frame.columns, frame.cols, strict=True))
-    cols = (
-        [named[name] for name in table.names]
-        if table.names and named.keys() >= {*table.names}
-        else frame.cols
-    )
+    cols: Sequence[Col] | dict[int, Col] = frame.cols
+    # The frame may lack the columns that a column transformer drops.
+    if table.names and all(table.names[place] in named for place in table.columns):
+        cols = {place: named[table.names[place]] for place in table.columns}
     features = tuple(
         (c.text(cols[place]) if at in table.strings else cols[place]).expr
         for at, place in enumerate(table.columns)

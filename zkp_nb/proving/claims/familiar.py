@@ -89,7 +89,8 @@ def disjoint(other: object, on: Keys | None = None) -> Claim:
 
     Args:
         other: the other frame or dataset.
-        on: the columns by which rows are compared; by default all that both frames have. A null equals a null.
+        on: the columns by which rows are compared; by default all that both frames have, without a pandas index.
+            A null equals a null.
 
     Examples:
         >>> train = pd.DataFrame({"age": [30, 30, 41], "income": [10, 20, 10]})

@@ -16,19 +16,21 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells import vectors
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.statements.joins.disjoint import state_disjoint_keys
+from zkp_nb.table.frames import as_frame
+from zkp_nb.table.index import index_columns
 
 _CANDIDATES: Final = 8
 """Columns whose combinations are tried: those with the most distinct values."""
 
 
 def state_disjoint(subject: BoundTable, other: BoundTable, on: Sequence[str] | None) -> Statement:
-    """States that no row of one table equals a row of the other in these columns, by default all that they share.
+    """States that no row of one table equals a row of the other in these columns, by default their shared data.
 
     Raises:
         StatementFalse: some do.
         StatementError: the tables cannot be compared.
     """
-    names = [each for each in subject.source.names if each in other.source.names] if on is None else on
+    names = _data_columns(subject, other) if on is None else on
     if not names:
         raise StatementError(
             f"`{subject.name}` and `{other.name}` have no column in common.",
@@ -37,12 +39,19 @@ def state_disjoint(subject: BoundTable, other: BoundTable, on: Sequence[str] | N
     if shared := _shared(subject, other, names):
         raise StatementFalse(
             f"{count_of(shared, 'row')} of `{subject.name}` {'is' if shared == 1 else 'are'} also in `{other.name}`.",
-            todo="Drop duplicates before the split.",
+            todo="Drop duplicates before the split, or name an id column or index with on=.",
         )
     for key in _keys(subject, other, names):
         if not _shared(subject, other, key):
             return state_disjoint_keys(subject, other, key, key)
     return _anti_join(subject, other, names)
+
+
+def _data_columns(subject: BoundTable, other: BoundTable) -> list[str]:
+    """The columns of both tables. An index counts only if there is no other, since a copied row can get a new label."""
+    common = [name for name in subject.source.names if name in other.source.names]
+    labels = {name for table in (subject, other) for name in index_columns(as_frame(table.frame))}
+    return [name for name in common if name not in labels] or common
 
 
 def _shared(subject: BoundTable, other: BoundTable, names: Sequence[str]) -> int:

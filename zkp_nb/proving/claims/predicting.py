@@ -7,6 +7,7 @@ After that it is public, and its later predictions are proven without a claim.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from copy import deepcopy
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, Literal
 
@@ -47,15 +48,19 @@ def predicted(column: str, model: object, *, method: Method = "predict") -> Clai
     # Imported on first use: building the classes of plans takes time.
     from zkp_nb.frontends.sklearn.fitted import ModelUnclear, parts_of
     from zkp_nb.frontends.sklearn.predictions import prediction
+    from zkp_nb.proving.claims.prediction_check import check_predictions
     from zkp_nb.proving.statements.predictions import state_prediction
 
     if any(feature.column == column for feature in parts_of(model)[1]):
         raise ModelUnclear(f"The model predicts {column!r} from the column itself.")
     expr = prediction(model, method)
+    fitted = deepcopy(model)  # The caller may fit it again before the claim is proven.
 
     def state(subject: BoundTable) -> Statement:
         *before, parent = _without_column(subject, column)
-        return conjunction([*before, state_prediction(parent, subject, column, expr)])
+        statement = state_prediction(parent, subject, column, expr)
+        check_predictions(subject, column, fitted, method)
+        return conjunction([*before, statement])
 
     text = f"predicted({column!r}, <{type(model).__name__}>, method={method!r})"
     return Claim(text, state, changes=(column,), publishes=expr.model_dump_json(), model=expr)
