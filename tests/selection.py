@@ -46,6 +46,7 @@ RULES: dict[str, dict[str, int]] = {
         "proving/distributed/test_prover.py::test_a_": NONE,
     },
     "witness": {"auditing/test_witnesses.py": NONE},
+    "differential": {"differential/test_differential.py::test_a_real_receipt": 8},
     "circuits": {
         "soundness/test_search.py": 12,
         "soundness/test_limbs_of_every_width.py": 8,
