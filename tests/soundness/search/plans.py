@@ -7,7 +7,12 @@ from dataclasses import replace
 import pandas as pd
 
 from tests.compatibility.examples import Frames
+from zkp_nb.circuits.plans.circuit import LATEST
+from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
+from zkp_nb.formats.plan.operators import Plan
 from zkp_nb.proving import claims
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.statements.plans.statement import Evaluation, evaluated, state_plan
 
 _ = None
 
@@ -26,6 +31,17 @@ _TABLES = {
 
 def _query(sql: str, **result: list[object]) -> Frames:
     return Frames(_frame(result), [claims.query(sql, **_TABLES)], None, [*_TABLES.values()], narrow=True)
+
+
+def claim_of_plan(plan: Plan, version: int = LATEST, **frames: pd.DataFrame) -> Claim:
+    """The claim of a plan that has no SQL."""
+
+    def state(output):
+        tables = {name: output.resolve(frame) for name, frame in frames.items()}
+        evaluation = Evaluation.of(*evaluated(plan, tables, output, version), output.source, MAX_LARGE_PROOF)
+        return state_plan(plan, tables, output, evaluation)
+
+    return Claim("plan", state)
 
 
 PLANS = {

@@ -1,0 +1,1 @@
+"""Checks compiled gadgets with the SMT solver cvc5; see README.md."""
