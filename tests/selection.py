@@ -48,7 +48,10 @@ RULES: dict[str, dict[str, int]] = {
     "witness": {"auditing/test_witnesses.py": NONE},
     "differential": {"differential/test_differential.py::test_a_real_receipt": 8},
     "circuits": {
+        "soundness/test_search.py::test_no_model": NONE,
         "soundness/test_search.py": 12,
+        "soundness/test_dropped_constraints.py::test_a_model": NONE,
+        "soundness/test_dropped_constraints.py": 24,
         "soundness/test_limbs_of_every_width.py": 8,
         "soundness/test_type_proofs.py": 4,
         "soundness/test_statements_forgeries.py::test_no_value_makes": 4,

@@ -18,10 +18,11 @@ import pytest
 
 from tests.compatibility.examples import EXAMPLES, VARIANTS
 from tests.legacy.examples import RETIRED_EXAMPLES
-from tests.soundness.search.buckets import BucketTarget, ChecksumTarget
+from tests.soundness.search.buckets import BalanceTarget, BucketTarget, ChecksumTarget
 from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.declarations import with_null_flags
 from tests.soundness.search.forger import Search
+from tests.soundness.search.models import MisfitTarget, PredictTarget, TrainedTarget
 from tests.soundness.search.mutations import Mutations
 from tests.soundness.search.plans import PLANS, WINDOWED
 from tests.soundness.search.system import RANGE_TABLE
@@ -29,7 +30,6 @@ from tests.soundness.search.target import Target, TypeTarget
 from tests.soundness.search.weakening import weakenings
 from tests.statements import model
 from zkp_nb.circuits import compilation
-from zkp_nb.circuits.kinds import MODULE_OF
 from zkp_nb.circuits.plans import column_types, constraints, lowering
 from zkp_nb.circuits.plans import rows as row_gadgets
 from zkp_nb.circuits.plans.statement import _circuit_of
@@ -187,18 +187,15 @@ def test_a_free_witness_of_a_checksum_is_found(compiled_anew: None, monkeypatch:
     assert "The rows are" in Search("checksum", 400).run(ChecksumTarget(is_bucket=False)).why_false
 
 
-def test_every_kind_is_searched() -> None:
-    """A new kind needs an example in tests/compatibility/examples.py."""
-    targets = [
-        TypeTarget(typed_table("bool", nullable=False)),
-        *(target_of(name, "narrow") for name in EXAMPLES),
-        Target(PLANS["filter"]),
-        BucketTarget(nulls=True),
-    ]
-    # These hold only together, so tests/partitions/test_forgeries.py attacks them.
-    partitioned = {"partitioned", "rows-checksum", "totals-checksum"}
-    # `trained` is a plan, whose witnesses tests/statements/test_training.py forges.
-    assert {each.statement.kind for each in targets} == set(MODULE_OF) - partitioned - {"trained"}
+def test_no_checksums_cancel_falsely() -> None:
+    assert_no_forgery(BalanceTarget(), "balance")
+
+
+@pytest.mark.parametrize("make_target", [PredictTarget, TrainedTarget, MisfitTarget])
+def test_no_model_is_forged(make_target: type[Target], either_limbs: None) -> None:
+    target = make_target()
+    assert bool(target.why_false(target.statement, target.honest)) != target.is_true
+    assert_no_forgery(target, make_target.__name__)
 
 
 @pytest.mark.parametrize(

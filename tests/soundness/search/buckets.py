@@ -1,5 +1,5 @@
 """The targets for the kind `exchange-checksum`: the live rows of a bucket have its hashes, and a checksum is that of
-the plan's rows.
+the plan's rows. And that for the kind `partitioned`: the checksums cancel.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from zkp_nb.circuits.operations.formulas import constant
 from zkp_nb.circuits.partitions.buckets import Bucket, ExchangeChecksum
 from zkp_nb.circuits.partitions.checksums import Challenges
 from zkp_nb.circuits.partitions.exchanges import Exchange
+from zkp_nb.circuits.partitions.statement import Partitioned, Proof
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.size_classes import SizedTask
@@ -22,6 +23,7 @@ from zkp_nb.circuits.statement import Statement
 from zkp_nb.formats.cells.encoding import signed
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, call
+from zkp_nb.proving import claims
 from zkp_nb.proving.statements.witness_tables import witness_tables_of
 from zkp_nb.table import ColumnType
 
@@ -151,3 +153,24 @@ class ChecksumTarget(_PartTarget):
             elif value is None or value < 7:
                 found.append(value and abs(value))
         return "" if Counter(found) == Counter(_ROWS) else f"The rows are {found}."
+
+
+class BalanceTarget(Target):
+    """The checksums of two partitions add up to that of the result. The last row is padding."""
+
+    def __init__(self) -> None:
+        table = committed(pd.DataFrame({"k": [1, 2]}), "t")
+        checksums = committed(pd.DataFrame({"w0": [3, 4, 7, 0]}), "checksums")
+        claim = claims.sum("k").state(table).document()
+        self.statement = Partitioned.of(
+            [Proof(claim=claim, checksums=checksums.dataset_id, sides=(2, 1), totals=None)]
+        )
+        self._hold({subject.dataset_id: subject for subject in (table, checksums)})
+
+    @property
+    def visible(self) -> list[str]:
+        return list(self.statement.witnesses)
+
+    def why_false(self, statement: Statement, cells: Cells) -> str:
+        first, second, result, *_ = cells[statement.witnesses[0], 0, "value"]
+        return "The checksums do not cancel." if (first + second - result) % R else ""

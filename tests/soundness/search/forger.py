@@ -63,8 +63,10 @@ class Search:
     def run(self, target: Target) -> Forgery | None:
         """The first forgery found."""
         rng = random.Random(self.seed)
-        forger = Forger(self, target, target.statement, rng)
-        assert not forger.circuit.system.violations, "the honest witness satisfies its programs"
+        forger = Forger(self, target, target.statement, rng, honest=target.is_true)
+        assert not (target.is_true and forger.circuit.system.violations), (
+            "the honest witness satisfies its programs"
+        )
         if found := forger.run(self.attempts):
             return found
         for _ in range(-(-self.attempts // 40)):

@@ -121,7 +121,7 @@ def other_results(target: Target, rng: random.Random) -> Statement | None:
     """
     document = target.statement.document()
     parts = document["parameters"].get("claims", [document])
-    numbers = [each for part in parts for each in _numbers(part["results"])]
+    numbers = [each for part in parts for each in _numbers(part.get("results", {}))]
     step = rng.choice([-1, 1])
     for holder, key in rng.sample(numbers, min(len(numbers), rng.choice([1, 1, 2]))):
         holder[key], step = _shifted(holder[key], step), -step

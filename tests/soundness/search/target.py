@@ -39,8 +39,10 @@ class Target:
     Attributes:
         subjects: the tables that the statement names, by id.
         honest: their cells.
+        is_true: whether the statement is true of these cells. A search may also start from a near miss.
     """
 
+    is_true = True
     _redeclared = False
 
     def __init__(self, frames: Frames) -> None:

@@ -43,8 +43,18 @@ def _without_one(program: Program) -> Iterator[tuple[str, Program]]:
         if label == "range/gamma":
             for at, lookup in enumerate(ours[:-1]):  # The last is the range table's side.
                 yield f"lookup {at}", _without_fractions(program, [lookup])
-        elif re.fullmatch(r"family/\d+/gamma", label) and not _has_challenge(program.sums[-1].value, number):
-            yield label.removesuffix("/gamma"), _without_fractions(program, ours)
+        elif re.fullmatch(r"family/\d+/gamma", label):
+            *sums, balance = program.sums
+            sums.append(replace(balance, value=_without_terms(balance.value, number)))
+            yield label.removesuffix("/gamma"), replace(_without_fractions(program, ours), sums=tuple(sums))
+
+
+def _without_terms(total: Expr, challenge: int) -> Expr:
+    """A sum of public fractions without those that have the challenge."""
+    if total.kind in ("+", "-"):
+        left, right = (_without_terms(term, challenge) for term in total.args)
+        return left + right if total.kind == "+" else left - right
+    return total.graph.lift(0) if _has_challenge(total, challenge) else total
 
 
 def _has_challenge(expr: Expr, number: int) -> bool:
