@@ -23,6 +23,7 @@ from tests.soundness.search.weakening import weakenings
 from tests.soundness.test_partition_fact_search import few_exponents, limits_target, rounding_target  # noqa: F401
 from tests.soundness.test_search import target_of, typed_table
 from zkp_nb.circuits.kinds import MODULE_OF, OPERATION_MODULE_OF
+from zkp_nb.circuits.programs import ranges
 
 KINDS = sorted(MODULE_OF | OPERATION_MODULE_OF)
 
@@ -79,7 +80,8 @@ def test_dropped_constraints_are_noticed(kind):
     assert_noticed(target_of_kind(kind), 1 if kind in HARD_TO_SEARCH else None)
 
 
-def test_a_model_of_trees_is_forged_without_a_constraint():
+def test_a_model_of_trees_is_forged_without_a_constraint(compiled_anew, monkeypatch):
+    monkeypatch.setattr(ranges, "POOLED_ROWS", 0)  # A pool of limbs makes each attempt far slower.
     assert_noticed(PredictTarget(), 3)
 
 

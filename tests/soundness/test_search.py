@@ -188,7 +188,8 @@ def test_a_free_witness_of_a_checksum_is_found(compiled_anew: None, monkeypatch:
 
 
 def test_no_checksums_cancel_falsely() -> None:
-    assert_no_forgery(BalanceTarget(), "balance")
+    """No attempt is refused: the checksums are a witness table, so each repair makes them cancel again."""
+    assert Search(f"{SEED}/balance", ATTEMPTS).run(BalanceTarget()) is None
 
 
 @pytest.mark.parametrize("make_target", [PredictTarget, TrainedTarget, MisfitTarget])
