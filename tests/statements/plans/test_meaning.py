@@ -9,6 +9,7 @@ import pytest
 
 from tests.statements.frames import committed
 from tests.statements.plans.checking import holds, run
+from zkp_nb.circuits.plans.floats import arithmetic
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.meaning.constants import float_literal, results_of
 from zkp_nb.circuits.plans.meaning.resolution import ambiguities, resolve
@@ -36,6 +37,8 @@ AMBIGUOUS = [
     "t WHERE f > CASE WHEN i < 0 THEN d ELSE 0.1 END",
     "t WHERE coalesce(f, CASE WHEN i < 0 THEN i ELSE 1 END) > 0.1",
     "t WHERE CAST(CASE WHEN i < 0 THEN 1 ELSE 16777217 END AS FLOAT) = 16777216",
+    "t WHERE pow(i - 5, CASE WHEN i < 0 THEN 3 ELSE -1 END) > 0.3",
+    "t WHERE pow(i - 5, CASE WHEN i < 0 THEN f ELSE -1 END) > 0.3",
 ]
 UNAMBIGUOUS = [
     "t WHERE f > 0.1",
@@ -46,6 +49,7 @@ UNAMBIGUOUS = [
     "t WHERE f > CASE WHEN i < 0 THEN 0.5 ELSE 0.25 END",
     f"t WHERE d > {THRESHOLD}",
     "t WHERE f > d - d * 0.7",
+    "t WHERE pow(i - 6, -1) > 0.5",
     "t WHERE f > sqrt(0.05)",
     "t WHERE f > (SELECT avg(f) + 0.1 * max(f) FROM t)",
 ]
@@ -92,6 +96,13 @@ def test_resolution_is_idempotent_and_finds_the_ambiguous_plans(rows):
     plan, tables = count_plan(rows), {"t": committed(T, "t").record}
     assert resolve(resolve(plan, tables), tables) == resolve(plan, tables)
     assert bool(ambiguities(plan, tables, is_split=False)) == (rows in AMBIGUOUS)
+
+
+def test_a_prover_cannot_deny_a_base_of_zero(monkeypatch):
+    monkeypatch.setattr(arithmetic, "flag", lambda *_: False)
+    plan = count_plan("t WHERE pow(i - 5, -1) IS NULL")
+    with pytest.raises(StatementFalse):
+        evaluated(plan, {"t": committed(T, "t")}, committed(pd.DataFrame({"n": [1]}), "n"))
 
 
 @pytest.mark.parametrize("number", [0.1, -1 / 3, 0.0, 16777216.0, 1e59, 1e-60])

@@ -125,10 +125,23 @@ def sqrt(rows: Rows, value: Value) -> Value:
     return made(root, low, high + root.high * (high - low) + carried, null, infinite, unsigned=True)
 
 
+def negative_power(rows: Rows, power: Value) -> Value:
+    """The reciprocal of a power. That of 0 is infinite, as for an exponent in a column; before version 3, null."""
+    result = divide(rows, reals.constant(1), power)
+    if not rows.circuit.is_resolved or result.null == power.null:
+        return result
+    is_zero = (result.null * power.present).within(0, 1)
+    zeros = either("a negative power has the base 0", "no negative power has the base 0")
+    if flag(rows, lambda: rows.values(is_zero).any(), zeros):
+        return replace(result, null=power.null, infinite=is_zero.flat())
+    rows.zero(is_zero)
+    return result
+
+
 def integer_power(rows: Rows, value: Value, exponent: int) -> Value:
     """A power with a constant integer exponent, by squaring."""
     if exponent < 0:
-        return divide(rows, reals.constant(1), integer_power(rows, value, -exponent))
+        return negative_power(rows, integer_power(rows, value, -exponent))
     if exponent < 2:
         return value if exponent else made(value.present * ONE, Fraction(1), reals.EXACT, value.null)
     half = integer_power(rows, value, exponent // 2)

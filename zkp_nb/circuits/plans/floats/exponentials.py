@@ -11,7 +11,7 @@ from math import inf
 from typing import Final
 
 from zkp_nb.circuits.plans.floats import compact, reals
-from zkp_nb.circuits.plans.floats.arithmetic import divide, integer_power, multiply, sqrt
+from zkp_nb.circuits.plans.floats.arithmetic import integer_power, multiply, negative_power, sqrt
 from zkp_nb.circuits.plans.floats.decisions import away_from_zero
 from zkp_nb.circuits.plans.floats.decoding import (
     BIAS,
@@ -318,7 +318,7 @@ def power(rows: Rows, base: Value, exponent: Value) -> Value:
             raise Unsupported("A constant integer exponent must lie between -64 and 64.")
         return integer_power(rows, real(rows, base, "The power"), known.numerator)
     if known is not None and abs(known) == Fraction(1, 2):
-        return sqrt(rows, base) if known > 0 else divide(rows, constant(1), sqrt(rows, base))
+        return sqrt(rows, base) if known > 0 else negative_power(rows, sqrt(rows, base))
     logarithm = log2(rows, base)
     if known is None:
         # A negative base has real powers for some exponents, and 0 and the infinities have 1 for the exponent 0.

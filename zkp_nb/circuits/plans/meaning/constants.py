@@ -32,6 +32,12 @@ def _small_integer(number: Fraction, limit: int) -> int:
     return number.numerator
 
 
+def _power(base: Fraction, exponent: Fraction) -> Fraction:
+    if base == 0 and exponent < 0:
+        raise OverflowError
+    return base ** _small_integer(exponent, 64)
+
+
 def _round(number: Fraction, digits: Fraction) -> Fraction:
     step = Fraction(10) ** -_small_integer(digits, 38)
     return trunc(number / step + Fraction(1 if number > 0 else -1, 2)) * step
@@ -43,7 +49,7 @@ _OPERATIONS: Final[dict[tuple[str, int], Callable[..., Fraction | int]]] = {
     ("*", 2): operator.mul,
     ("/", 2): operator.truediv,
     ("%", 2): lambda a, b: a - b * trunc(a / b),
-    ("pow", 2): lambda base, exponent: base ** _small_integer(exponent, 64),
+    ("pow", 2): _power,
     ("round", 2): _round,
     ("neg", 1): operator.neg,
     ("abs", 1): abs,

@@ -15,6 +15,8 @@ from zkp_nb.formats.plan.expressions import Call
 
 BITS: Final = frozenset({Fraction(0), Fraction(1)})
 _APPROXIMATED: Final = ("sqrt", "ln", "log2", "log10", "log1p", "exp", "expm1", "sigmoid")
+_MAY_VANISH: Final = ("%", "floor_mod", "to_number", "strptime")
+"""Of a column, these can give a constant 0, or a null without a type."""
 _ZERO: Final = frozenset({Fraction(0)})
 
 
@@ -29,6 +31,7 @@ class Folding:
         has_open_type: it may have been a stored float where its logical type is not, or the reverse.
         has_offset: it may be a column plus a constant, which remains if the column cancels.
         is_real: it is a calculated float, which was never read as a constant.
+        has_float_choice: it comes from a choice between floats and constants, which `values` does not cover.
     """
 
     values: Constants | None = frozenset()
@@ -37,6 +40,7 @@ class Folding:
     has_open_type: bool = False
     has_offset: bool = False
     is_real: bool = False
+    has_float_choice: bool = False
 
     @property
     def is_possible(self) -> bool:
@@ -47,6 +51,12 @@ class Folding:
     def may_round(self) -> bool:
         """Whether reading it as a float may have changed it."""
         return self.values is None or not are_floats(self.values)
+
+    @property
+    def may_be_negative_constant(self) -> bool:
+        """Whether the prover's choices may have decided that it was folded to a negative number or float."""
+        is_negative = self.values is None or min(self.values, default=0) < 0
+        return (is_negative and not self.is_certain) or self.has_open_type or self.has_float_choice
 
     def as_column(self) -> Folding:
         """The same after an operator that may store it in a column."""
@@ -80,6 +90,6 @@ def call_folding(expr: Call, args: Sequence[Folding], *, may_cancel: bool) -> Fo
     if values and all(arg.is_certain for arg in args):
         return Folding(values, is_certain=True)
     has_zero = any(arg.values is None or 0 in arg.values for arg in args)
-    if name in ("%", "floor_mod") or (has_zero and name in ("*", "/")) or (may_cancel and is_sum):
+    if name in _MAY_VANISH or (has_zero and name in ("*", "/")) or (may_cancel and is_sum):
         values |= _ZERO
     return Folding(values | BITS if has_zero and name == "pow" else values, has_offset=has_offset)

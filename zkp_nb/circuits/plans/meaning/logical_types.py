@@ -97,16 +97,24 @@ def choice_type(options: Sequence[LogicalType]) -> LogicalType:
     """The type of a value that is one of several, as in a CASE or a union."""
     kinds = {option.kind for option in options} - {Kind.NULL} or {Kind.NULL}
     sources = frozenset[str]().union(*(option.sources for option in options))
+    has_float_choice = any(option.folding.has_float_choice for option in options)
     if Kind.FLOAT in kinds:
+        has_float_choice |= any(option.folding.is_possible or not option.sources for option in options)
         is_float = all(option.fits_float for option in options)
-        return LogicalType(Kind.FLOAT if is_float else Kind.OTHER, sources=sources)
+        return LogicalType(
+            Kind.FLOAT if is_float else Kind.OTHER,
+            sources=sources,
+            folding=Folding(has_float_choice=has_float_choice),
+        )
     return LogicalType(
         Kind.TIME if Kind.TIME in kinds else kinds.pop() if len(kinds) == 1 else Kind.OTHER,
         frozenset[Fraction]().union(*(option.constants for option in options)),
         is_enumerated=all(option.is_enumerated for option in options),
         zone=next((option.zone for option in options if option.zone), None),
         sources=sources,
-        folding=choice_folding([option.folding for option in options]),
+        folding=replace(
+            choice_folding([option.folding for option in options]), has_float_choice=has_float_choice
+        ),
     )
 
 
@@ -116,7 +124,9 @@ def call_type(expr: Call, args: Sequence[LogicalType]) -> LogicalType:
     sources = frozenset[str]().union(*(arg.sources for arg in args))
     may_cancel = len(sources) < sum(len(arg.sources) for arg in args)
     foldings = [Folding(is_real=True) if arg.kind is Kind.FLOAT else arg.folding for arg in args]
-    base = LogicalType(sources=sources, folding=call_folding(expr, foldings, may_cancel=may_cancel))
+    folding = call_folding(expr, foldings, may_cancel=may_cancel)
+    has_float_choice = any(arg.folding.has_float_choice for arg in args)
+    base = LogicalType(sources=sources, folding=replace(folding, has_float_choice=has_float_choice))
     if result == "bool":
         return replace(base, kind=Kind.INTEGER, constants=BITS, is_enumerated=True)
     zones = [arg.zone for arg in args if arg.kind is Kind.TIME]

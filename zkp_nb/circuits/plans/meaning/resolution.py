@@ -147,10 +147,12 @@ class _Resolver:
         args = [self._expression(arg, columns) for arg in expr.args]
         if expr.function == "to_float32" and len(args) == 1:
             return self._cast(args[0])
+        if expr.function == "pow" and args and args[-1].type.folding.may_be_negative_constant:
+            self.ambiguities.add("a negative exponent, which gave null or infinity for the base 0")
         if expr.definition.unifies:
             args = self._localize(args)
         if places := _compared_places(expr):
-            args = _with_items(args, places, self._compare([args[at] for at in places]))
+            args = _with_items(args, places, self._compare(expr.function, [args[at] for at in places]))
         if places := _returned_places(expr):
             is_pairwise = expr.function in ("least", "greatest")
             options, type_ = self._choose([args[at] for at in places], is_pairwise=is_pairwise)
@@ -159,7 +161,7 @@ class _Resolver:
             type_ = call_type(expr, [arg.type for arg in args])
         return _Typed(call(expr.function, *(arg.expr for arg in args)), type_, args)
 
-    def _compare(self, operands: Sequence[_Typed]) -> Sequence[_Typed]:
+    def _compare(self, function: str, operands: Sequence[_Typed]) -> Sequence[_Typed]:
         """Converts a value and those that it is compared with."""
         first, *others = types = [operand.type for operand in operands]
         converts = (
@@ -167,7 +169,7 @@ class _Resolver:
             or {other.kind for other in others} == {Kind.FLOAT}
             or choice_type(types).kind is Kind.FLOAT
         )
-        self._note_floats(types, converts=converts)
+        self._note_floats(types, converts=converts, is_pairwise=function == "map" and not converts)
         return [*map(_beside_float, operands)] if converts else operands
 
     def _choose(
