@@ -75,6 +75,11 @@ class Bound:
 UNLIMITED: Final = Bound(inf)
 
 
+def half_unit(digits: int) -> Bound:
+    """The bound of a rounding to the nearest in which a tie may go either way."""
+    return Bound(float(f"5e{-digits - 1}"))
+
+
 def power_of_ten(exponent: int) -> float:
     """10^exponent, clamped so that it does not underflow to 0."""
     return float(f"1e{max(exponent, -323)}")

@@ -5,12 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 
-from pydantic import BaseModel
-
-from zkp_nb.circuits.expressions.formula import Compare, IsIn
-from zkp_nb.circuits.expressions.literals import value_of
 from zkp_nb.circuits.expressions.range_analysis import TableBounds, follow
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import Records, Statement
@@ -46,7 +42,13 @@ def doubt(statement: Statement, tables: Mapping[str, TableBounds], names: Mappin
     if wrapping := follow(statement, tables)[1]:
         why = "proofs tell numbers of up to 254 bits apart, and by such steps they can have more"
         return f"{_numbers(wrapping)} may be false: {why}.{remedy}"
-    if column := next(_ambiguous(statement, tables[statement.inputs[0]]), None):
+    table = tables[statement.inputs[0]]
+    if all((cells.unit, cells.divisor) == (1, 1) for cells in map(table.cells, table.source.names)):
+        return ""
+    # Imported on first use: without fractions, a verdict does not rest on the code of predicates.
+    from zkp_nb.circuits.expressions.equalities import ambiguous_columns
+
+    if column := next(ambiguous_columns(statement, table), None):
         return (
             f"The comparison of {quoted(column)} may be false: an earlier step can have put fractions into the column, "
             f"and the proof assumes that its type excludes them.{remedy}"
@@ -57,29 +59,3 @@ def doubt(statement: Statement, tables: Mapping[str, TableBounds], names: Mappin
 def _numbers(columns: list[str | None]) -> str:
     named = [quoted(each) for each in columns if each is not None]
     return f"The numbers in {listed(named)}" if named else "The numbers that it compares"
-
-
-def _ambiguous(statement: Statement, table: TableBounds) -> Iterator[str]:
-    """Columns that may hold fractions and are tested for equality with a constant that their type cannot represent.
-
-    The compiler drops such a constant.
-    """
-    for test in _equality_tests(statement):
-        column, cells = table.source.column(test.column), table.cells(test.column)
-        if column.type.is_hashed or (cells.unit, cells.divisor) == (1, 1):
-            continue
-        constants = test.values if isinstance(test, IsIn) else (test.value,)
-        if not all(column.type.floor_scalar(value_of(each, column.type))[1] for each in constants):
-            yield test.column
-
-
-def _equality_tests(value: object) -> Iterator[Compare | IsIn]:
-    """The equality tests of all predicates in a statement. Predicates are always about its first input."""
-    if isinstance(value, IsIn) or (isinstance(value, Compare) and value.op in ("==", "!=")):
-        yield value
-    elif isinstance(value, BaseModel):
-        for name in type(value).model_fields:
-            yield from _equality_tests(getattr(value, name))
-    elif isinstance(value, tuple):
-        for each in value:
-            yield from _equality_tests(each)

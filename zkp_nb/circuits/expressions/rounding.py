@@ -11,7 +11,6 @@ from pydantic import Field, model_validator
 from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.literals import exact_number, number_literal
 from zkp_nb.circuits.expressions.number_format import unit_text
-from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import DocumentModel
@@ -81,11 +80,6 @@ class Scaled(DocumentModel):
 def rounding(rule: Rule, digits: int) -> str:
     """How a sentence says that something is rounded."""
     return WORDS[rule].format(unit_text(digits))
-
-
-def half_unit(digits: int) -> Bound:
-    """The bound of a rounding to the nearest in which a tie may go either way."""
-    return Bound(float(f"5e{-digits - 1}"))
 
 
 def can_tie(factor: Fraction, offset: Fraction = Fraction(0)) -> bool:

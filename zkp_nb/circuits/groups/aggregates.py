@@ -11,8 +11,8 @@ from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, check_numeric
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, in_range
-from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, can_tie, half_unit, rounding
-from zkp_nb.circuits.freedom import Bound
+from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, can_tie, rounding
+from zkp_nb.circuits.freedom import Bound, half_unit
 from zkp_nb.circuits.groups.bounds import check_extreme
 from zkp_nb.circuits.groups.means import check_mean
 from zkp_nb.circuits.groups.medians import HALF, check_median

@@ -12,8 +12,7 @@ from pydantic import Field, model_validator
 
 from zkp_nb.circuits.compilation import Source as StatementSource
 from zkp_nb.circuits.decimals import ROUNDING_REACH, reach_text
-from zkp_nb.circuits.expressions.rounding import half_unit
-from zkp_nb.circuits.freedom import Bound, Cause, Freedom
+from zkp_nb.circuits.freedom import Bound, Cause, Freedom, half_unit
 from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Version
 from zkp_nb.circuits.plans.constraints import (
     Compiler,

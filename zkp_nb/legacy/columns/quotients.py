@@ -19,9 +19,9 @@ from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.literals import exact_number
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, in_range, ranged
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, Rounding, check_exact, half_unit, rounding
+from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, Rounding, check_exact, rounding
 from zkp_nb.circuits.expressions.values import cells_of
-from zkp_nb.circuits.freedom import Bound
+from zkp_nb.circuits.freedom import Bound, half_unit
 from zkp_nb.circuits.gadgets.bits import any_null
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder

@@ -16,9 +16,9 @@ from pydantic import Field
 
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, check_exact, half_unit, rounding
+from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, check_exact, rounding
 from zkp_nb.circuits.expressions.values import cells_of, numbers, present_of
-from zkp_nb.circuits.freedom import Bound
+from zkp_nb.circuits.freedom import Bound, half_unit
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.packing import Task

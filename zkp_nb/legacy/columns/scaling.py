@@ -19,9 +19,9 @@ from pydantic import Field, model_validator
 from zkp_nb.circuits.expressions.literals import exact_number
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.rounding import Rule, Scaled, can_tie, check_exact, half_unit
+from zkp_nb.circuits.expressions.rounding import Rule, Scaled, can_tie, check_exact
 from zkp_nb.circuits.expressions.values import cells_of, present_of
-from zkp_nb.circuits.freedom import Bound
+from zkp_nb.circuits.freedom import Bound, half_unit
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask
