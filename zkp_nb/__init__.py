@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from zkp_nb.circuits.arguments import col
     from zkp_nb.circuits.rows.sampling import sample_rows
     from zkp_nb.errors import ZkpError
+    from zkp_nb.formats.methods.document import Method
     from zkp_nb.notebook import load_ipython_extension
     from zkp_nb.notebook.accessors import of
     from zkp_nb.notebook.evaluating import Evaluation, evaluate
@@ -50,6 +51,7 @@ _HOMES = {
     "Disclosure": "zkp_nb.verification.disclosure.report",
     "Distributed": "zkp_nb.proving.optional",
     "Evaluation": "zkp_nb.notebook.evaluating",
+    "Method": "zkp_nb.formats.methods.document",
     "Project": "zkp_nb.proving.project",
     "Receipt": "zkp_nb.receipt",
     "Results": "zkp_nb.verification.results",
@@ -80,6 +82,7 @@ __all__ = [
     "Disclosure",
     "Distributed",
     "Evaluation",
+    "Method",
     "Project",
     "Receipt",
     "Results",

@@ -106,6 +106,10 @@ class ReceiptError(ZkpError):
     """A receipt file is damaged, incomplete, or of an unknown version."""
 
 
+class MethodError(ZkpError):
+    """A method cannot be made or read, or an output does not follow it."""
+
+
 class ProvingInterrupted(ZkpError):
     """Proving was stopped by the user before it finished."""
 

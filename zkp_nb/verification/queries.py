@@ -59,7 +59,7 @@ def confirm_query(
     except Unsupported as error:
         raise _unconfirmed(str(error)) from None
     forms = Forms(schemas)
-    asked, proven = forms.of(plan), forms.of(_renamed(statement.plan, renames))
+    asked, proven = forms.of(plan), forms.of(operators.with_tables(statement.plan, renames))
     # One order may go on where the other ends.
     same_order = all(a == b for a, b in zip(asked.order, proven.order, strict=False))
     if (asked.rows, asked.columns) != (proven.rows, proven.columns) or not same_order:
@@ -117,15 +117,6 @@ def _statement_of(document: ReceiptFile) -> PlanStatement:
     if not isinstance(statement, PlanStatement) or statement.kind == "trained":
         raise _unconfirmed(f"Its statement is of the kind {statement.kind!r}, not 'plan'.")
     return statement
-
-
-def _renamed(plan: operators.Plan, names: Mapping[str, str]) -> operators.Plan:
-    """The plan with other names for the tables that it reads."""
-    if isinstance(plan, operators.Scan):
-        return plan.model_copy(update={"table": names[plan.table]})
-    if isinstance(plan, operators.Predict):
-        plan = plan.model_copy(update={"model": names[plan.model]})
-    return operators.with_inputs(plan, [_renamed(child, names) for child in operators.inputs_of(plan)])
 
 
 def _proven_keys(statement: PlanStatement) -> int:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Annotated, Any, Final, Literal, TypeAlias
+from typing import Annotated, Any, Final, Literal, TypeAlias, TypeVar, cast
 
 from pydantic import Field
 
@@ -195,6 +195,8 @@ Plan: TypeAlias = Annotated[
     Scan | Filter | Project | Aggregate | Window | Predict | Join | Union | Sort, Field(discriminator="op")
 ]
 
+AnyPlan = TypeVar("AnyPlan", bound=Plan)
+
 Schemas: TypeAlias = Mapping[str, Sequence[str]]
 """The column names of each table."""
 
@@ -266,6 +268,13 @@ def with_names(node: Any, names: Mapping[str, str]) -> Any:
         for field, value in node
     }
     return node.model_copy(update=fields)
+
+
+def with_tables(plan: AnyPlan, names: Mapping[str, str]) -> AnyPlan:
+    """The plan with other names for some of the tables that it reads."""
+    renamed = with_inputs(plan, [with_tables(source, names) for source in inputs_of(plan)])
+    tables = {field: names.get(name, name) for field, name in plan if field in ("table", "model")}
+    return cast(AnyPlan, renamed.model_copy(update=tables))
 
 
 def operators_of(plan: Plan) -> Iterator[Plan]:

@@ -1,0 +1,242 @@
+"""The method file: named sources, named outputs, the computation between them, and who approved it."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+import re
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+from os import PathLike
+from pathlib import Path
+from typing import Annotated, Final, Literal, Self, TypeAlias
+
+from pydantic import Field, ValidationError, model_validator
+
+from zkp_nb.errors import MethodError, ZkpError
+from zkp_nb.formats.canonical import canonical_json
+from zkp_nb.formats.documents import Document, Frozen, first_complaint, is_printable
+from zkp_nb.formats.methods.steps import template_steps
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.note import Signer, VerifierKey, decode_base64
+from zkp_nb.formats.plan.expression_text import identifier
+from zkp_nb.formats.plan.expressions import Opaque, walk
+from zkp_nb.formats.plan.operators import expressions_of, operators_of
+from zkp_nb.util.encoding import decode_text
+from zkp_nb.util.files import beginning, save
+from zkp_nb.util.text import printable
+
+SUFFIX: Final = ".method"
+VERSION: Final = 1
+MAX_BYTES: Final = 16 * 1024 * 1024
+
+_FAMILIES: Final = {
+    "int": "number", "decimal": "number", "float64": "number", "text": "string", "date": "time", "timestamp": "time",
+}  # fmt: skip
+
+_Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
+
+
+def family_of(kind: object) -> str:
+    """The type that a method gives a committed kind of column. It leaves out what is inferred from the values."""
+    return _FAMILIES.get(str(kind), str(kind))
+
+
+def output_name(file: str | PathLike[str]) -> str:
+    """The name of the output that a file holds: its own, without the suffixes of its format."""
+    return re.sub(r"(?<=.)\.[A-Za-z]+(\.(gz|bz2|xz|zst|zip))?$", "", Path(file).name)
+
+
+class MethodSource(Frozen):
+    """A table that a method reads.
+
+    Attributes:
+        columns: the `family_of` each column that is read. The table may have further columns.
+        signed_by: the keys of its custodians, one of whom must have signed it.
+    """
+
+    columns: Mapping[str, str]
+    signed_by: tuple[str, ...] = ()
+
+
+class Approval(Frozen):
+    """A signature on a method, in base64, with the signer's public key."""
+
+    key: Annotated[str, Field(max_length=300)]
+    signature: Annotated[str, Field(max_length=100)]
+
+
+class Method(Document):
+    """An agreed computation from named sources to named outputs. `zkp method make` writes one.
+
+    Attributes:
+        timestamps: RFC 3161 responses for `message`, in base64.
+
+    Examples:
+        >>> zkp.Method.read("gap.method")
+        Traceback (most recent call last):
+        zkp_nb.errors.MethodError: The method 'gap.method' cannot be read. No such file or directory. Check the path.
+    """
+
+    kind: Literal["method"] = "method"
+    version: Literal[1] = VERSION
+    name: _Name
+    sources: Mapping[_Name, MethodSource]
+    approvals: Annotated[tuple[Approval, ...], Field(max_length=64)] = ()
+    timestamps: Annotated[tuple[str, ...], Field(max_length=16)] = ()
+    outputs: Annotated[Mapping[_Name, Template], Field(min_length=1)]
+
+    @model_validator(mode="after")
+    def _check(self) -> Self:
+        templates = self.outputs.values()
+        rules = [rule for template in templates for rule in template.categories]
+        if not all(
+            map(is_printable, (self.name, *self.sources, *self.outputs, *(rule.name for rule in rules)))
+        ):
+            raise MethodError("A name in the method has an unprintable character.", todo="Rename it.")
+        read = {table for template in templates for table in template.sources}
+        if read != self.sources.keys() or read & self.outputs.keys():
+            raise MethodError("The sources of the method are not the tables that its outputs read.")
+        if any(len(rule.rows.columns) != 1 or rule.values == () for rule in rules):
+            raise MethodError("A rule for categories must have one column, and no empty list of values.")
+        operators = (step for template in templates for plan in template.plans for step in operators_of(plan))
+        exprs = (expr for operator in operators for expr in expressions_of(operator))
+        if any(isinstance(part, Opaque) for expr in exprs for part in walk(expr)):
+            raise MethodError("The method leaves a column open.")
+        for key in (key for source in self.sources.values() for key in source.signed_by):
+            VerifierKey.parse(key, "signer")
+        for approval in self.approvals:
+            signer = VerifierKey.parse(approval.key, "signer")
+            signature = decode_base64(approval.signature, "a signature")
+            if not signer.verify(self._signed_message(signer.name), signature):
+                raise MethodError(f"The signature of {signer.name} is not for this method.")
+        for response in self.timestamps:
+            decode_base64(response, "a timestamp")
+        return self
+
+    @cached_property
+    def message(self) -> bytes:
+        """What is timestamped: a digest of everything but the approvals and timestamps."""
+        content = canonical_json(self.model_dump(mode="json", exclude={"approvals", "timestamps"}))
+        return f"zkp-nb/method/v1\n{hashlib.sha256(content).hexdigest()}\n".encode()
+
+    @property
+    def id(self) -> str:
+        """A short id. With fewer than its 150 bits, an author could make two methods that share one."""
+        digits = base64.b32encode(hashlib.sha256(self.message).digest()).decode().lower()
+        return "-".join(digits[start : start + 6] for start in range(0, 30, 6))
+
+    @cached_property
+    def steps(self) -> dict[str, list[str]]:
+        """The numbered steps of each output."""
+        return {
+            name: [f"{number}. {step}" for number, step in enumerate(template_steps(template), 1)]
+            for name, template in self.outputs.items()
+        }
+
+    def with_approval(self, signer: Signer) -> Method:
+        """The method with one more signature."""
+        signature = base64.b64encode(signer.private.sign(self._signed_message(signer.name))).decode()
+        approvals = dict.fromkeys([*self.approvals, Approval(key=str(signer.key), signature=signature)])
+        return self._with_fields(approvals=tuple(approvals))
+
+    def with_timestamp(self, response: bytes) -> Method:
+        """The method with one more timestamp."""
+        return self._with_fields(timestamps=(*self.timestamps, base64.b64encode(response).decode()))
+
+    def _with_fields(self, **fields: object) -> Method:
+        try:
+            return Method.model_validate({name: getattr(self, name) for name in Method.model_fields} | fields)
+        except ValidationError as error:
+            raise MethodError("The method has no room for that.", why=first_complaint(error)) from None
+
+    def _signed_message(self, signer: str) -> bytes:
+        # Four lines, so that it is no checkpoint of a log.
+        return self.message + f"approved by\n{signer}\n".encode()
+
+    def lines(self) -> Iterator[str]:
+        """Yields the method as text."""
+        yield f"Method {self.name}, id {self.id}"
+        yield from (f"Signed by {approval.key}" for approval in self.approvals)
+        for name, source in self.sources.items():
+            columns = ", ".join(
+                f"{identifier(column)} ({family})" for column, family in source.columns.items()
+            )
+            yield from ("", f"Source {identifier(name)}: {columns or 'only its rows are counted'}")
+            if source.signed_by:
+                yield f"  It must be signed by {' or '.join(source.signed_by)}"
+        for name, steps in self.steps.items():
+            yield from ("", f"Output {identifier(name)}:", *(f"  {step}" for step in steps))
+
+    def __str__(self) -> str:
+        return "\n".join(map(printable, self.lines()))
+
+    __repr__ = __str__
+
+    def to_bytes(self) -> bytes:
+        """The file. The plans come last and on one line, since people read the steps."""
+        fields = self.model_dump(mode="json")
+        plans = json.dumps(fields.pop("outputs"), ensure_ascii=False, separators=(",", ":"))
+        head = json.dumps({"id": self.id, **fields, "steps": self.steps}, ensure_ascii=False, indent=2)
+        return f'{head[:-2]},\n  "outputs": {plans}\n}}\n'.encode()
+
+    def save(self, path: str | PathLike[str]) -> Path:
+        """Writes the file, and returns its path."""
+        return save(path, SUFFIX, self.to_bytes(), "The method")
+
+    @classmethod
+    def read(cls, source: AnyMethod) -> Method:
+        """Returns the method in a file. No code is run.
+
+        Raises:
+            MethodError: it is unreadable or invalid, or its id or its steps are not those of its plans.
+        """
+        if isinstance(source, Method):
+            return source
+        try:
+            data = beginning(source, MAX_BYTES, "The method")
+        except ZkpError as error:
+            raise MethodError(error.what, why=error.why, todo=error.todo) from None
+        fields = _fields_of(data, str(source))
+        stated = fields.pop("id", None), fields.pop("steps", None)
+        try:
+            method = cls.model_validate_json(json.dumps(fields))
+            if stated == (method.id, method.steps):
+                return method
+            why = "Its id or its steps do not match the rest of it, so it was edited."
+        except ValidationError as error:
+            why = first_complaint(error)
+        except ZkpError as error:
+            why = error.what
+        except RecursionError:
+            why = "It is nested too deeply."
+        todo = "Get the original file, or change the script and run `zkp method make` again."
+        raise MethodError(f"The method {source} is invalid.", why=why, todo=todo)
+
+
+AnyMethod: TypeAlias = str | PathLike[str] | Method
+
+
+def _fields_of(data: bytes, path: str) -> dict[str, object]:
+    def without_repeats(pairs: list[tuple[str, object]]) -> dict[str, object]:
+        if len(members := dict(pairs)) < len(
+            pairs
+        ):  # A person would read the first, and the parser the last.
+            raise ValueError("a key is repeated")
+        return members
+
+    if len(data) > MAX_BYTES:
+        raise MethodError(f"The method {path} is larger than 16 MiB.", todo="Check the path.")
+    try:
+        fields = json.loads(decode_text(data), object_pairs_hook=without_repeats)
+    except (ValueError, RecursionError):
+        fields = None
+    if not isinstance(fields, dict) or fields.get("kind") != "method":
+        raise MethodError(
+            f"{path} is not a method file, or it is damaged.",
+            todo="Get the original file, or make one with `zkp method make SCRIPT`.",
+        )
+    if isinstance(version := fields.get("version"), int) and version > VERSION:
+        raise MethodError(f"The method {path} has a newer version than {VERSION}.", todo="Upgrade zkp-nb.")
+    return fields

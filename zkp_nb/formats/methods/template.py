@@ -1,0 +1,224 @@
+"""A plan that holds for any data, and the one plan that it stands for once the categories in the data are known."""
+
+from __future__ import annotations
+
+import re
+import typing
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from decimal import Decimal
+from typing import Annotated, Final, TypeAlias, TypeVar, cast
+
+from pydantic import Field
+
+from zkp_nb.errors import MethodError
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Column, Expr, Literal, Node, call, sum_of
+
+MAX_CATEGORIES: Final = 128
+"""Of one rule."""
+
+CATEGORY: Final = "category"
+"""`category(rule)` is the current category of a rule."""
+
+FOR_EACH: Final = "for_each"
+"""`for_each(category(rule), x)` stands for one argument `x` for each category."""
+
+FOLDS: Final = ("+", "and", "or", "least", "greatest")
+"""The functions that take `for_each`. The order of their arguments does not matter."""
+
+_FORMS: Final = {
+    "number": re.compile(r"0|-?[1-9][0-9]{0,18}|-?(0|[1-9][0-9]{0,18})\.[0-9]{0,17}[1-9]"),
+    "bool": re.compile("true|false"),
+    "string": re.compile(".*", re.DOTALL),
+}
+
+Categories: TypeAlias = Mapping[str, Sequence[str]]
+"""By the name of a rule, its values as the text of literals."""
+
+Part = TypeVar("Part")
+
+
+class CategoryRule(Node):
+    """The distinct values, without null, of an expression over some rows.
+
+    Attributes:
+        rows: has that expression as its only column.
+        drop_first: the least value gets no columns.
+        values: the only values that the data may have, for code that treats them one by one. Otherwise None.
+    """
+
+    name: Annotated[str, Field(pattern=r"^[^{}]{1,100}$")]
+    type: typing.Literal["string", "number", "bool"]
+    rows: op.Project
+    drop_first: bool = False
+    values: tuple[str, ...] | None = None
+
+    @property
+    def token(self) -> str:
+        """Stands for a category in the name of a column."""
+        return f"{{{self.name}}}"
+
+    @property
+    def variable(self) -> Call:
+        """Stands for a category in an expression."""
+        return call(CATEGORY, Literal(type="string", value=self.name))
+
+    def literals(self, values: Collection[str]) -> list[Literal]:
+        """The values in ascending order.
+
+        Raises:
+            MethodError: there are none or too many, or one is not in the canonical form of its type.
+        """
+        if not 0 < len(values) <= MAX_CATEGORIES or not all(map(_FORMS[self.type].fullmatch, values)):
+            raise MethodError(
+                f"The categories of {self.token} must be 1 to {MAX_CATEGORIES} values of the type {self.type}.",
+                todo="Use a group-by, which gives a row for each category.",
+            )
+        ascending = sorted({*values}, key=Decimal if self.type == "number" else str)
+        return [Literal(type=self.type, value=value) for value in ascending]
+
+
+class Template(Node):
+    """The whole computation of one output.
+
+    Attributes:
+        plan: scans the sources by their names. A column whose name has a rule's token exists once for each category.
+    """
+
+    plan: op.Project
+    categories: Annotated[tuple[CategoryRule, ...], Field(max_length=16)] = ()
+
+    @property
+    def plans(self) -> tuple[op.Project, ...]:
+        """The plans of its rules, then its own."""
+        return (*(rule.rows for rule in self.categories), self.plan)
+
+    @property
+    def sources(self) -> tuple[str, ...]:
+        """The tables that it reads, in the order in which an instance first does."""
+        plans = (self.plan, *(rule.rows for rule in self.categories))
+        return tuple(dict.fromkeys(table for plan in plans for table in op.tables_of(plan)))
+
+    def with_sources(self, names: Mapping[str, str]) -> Template:
+        """The template with other names for some of its sources."""
+        rules = (
+            rule.model_copy(update={"rows": op.with_tables(rule.rows, names)}) for rule in self.categories
+        )
+        return Template(plan=op.with_tables(self.plan, names), categories=tuple(rules))
+
+    def instance(self, categories: Categories, columns: Sequence[str]) -> op.Project:
+        """The plan to prove. It has a proof only if these are exactly the categories in the data.
+
+        Args:
+            columns: those of the result. If they are the plan's, they give its order of columns.
+
+        Raises:
+            MethodError: as `CategoryRule.literals`.
+        """
+        plan = self.expand(categories, columns)
+        sort = plan.input if isinstance(plan.input, op.Sort) else None
+        rows = sort.input if sort else plan.input
+        for rule in self.categories:
+            guard = _guard(rule, rule.literals(rule.values or categories.get(rule.name, ())))
+            rows = op.Join(how="inner", left=rows, right=guard)
+        return op.Project(input=op.with_inputs(sort, [rows]) if sort else rows, columns=plan.columns)
+
+    def expand(
+        self, categories: Categories, columns: Sequence[str], add: Callable[[Sequence[Expr]], Expr] = sum_of
+    ) -> op.Project:
+        """As `instance`, without the proof that the categories are right. `add` builds the sums of `for_each`."""
+        labels = {}
+        for rule in (rule for rule in self.categories if rule.values is None):
+            literals = rule.literals(categories.get(rule.name, ()))[rule.drop_first :]
+            patterns = [column.name for column in self.plan.columns if rule.token in column.name]
+            labels[rule.token] = [
+                _Label(rule.token, rule.variable, literal, _spelling(literal, rule.token, patterns, columns))
+                for literal in literals
+            ]
+        plan = _Expansion(labels, add).expand(self.plan, None) if labels else self.plan
+        if sorted(column.name for column in plan.columns) != sorted(columns):
+            return plan
+        places = {name: place for place, name in enumerate(columns)}
+        ordered = sorted(plan.columns, key=lambda column: places[column.name])
+        return op.Project(input=plan.input, columns=tuple(ordered))
+
+
+def stated_categories(plan: op.Plan) -> dict[str, list[str]]:
+    """The categories that a plan seems to be an instance for. Only comparing it with that instance confirms them."""
+    categories = {}
+    for operator in op.operators_of(plan):
+        match operator:
+            case op.Aggregate(
+                measures=(_, op.Measure(name=name, arg=Call(args=(Call(function="in", args=values), *_))))
+            ) if name.startswith("listed "):
+                literals = (value for value in values if isinstance(value, Literal))
+                categories[name.removeprefix("listed ")] = [literal.value for literal in literals]
+    return categories
+
+
+def _guard(rule: CategoryRule, literals: Sequence[Literal]) -> op.Plan:
+    """One row without columns. It has a proof only if the rule has n distinct values, all among the n literals."""
+    value, count = Column(name=rule.rows.columns[0].name), Literal(type="number", value=str(len(literals)))
+    distinct = op.Aggregate(input=rule.rows, keys=(op.Named(name=value.name, expr=value),))
+    if_listed = call("case", call("in", value, *literals), TRUE, NULL)
+    measures = (
+        op.Measure(name=f"distinct {rule.name}", function="count", arg=value),
+        op.Measure(name=f"listed {rule.name}", function="count", arg=if_listed),
+    )
+    is_complete = call("and", *(call("=", Column(name=measure.name), count) for measure in measures))
+    counts = op.Aggregate(input=distinct, measures=measures)
+    return op.Project(input=op.Filter(input=counts, predicate=call("checked", is_complete, TRUE)), columns=())
+
+
+def _spelling(literal: Literal, token: str, patterns: Sequence[str], columns: Collection[str]) -> str:
+    """A category in the names of columns. pandas writes `True`, and `2.0` if a column of integers has nulls."""
+    text = literal.value
+    is_integer = literal.type == "number" and "." not in text
+    other = f"{text}.0" if is_integer else text.title() if literal.type == "bool" else text
+    return other if patterns and patterns[0].replace(token, other) in columns else text
+
+
+class _Label(typing.NamedTuple):
+    token: str
+    variable: Call
+    literal: Literal
+    spelling: str
+
+
+class _Expansion:
+    def __init__(self, labels: Mapping[str, Sequence[_Label]], add: Callable[[Sequence[Expr]], Expr]) -> None:
+        self._labels, self._add = labels, add
+
+    def expand(self, part: Part, label: _Label | None) -> Part:
+        """A part of a plan, in which `label` is the current category."""
+        if isinstance(part, tuple):
+            return cast(Part, tuple(copy for item in part for copy in self._copies(item, label)))
+        if not isinstance(part, Node):
+            return part
+        if label and part == label.variable:
+            return cast(Part, label.literal)
+        node: Node = part
+        fields = {field: self.expand(value, label) for field, value in node}
+        if label and "name" in fields:
+            fields["name"] = fields["name"].replace(label.token, label.spelling)
+        if isinstance(part, Call) and any(map(_repeated_token, part.args)):
+            args = fields["args"]
+            if args and (part.function == "+" or len(args) == 1):
+                return cast(Part, self._add(args))
+        return cast(Part, node.model_copy(update=fields))
+
+    def _copies(self, item: object, label: _Label | None) -> Iterator[object]:
+        labels: Sequence[_Label | None] = [label]
+        if isinstance(item, op.Named | op.Measure):
+            labels = next((own for token, own in self._labels.items() if token in item.name), labels)
+        elif isinstance(item, Call) and (token := _repeated_token(item)) in self._labels:
+            item, labels = item.args[1], self._labels[token]
+        return (self.expand(item, current) for current in labels)
+
+
+def _repeated_token(expr: Expr) -> str:
+    """The token of the rule that a `for_each` repeats over; "" for any other expression."""
+    match expr:
+        case Call(function="for_each", args=(Call(function="category", args=(Literal(value=name),)), _)):
+            return f"{{{name}}}"
+    return ""
