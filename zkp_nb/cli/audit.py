@@ -11,6 +11,7 @@ import click
 
 from zkp_nb.cli.output import data_file, say
 from zkp_nb.cli.verify import verifier_option
+from zkp_nb.errors import MethodError
 from zkp_nb.util.files import save
 
 if TYPE_CHECKING:
@@ -26,6 +27,9 @@ if TYPE_CHECKING:
     help="A TOML file with the setups and keys that you trust, and the claims that you require.",
 )
 @click.option(
+    "--method", type=data_file, metavar="FILE", help="The method that you approved. Anything else fails."
+)
+@click.option(
     "--report", type=data_file, metavar="FILE", help="Also write an HTML report that holds the receipts."
 )
 @click.option("--junit", type=data_file, metavar="FILE", help="Also write the findings as JUnit XML.")
@@ -35,6 +39,7 @@ if TYPE_CHECKING:
 def audit(
     paths: Sequence[Path],
     policy: Path | None,
+    method: Path | None,
     report: Path | None,
     junit: Path | None,
     markdown: Path | None,
@@ -49,8 +54,8 @@ def audit(
     from zkp_nb.verification import auditing
 
     try:
-        result = auditing.audit(paths, policy, verifier=verifier)
-    except auditing.PolicyError as error:
+        result = auditing.audit(paths, policy, method=method, verifier=verifier)
+    except (auditing.PolicyError, MethodError) as error:
         say(f"Error: {error}", err=True)
         return click.UsageError.exit_code
     if report is not None:

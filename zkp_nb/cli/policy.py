@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 from collections.abc import Sequence
 from pathlib import Path
@@ -27,18 +28,26 @@ def policy() -> None:
 @click.option(
     "--out", type=data_file, default=Path("policy.toml"), show_default=True, help="The file to write."
 )
+@click.option(
+    "--method", type=data_file, metavar="FILE", help="The agreed method. Default: the only one in PATH."
+)
 @click.option("--force", is_flag=True, help="Replace the file if it exists.")
 @verifier_option
-def init(paths: Sequence[Path], out: Path, force: bool, verifier: Verifier) -> None:
+def init(paths: Sequence[Path], out: Path, method: Path | None, force: bool, verifier: Verifier) -> None:
     """Draft a commented policy from receipts.
 
     PATH is a receipt, a folder or a report. The draft demands what the receipts show. It trusts none of their setups,
     keys and ids, and marks those that you must get by another channel.
     """
+    from zkp_nb.formats.methods.document import SUFFIX, Method
     from zkp_nb.verification.auditing.draft import draft_policy
     from zkp_nb.verification.provenance import trace
 
-    draft = draft_policy(trace(paths, verifier=verifier)).encode()
+    sent = [file for path in paths if path.is_dir() for file in path.rglob(f"*{SUFFIX}")]
+    method = method or (sent[0] if len(sent) == 1 else None)
+    agreed = Method.read(method) if method else None
+    place = Path(os.path.relpath(method, out.parent)).as_posix() if method else ""
+    draft = draft_policy(trace(paths, verifier=verifier), agreed, place).encode()
     try:
         with out.open("wb" if force else "xb") as file:
             file.write(draft)
@@ -46,6 +55,11 @@ def init(paths: Sequence[Path], out: Path, force: bool, verifier: Verifier) -> N
         raise ZkpError(
             f"{out} exists already.", todo="Name another file with --out, or replace it with --force."
         ) from None
-    say(f"Wrote {out}. It trusts no id or key yet, and its thresholds are the sender's results.")
+    if agreed:
+        say(
+            f"Wrote {out}. It demands {method}, id {agreed.id}: check that this is the method that you approved."
+        )
+    else:
+        say(f"Wrote {out}. It trusts no id or key yet, and its thresholds are the sender's results.")
     say("Edit the lines marked ASK and REVIEW, then run:")
     say(f"  {shlex.join(['zkp', 'audit', *map(str, paths), '--policy', str(out)])}")

@@ -16,6 +16,7 @@ from typing import Final, NamedTuple
 from zkp_nb.circuits.naming import spelled
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import ReceiptError
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.claim_names import is_stated_by
 from zkp_nb.verification.auditing.claims import KEY_PARAMETERS, columns_about, rounded_copies, shortened
@@ -51,6 +52,11 @@ setups = ["public"]
 # Nothing is excused. A check that fails says what is wrong; set an exception only if you accept that.\
 """
 
+_NO_METHOD: Final = """\
+# No method is agreed, so the sender chooses every filter and formula that this policy does not fix.
+# To fix them all, make one with `zkp method make`, and draft again with --method.\
+"""
+
 _PYTHON_NAMES: Final = ("accuracy", "determines", "mean_between", "nulls", "sorted_by", "sum_between")
 """Claims that are better known than their kinds."""
 
@@ -73,8 +79,11 @@ class _Claim(NamedTuple):
     rounding: Decimal
 
 
-def draft_policy(trace: Trace) -> str:
-    """Returns a commented policy, as TOML, that demands what the receipts show.
+def draft_policy(trace: Trace, method: Method | None = None, method_path: str = "") -> str:
+    """Returns a commented policy, as TOML, that demands what the receipts show, or else a method.
+
+    Args:
+        method_path: where the method is, from the folder of the policy.
 
     Raises:
         ReceiptError: a receipt does not verify.
@@ -86,7 +95,28 @@ def draft_policy(trace: Trace) -> str:
                 why=str(receipt.verdict.failure),
                 todo="Ask for a valid receipt, or leave it out.",
             )
-    return "\n".join(_Draft(trace).lines()) + "\n"
+    rules = _method_lines(method, method_path) if method else (_NO_METHOD, *_Draft(trace).lines())
+    return "\n".join([_HEAD, *(f"# {key} = true" for key in Allowed.model_fields), "", *rules]) + "\n"
+
+
+def _method_lines(method: Method, path: str) -> Iterator[str]:
+    """The method fixes the outputs, so only its sources need rules."""
+    yield from (
+        "[method]",
+        "# REVIEW: read its steps with `zkp method show`. The id is that of the file as it is now.",
+    )
+    yield from (f"file = {_string(path)}", f"id = {_string(method.id)}")
+    yield from ("# ASK: the keys of all who must have approved it.", '# signed_by = ["<key>"]')
+    for name, source in method.sources.items():
+        yield from ("", f"[tables.{_string(name)}]")
+        if source.signed_by:
+            yield _quote(f"The method requires the signature of {' or '.join(source.signed_by)}.")
+        else:
+            yield from ("# ASK: the key of this source's custodian.", '# signed_by = ["<key>"]')
+        yield from (
+            "# ASK: its id, if the custodian has signed several tables of this name.",
+            '# id = "<64 digits>"',
+        )
 
 
 class _Draft:
@@ -112,8 +142,6 @@ class _Draft:
         self._named.update(table.id for table in trace.tables if table.record.name in later)
 
     def lines(self) -> Iterator[str]:
-        yield _HEAD
-        yield from (f"# {key} = true" for key in Allowed.model_fields)
         for table in self._trace.tables:
             if table.id in self._named:
                 yield ""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
@@ -10,6 +11,7 @@ from typing import Literal
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.errors import LedgerError
 from zkp_nb.formats.endorsements import Stamp, cosignatures
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.timestamps import read_timestamp
 from zkp_nb.verification.auditing.policy import AuditPolicy
@@ -69,13 +71,24 @@ class Endorsements:
                 found += self._seen[key]
         return tuple(dict.fromkeys(found))
 
+    def of_method(self, method: Method, approvers: Collection[str] = ()) -> tuple[Endorsement, ...]:
+        """The signatures and timestamps in a method file. Of the signatures, those of `approvers` are trusted."""
+        keys = (approval.key for approval in method.approvals)
+        signatures = (
+            Endorsement("signature", key.partition("+")[0], None, key in approvers, key) for key in keys
+        )
+        return (*signatures, *self._timestamps(map(base64.b64decode, method.timestamps), method.message))
+
     def _read(self, stamp: Stamp) -> Iterator[Endorsement]:
         for each in cosignatures(stamp.checkpoint.encode(), self._witnesses):
             key = each.witness.key.public.hex() if each.witness else ""
             yield Endorsement("cosignature", each.name, each.time, bool(key), key)
-        for response in stamp.responses():
+        yield from self._timestamps(stamp.responses(), stamp.head.text().encode())
+
+    def _timestamps(self, responses: Iterable[bytes], message: bytes) -> Iterator[Endorsement]:
+        for response in responses:
             try:
-                read = read_timestamp(response, stamp.head.text().encode(), self._roots)
+                read = read_timestamp(response, message, self._roots)
             except LedgerError:
                 continue  # an invalid timestamp is ignored, so a rule that needs it fails
             yield Endorsement("timestamp", read.authority, read.time, read.trusted)

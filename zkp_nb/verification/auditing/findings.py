@@ -8,6 +8,7 @@ from typing import Any, Final, Literal, TypeAlias
 
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.wording import count_of
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.conclusions import outcomes
 from zkp_nb.verification.auditing.endorsements import Endorsement
@@ -34,6 +35,7 @@ Rule: TypeAlias = Literal[
     "keys",
     "split",
     "precision",
+    "method",
 ]
 
 _LONGEST_STEP: Final = 400
@@ -79,6 +81,7 @@ class Audit:
         fixed: ids of the tables that the policy pins, and of the models that it dates.
         advice: what the author should run, if the audit fails on this machine's own development setup; otherwise "".
         fixed_seeds: the seeds of the policy that are shown to draw rows from a table that it pins.
+        method_endorsements: the signatures and timestamps on its `method`.
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
@@ -94,6 +97,7 @@ class Audit:
     fixed: frozenset[str] = frozenset()
     advice: str = ""
     fixed_seeds: frozenset[int] = frozenset()
+    method_endorsements: tuple[Endorsement, ...] = ()
 
     def __bool__(self) -> bool:
         return self.ok
@@ -107,6 +111,11 @@ class Audit:
     def failures(self) -> tuple[Finding, ...]:
         """The checks that failed."""
         return tuple(each for each in self.findings if not each.ok)
+
+    @property
+    def method(self) -> Method | None:
+        """The method that was demanded, if any."""
+        return self.policy.method.file if self.policy.method else None
 
     @property
     def is_draft(self) -> bool:
@@ -156,6 +165,7 @@ class Audit:
         return {
             "ok": self.ok,
             "policy": self.policy_name,
+            **({"method": {"name": self.method.name, "id": self.method.id}} if self.method else {}),
             "findings": [vars(each) | {"steps": [*each.steps]} for each in self.findings],
             "results": [
                 {

@@ -30,8 +30,9 @@ from pydantic import (
 
 from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.kinds import MODULE_OF
-from zkp_nb.errors import LedgerError, ZkpError
+from zkp_nb.errors import LedgerError, MethodError, ZkpError
 from zkp_nb.formats.endorsements import WitnessKey
+from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.note import VerifierKey
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.verification.auditing.claim_names import STATED_AS
@@ -192,6 +193,22 @@ def _certificates(value: object, info: ValidationInfo) -> tuple[x509.Certificate
         raise ValueError("is not an X.509 certificate in PEM or DER form.") from None
 
 
+def _method(value: object, info: ValidationInfo) -> Method:
+    if isinstance(value, Method):
+        return value
+    if not isinstance(value, (str, PathLike)):
+        raise ValueError("must be the path of a method file.")
+    try:
+        return Method.read(Path(info.context or ".") / value)
+    except MethodError as error:
+        raise ValueError(f"cannot be used. {error}") from None
+
+
+def _method_section(value: object) -> object:
+    """`method = "FILE"` is short for a section with that file."""
+    return value if isinstance(value, (Mapping, MethodRule)) or value is None else {"file": value}
+
+
 _LIST: Final = BeforeValidator(_as_list)
 _FILLED: Final = Field(min_length=1)
 
@@ -261,6 +278,7 @@ class Allowed(_Section):
     rewritten_labels: bool = False
     repeated_rows: bool = False
     rewritten_keys: bool = False
+    unbound_sources: bool = False
 
     def accepts(self, freedoms: Iterable[Freedom]) -> bool:
         """Whether a proven step may leave these choices to its prover."""
@@ -354,10 +372,20 @@ class SplitRule(_Section):
     unchanged_columns: Annotated[dict[str, str], PlainValidator(_copies)] = Field(default_factory=dict)
 
 
+class MethodRule(_Section):
+    """`[method]`: the computation that the receipts must prove, and nothing else."""
+
+    file: Annotated[Method, PlainValidator(_method)]
+    id: Annotated[Name, AfterValidator(lambda text: text.strip().lower() or text)] | None = None
+    signed_by: Signers = ()
+    timestamped_before: Moment | None = None
+
+
 class AuditPolicy(_Section):
     """What an audit demands. The empty policy is the strict default."""
 
     name: str = ""
+    method: Annotated[MethodRule | None, BeforeValidator(_method_section)] = None
     trust: Trusted = Field(default_factory=Trusted)
     require: Required = Field(default_factory=Required)
     allow: Allowed = Field(default_factory=Allowed)
@@ -381,6 +409,7 @@ class AuditPolicy(_Section):
         """Every name of a table or a model that it uses."""
         lists = (
             self.named,
+            self.method.file.outputs if self.method else (),
             *(rule.sources for rule in self.tables.values()),
             *(rule.trained_on for rule in self.models.values()),
             *((rule.source, rule.test, *rule.train) for rule in self.splits),
@@ -399,6 +428,8 @@ class AuditPolicy(_Section):
             raise ValueError("require.witnesses is more than the number of keys in trust.witnesses.")
         if self.require.timestamp and not self.trust.timestamp_authorities:
             raise ValueError("require.timestamp needs trust.timestamp_authorities.")
+        if self.method and self.method.timestamped_before and not self.trust.timestamp_authorities:
+            raise ValueError("method.timestamped_before needs trust.timestamp_authorities.")
         for name, rule in self.tables.items():
             is_claimed = any(claim.tables[0] == name and claim.kind for claim in self.claims)
             if rule.max_rows is not None and not (rule.id or rule.query or rule.all_rows or is_claimed):
@@ -412,6 +443,26 @@ class AuditPolicy(_Section):
         if dated and not (self.trust.timestamp_authorities or self.trust.witnesses):
             raise ValueError("A deadline needs trust.timestamp_authorities or trust.witnesses.")
         return self
+
+    def with_method(self, source: AnyMethod | None) -> AuditPolicy:
+        """The policy that demands this method, or its own. Sources get the method's custodians unless it names others.
+
+        Raises:
+            MethodError: the method cannot be read.
+            PolicyError: the policy names another one.
+        """
+        given = None if source is None else MethodRule(file=Method.read(source))
+        if given and self.method and given.file.id != self.method.file.id:
+            raise PolicyError(
+                "The policy names another method than the one that was given.", todo="Give only one."
+            )
+        if (rule := self.method or given) is None:
+            return self
+        tables = {**self.tables}
+        for name, read in rule.file.sources.items():
+            own = tables.get(name, TableRule())
+            tables[name] = own.model_copy(update={"signed_by": own.signed_by or read.signed_by})
+        return self.model_copy(update={"method": rule, "tables": tables})
 
     @classmethod
     def read(cls, source: AnyPolicy) -> AuditPolicy:
@@ -439,6 +490,7 @@ class AuditPolicy(_Section):
 AnyPolicy: TypeAlias = str | PathLike[str] | Mapping[str, Any] | AuditPolicy
 
 _SECTIONS: Final[Mapping[str, type[_Section]]] = {
+    "method": MethodRule,
     "trust": Trusted,
     "require": Required,
     "allow": Allowed,

@@ -14,6 +14,7 @@ from zkp_nb.circuits.freedom import Bound, Cause
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
 from zkp_nb.errors import ReceiptError, ZkpError
+from zkp_nb.formats.methods.document import AnyMethod
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetEntry
 from zkp_nb.srs import known_key
@@ -56,6 +57,7 @@ def audit(
     receipts: AnyReceipt | Iterable[AnyReceipt] | Mapping[str, AnyReceipt],
     policy: AnyPolicy | None = None,
     *,
+    method: AnyMethod | None = None,
     verifier: Verifier = "auto",
 ) -> Audit:
     """Returns whether you should believe a set of receipts. It works offline and without the data.
@@ -66,10 +68,13 @@ def audit(
     Args:
         receipts: as in `zkp_nb.trace`.
         policy: the path of a TOML file, or a dict of the same shape.
+        method: the path of a method file. Each of its outputs must be exactly that computation on its sources, and
+            the receipts may state nothing else. No code is run.
         verifier: as in `zkp_nb.verify`.
 
     Raises:
         PolicyError: the policy is unreadable or invalid.
+        MethodError: so is the method.
         ReceiptError: there are no receipts.
 
     Examples:
@@ -81,7 +86,7 @@ def audit(
         >>> zkp.audit(receipt, {"allow": {"untrusted_setup": True}, "claims": [claim]}).ok
         True
     """
-    read = AuditPolicy() if policy is None else AuditPolicy.read(policy)
+    read = (AuditPolicy() if policy is None else AuditPolicy.read(policy)).with_method(method)
     found = trace(receipts, verifier=verifier)
     if not found.receipts:
         raise ReceiptError("There are no receipts to audit.")
@@ -101,6 +106,8 @@ class _Auditor:
         """The tables and models that the policy gives by id, or dates."""
         self._fixed_seeds: set[int] = set()
         self._endorsements = Endorsements(policy)
+        agreed = policy.method
+        self._of_method = self._endorsements.of_method(agreed.file, agreed.signed_by) if agreed else ()
         self._of_receipt = {
             name: self._endorsements.of(file, file.inclusion.index) for name, file in self._files.items()
         }
@@ -134,13 +141,23 @@ class _Auditor:
             found, matched = check_claim(claim, self._trace, self._called, self._bounds, self._policy)
             on_claims += found if matched else self._as_split(claim) or found
             required += matched
+        findings += self._check_method(required)
         findings += self._models(required)
         findings += [*self._independence(required), *self._precision(required), *on_claims]
         advice = "" if self._policy.allow.untrusted_setup else self._advice
         return Audit(
             tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table,
-            frozenset(self._fixed), advice, frozenset(self._fixed_seeds),
+            frozenset(self._fixed), advice, frozenset(self._fixed_seeds), self._of_method,
         )  # fmt: skip
+
+    def _check_method(self, required: Collection[ProvenanceEdge]) -> Iterator[Finding]:
+        if rule := self._policy.method:
+            # Imported on first use: building the classes of plans takes time.
+            from zkp_nb.verification.auditing.methods import MethodCheck, check_approval
+
+            check = MethodCheck(rule.file, self._policy, self._trace, self._called)
+            yield from (*check_approval(rule, self._of_method), *check.findings(required))
+            self._approved |= check.passed
 
     def _splits(self) -> Iterator[Finding]:
         if self._policy.splits or self._graph.has_plans:
@@ -308,7 +325,7 @@ class _Auditor:
         strict, allow = came_from(), self._policy.allow
         steps = tuple(dict.fromkeys(step.description for step in steps_of(strict)))
         if strict.ok and strict.exact:
-            return Finding(rule, True, strict.sentence, steps=steps)
+            return Finding(rule, True, strict.sentence, steps=() if self._policy.method else steps)
         lenient = came_from(allow_asserted=allow.asserted)
         # Appended rows and unproven columns count as asserted, which `lenient` has judged.
         proven = (step for step in steps_of(lenient) if step.proven and not step.grows)

@@ -1,0 +1,185 @@
+"""Checks that the receipts prove an approved method on its bound sources, and nothing else.
+
+An output passes only if one step proves it, and that step's plan equals the instance of the method's template. No
+equivalence of plans is attempted, so the check has no case that a prover could look for.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Mapping
+from typing import Final
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, quoted
+from zkp_nb.errors import MethodError, ZkpError
+from zkp_nb.formats.methods.document import Method, MethodSource, family_of
+from zkp_nb.formats.methods.steps import first_difference
+from zkp_nb.formats.methods.template import Template, stated_categories
+from zkp_nb.formats.plan.operators import Plan, tables_of, with_tables
+from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.verification.auditing.endorsements import Endorsement, time_text
+from zkp_nb.verification.auditing.findings import Finding
+from zkp_nb.verification.auditing.policy import AuditPolicy, MethodRule
+from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.provenance import Table, Trace
+
+_FIRST_VERSION: Final = 3
+"""Of `plan`. In earlier ones, a choice of the prover could change what a constant means."""
+
+_RUN_AGAIN: Final = "Ask the sender to run `zkp run --method FILE SCRIPT`."
+
+
+def check_approval(rule: MethodRule, endorsements: Collection[Endorsement]) -> Iterator[Finding]:
+    """Checks that the file is the method that the policy names, signed and dated as it demands."""
+    method = rule.file
+    called = f"The method {fenced(method.name)}"
+    if rule.id and rule.id != method.id:
+        yield Finding("method", False, f"{called} has the id {method.id}, and the policy names {rule.id}.")
+    signers = {endorsement.key for endorsement in endorsements if endorsement.kind == "signature"}
+    for key in rule.signed_by:
+        signer = fenced("+".join(key.split("+")[:2]))
+        yield Finding(
+            "method", key in signers, f"{called} is {'' if key in signers else 'not '}signed by {signer}."
+        )
+    if deadline := rule.timestamped_before:
+        is_dated = any(stamp.trusted and stamp.time and stamp.time < deadline for stamp in endorsements)
+        detail = f"{called} has {'a' if is_dated else 'no'} trusted timestamp before {time_text(deadline)}."
+        yield Finding("method", is_dated, detail)
+
+
+class MethodCheck:
+    """One method, against the receipts of an audit.
+
+    Args:
+        table_called: the table that a name of the policy means. It raises `ZkpError` if there is none, or several.
+
+    Attributes:
+        passed: ids of the outputs that are what the method gives.
+    """
+
+    def __init__(
+        self, method: Method, policy: AuditPolicy, trace: Trace, table_called: Callable[[str], Table]
+    ) -> None:
+        self._method, self._policy, self._trace, self._table_called = method, policy, trace, table_called
+        self.passed: set[str] = set()
+
+    def findings(self, required: Collection[ProvenanceEdge]) -> Iterator[Finding]:
+        """Those of the sources, of the outputs, and of everything else but the claims that the policy requires."""
+        method, tables = self._method, dict[str, Table]()
+        for name in (*method.sources, *method.outputs):
+            try:
+                tables[name] = self._table_called(name)
+            except ZkpError as error:
+                role = "source" if name in method.sources else "output"
+                yield Finding("method", False, f"The method has the {role} {fenced(name)}. {error}")
+        sources = {name: table for name, table in tables.items() if name in method.sources}
+        for name, table in sources.items():
+            yield from self._check_source(name, method.sources[name], table)
+        for name in (name for name in method.outputs if name in tables):
+            finding = self._check_output(method.outputs[name], tables[name], sources)
+            if finding.ok:
+                self.passed.add(tables[name].id)
+            yield finding
+        yield from self._check_rest({table.id for table in tables.values()}, required)
+
+    def _check_source(self, name: str, source: MethodSource, table: Table) -> Iterator[Finding]:
+        """The rule of the table in the policy checks its id and its signature."""
+        rule, allowed = self._policy.tables.get(name), self._policy.allow.unbound_sources
+        if not (table.id in self._policy.pinned or (rule and rule.signed_by)):
+            advice = f" In a policy, give signed_by or id under [tables.{quoted(name)}], or set allow.unbound_sources."
+            detail = (
+                f"Nothing ties the source {fenced(name)} to a custodian, so the sender could have made it up."
+            )
+            yield Finding("method", allowed, detail + ("" if allowed else advice), waived=allowed)
+        families = {column.name: family_of(column.type["kind"]) for column in table.record.columns}
+        for column, family in source.columns.items():
+            if families.get(column) != family:
+                yield Finding(
+                    "method",
+                    False,
+                    f"The source {fenced(name)} has no column {quoted(column)} of the type {family}.",
+                )
+
+    def _check_output(self, template: Template, table: Table, sources: Mapping[str, Table]) -> Finding:
+        def failure(reason: str, *steps: str) -> Finding:
+            return Finding(
+                "method",
+                False,
+                f"{fenced(table.name)} is not shown to follow the method. {reason}",
+                steps=steps,
+            )
+
+        if not table.steps or not table.steps[-1].proven:
+            return failure("No step proves how it was computed.")
+        edge, statement = table.steps[-1], table.steps[-1].statement
+        derived = {other.id for other in self._trace.tables if other.steps} - {
+            source.id for source in sources.values()
+        }
+        is_whole = len(table.steps) == 1 and derived.isdisjoint(edge.inputs)
+        if not is_whole or type(statement) is not PlanStatement or statement.version < _FIRST_VERSION:
+            return failure(f"It was proven step by step, and not as one computation. {_RUN_AGAIN}")
+
+        names = {source.id: name for name, source in sources.items()}
+        scanned = zip(tables_of(statement.plan), statement.inputs, strict=True)
+        actual = with_tables(statement.plan, {own: names.get(dataset, own) for own, dataset in scanned})
+        columns = [column.name for column in table.record.columns]
+        agreed: Plan
+        try:
+            agreed = template.instance(stated_categories(actual), columns)
+        except MethodError:
+            return failure(
+                "Its categories are not proven to be those in the data.", *_difference(template.plan, actual)
+            )
+        if actual != agreed:
+            return failure("The first step that differs:", *_difference(agreed, actual))
+        if strangers := [
+            name_of(self._trace.names, dataset) for dataset in statement.inputs if dataset not in names
+        ]:
+            return failure(f"It reads {listed(strangers)}, which is not a source of the method.")
+        if statement.renamed:
+            expected = listed(quoted(column.name) for column in agreed.columns)
+            return failure(f"Its columns are called {listed(map(quoted, columns))}, and not {expected}.")
+        if (sort := top_sort(agreed)) and statement.ordered_by < len(sort.keys):
+            return failure("The order of its rows is not proven.")
+        if edge.weakness and not self._policy.allow.weak:
+            return failure(f"{edge.weakness} To accept that, set allow.weak.")
+        origin = listed(map(fenced, template.sources))
+        detail = f"{fenced(table.name)} is what the method {fenced(self._method.name)} gives on {origin}."
+        return Finding("method", True, f"{detail} {edge.weakness}".strip(), waived=bool(edge.weakness))
+
+    def _check_rest(self, named: Collection[str], required: Collection[ProvenanceEdge]) -> Iterator[Finding]:
+        trace = self._trace
+        others = [fenced(table.name) for table in trace.tables if table.id not in named]
+        if others:
+            yield Finding("method", False, f"The method does not have {listed(first_few(others, 6))}.")
+        own = [*required, *(step for table in trace.tables for step in table.steps)]
+        edges = (*trace.order.changes, *trace.order.facts)
+        # A claim about floats comes with a step that makes a copy for it.
+        further = [
+            edge
+            for edge in edges
+            if edge not in own
+            and not any(edge.outputs and {*edge.outputs} <= {*claim.inputs} - {*named} for claim in required)
+        ]
+        if further:
+            yield Finding(
+                "method",
+                False,
+                f"The receipts make {count_of(len(further), 'statement')} beyond the method. "
+                "Leave those receipts out, or require their claims in the policy.",
+                steps=tuple(edge.sentence for edge in further),
+            )
+        if not others and not further:
+            yield Finding(
+                "method", True, f"The receipts state nothing beyond the method with the id {self._method.id}."
+            )
+
+
+def _difference(agreed: Plan, actual: Plan) -> tuple[str, ...]:
+    ours, theirs = first_difference(agreed, actual)
+    return (
+        (f"agreed: {ours}", f"actual: {theirs}")
+        if ours
+        else ("They differ only in how the plans are written.",)
+    )
