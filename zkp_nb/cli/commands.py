@@ -15,6 +15,7 @@ from zkp_nb.cli.commit import commit, open_
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.endorse import key, sign, stamp
 from zkp_nb.cli.export import export
+from zkp_nb.cli.method import method
 from zkp_nb.cli.output import data_file, project_option, say
 from zkp_nb.cli.policy import policy
 from zkp_nb.cli.prove import prove
@@ -131,6 +132,7 @@ commands: Final[list[click.Command]] = [
     reveal,
     audit,
     policy,
+    method,
     verify,
     trace,
     page,

@@ -10,7 +10,7 @@ import click
 
 SECTIONS: Final = {
     "Prove": ("demo", "run", "commit", "prove", "report", "export", "log"),
-    "Check what you were given": ("audit", "policy", "verify", "trace", "page"),
+    "Check what you were given": ("audit", "method", "policy", "verify", "trace", "page"),
     "Share more than a receipt": ("open", "reveal"),
     "Trusted setup and signatures": ("setup", "ceremony", "key", "sign", "stamp"),
 }

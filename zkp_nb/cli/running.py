@@ -28,6 +28,13 @@ _MOST_TABLES: Final = 10
 @click.argument("arguments", nargs=-1, type=click.UNPROCESSED, metavar="[ARGUMENTS]...")
 @click.option("-m", "module", is_flag=True, help="Treat SCRIPT as a module name, like python -m.")
 @click.option("--out", type=data_file, help="Folder for the receipts. Default: next to the tables.")
+@click.option(
+    "--method", type=data_file, metavar="FILE", help="Prove and publish the outputs of this method."
+)
+@click.option(
+    "--publish", multiple=True, metavar="PATH",
+    help="Prove only this output, and put its values in its receipt. A file, a folder or a pattern; repeatable.",
+)  # fmt: skip
 @click.option("--json", "as_json", is_flag=True, help="Print the summary as JSON on the last line of stdout.")
 @project_option
 @click.option("-q", "--quiet", is_flag=True, help="Show no progress bar and no summary.")
@@ -36,6 +43,8 @@ def run(
     arguments: Sequence[str],
     module: bool,
     out: Path | None,
+    method: Path | None,
+    publish: Sequence[str],
     as_json: bool,
     folder: Path,
     quiet: bool,
@@ -43,16 +52,16 @@ def run(
     """Run a Python script and prove its steps.
 
     Receipts are saved for each table that the script writes. SCRIPT runs as with python SCRIPT ARGUMENTS, and its
-    exit code is passed on.
+    exit code is passed on. It may also be a notebook, or a SQL file followed by the files of its tables.
     """
     from zkp_nb.notebook.scripts import run as run_script
 
     # Where a script goes to another folder, its project stays.
     os.environ["ZKP_NB_PROJECT"] = str(folder.absolute())
-    done = run_script(script, arguments, module=module, out=out, quiet=quiet)
+    done = run_script(script, arguments, module=module, out=out, quiet=quiet, method=method, publish=publish)
     if as_json:
         click.echo(json.dumps(_run_document(done)))
-    elif not quiet:
+    elif not quiet or (done.code and (method or publish)):
         _print_run(done)
     return done.code
 

@@ -22,6 +22,7 @@ from zkp_nb.formats.plan.operators import Named, Plan, SortKey
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.models.objectives import Objective
+    from zkp_nb.frontends.categories import Spreads
 
 SPLIT_OF: Final = "split of"
 """In the `attrs` of an added frame of places: the table whose rows they belong to."""
@@ -35,6 +36,7 @@ class Source:
         table: its name in the plan.
         names: its committed columns: those of the frame, then the levels of a committed index.
         header: the real frame or series without rows, for its library, labels, dtypes and index names.
+        rows: None in a translation that must hold for any data.
         numbered: its index is 0, 1, 2, ...
         nullable: the committed columns that have nulls.
         distinct: the values of a committed column in the order of their first rows; None if there are many.
@@ -44,7 +46,7 @@ class Source:
     table: str
     names: tuple[str, ...]
     header: Any = field(repr=False)
-    rows: int
+    rows: int | None
     numbered: bool = True
     nullable: frozenset[str] = frozenset()
     distinct: Callable[[str], Sequence[object] | None] = field(default=lambda _: None, repr=False)
@@ -59,12 +61,14 @@ class Result:
         columns: those of the frame, then the levels of a committed index. Each has its committed name.
         order: of the rows, as far as the library defines it. Trailing keys that do not hold are dropped.
         objectives: what each linear model among its tables was fitted to, or why that cannot be stated.
+        firm: see `Rows`.
     """
 
     plan: Plan
     columns: tuple[Named, ...]
     order: tuple[SortKey, ...] = ()
     objectives: Mapping[str, Objective | str] = field(default_factory=dict, compare=False, repr=False)
+    firm: int | None = field(default=None, compare=False, repr=False)
 
 
 class Symbolic:
@@ -176,6 +180,7 @@ class Context:
         name_of: the variable that holds a real object, or "".
         assigned: the real values of the variables into which the current statement unpacks.
         result_rows: of the frame that is being explained, for code that makes up rows; 0 if they are not known.
+        spreads: gives the labels of pivots and dummies, if the translation must hold for any data.
     """
 
     def __init__(
@@ -198,6 +203,7 @@ class Context:
         self.name_of: Callable[[object], str] = lambda _: ""
         self.assigned: list[Any] = []
         self.result_rows = 0
+        self.spreads: Spreads | None = None
         self._numbers = count(1)
 
     def fresh(self, stem: str) -> str:

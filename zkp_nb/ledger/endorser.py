@@ -68,7 +68,7 @@ class Endorser:
         Raises:
             LedgerError: no service is named, the log is empty, or a service is unreachable or refuses.
         """
-        from zkp_nb.ledger.stamping import cosigned, timestamped
+        from zkp_nb.ledger.stamping import cosigned, request_timestamp
 
         if not timestamp and not witness:
             raise LedgerError(
@@ -79,7 +79,9 @@ class Endorser:
         if not head.size:
             raise LedgerError("The ledger is empty.", todo="Commit a table first.")
         if timestamp:
-            self._keep_stamp(f"authority {timestamp}", note, timestamped(head, timestamp))
+            self._keep_stamp(
+                f"authority {timestamp}", note, request_timestamp(head.text().encode(), timestamp)
+            )
         if witness:
             self._keep_stamp(f"witness {witness}", cosigned(self._log, witness), None)
         return head.size

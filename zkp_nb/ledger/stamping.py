@@ -69,15 +69,15 @@ def _with_lines(note: bytes, lines: bytes, key: VerifierKey, who: str) -> bytes:
     raise LedgerError(f"{who} did not answer with an Ed25519 cosignature.", todo="Check the address.")
 
 
-def timestamped(checkpoint: Checkpoint, url: str) -> bytes:
-    """The response of the timestamp authority at `url` for a checkpoint's text.
+def request_timestamp(text: bytes, url: str) -> bytes:
+    """The response of the timestamp authority at `url` for a text.
 
     Raises:
         LedgerError: the authority is unreachable, refuses, or answers another request.
     """
     from rfc3161_client import HashAlgorithm, TimestampRequestBuilder, decode_timestamp_response
 
-    who, text = f"The timestamp authority {_checked(url)}", checkpoint.text().encode()
+    who = f"The timestamp authority {_checked(url)}"
     request = TimestampRequestBuilder(text, HashAlgorithm.SHA256).build()
     status, answer = _post(url, request.as_bytes(), "application/timestamp-query", who)
     if status != httpx.codes.OK:

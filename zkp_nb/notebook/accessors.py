@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from os import PathLike
     from pathlib import Path
 
+    from zkp_nb.formats.methods.document import AnyMethod
     from zkp_nb.notebook.views.graphview import GraphView
     from zkp_nb.proving.claim import Claim
     from zkp_nb.receipt import Dataset, Receipt
@@ -177,6 +178,31 @@ class ZkpAccessor:
                 (each for each in reversed(history) if dataset and _is_about(each, dataset)), history[0]
             )
         return verify(receipt, verifier=verifier, table=self._frame, opening=held)
+
+    def publish(
+        self, path: str | PathLike[str], *, method: AnyMethod | None = None, quiet: bool = False
+    ) -> Receipt:
+        """Writes this frame to a file, and beside it a receipt that **holds its values**. Returns the receipt.
+
+        The frame is proven as one computation from its sources, so no intermediate table is committed.
+
+        Args:
+            path: ends in `.csv` or `.parquet`. The rest of the file's name is the name of the output.
+            method: the path of an agreed method, which has an output of that name. By default, the code that made
+                the frame is proven.
+            quiet: hide the progress bar.
+
+        Raises:
+            MethodError: the frame is not what the method gives, or its code cannot be proven as a whole.
+
+        Examples:
+            >>> pd.DataFrame({"gap": [10.3]}).zkp.publish("gap.pdf")
+            Traceback (most recent call last):
+            zkp_nb.errors.TableError: A table cannot be published as gap.pdf. Use a name that ends in .csv or .parquet.
+        """
+        from zkp_nb.notebook.publishing.frames import publish
+
+        return publish(self._frame, path, method, quiet=quiet)
 
     def save_opening(self, path: str | PathLike[str], *, quiet: bool = False) -> Path:
         """Writes the opening of this frame's commitment and returns its path.

@@ -53,6 +53,11 @@ def remember_layout(variable: VariableAt, frame: object) -> None:
     _layouts[variable] = Layout.of(frame)
 
 
+def layout_of(variable: VariableAt) -> Layout:
+    """The layout that was noted; one of no library if there is none."""
+    return _layouts.get(variable, Layout(None))
+
+
 def forget_layouts() -> None:
     """Forgets them all, when the projects of the session are closed."""
     _layouts.clear()
@@ -90,11 +95,11 @@ class FromCode:
 
         def committed(dataset_id: str, layout: Layout) -> Source:
             name, bound = inputs.committed(dataset_id)
-            return _source(name, bound.table, layout)
+            return source_of(name, bound.table, layout)
 
         def added(frame: Any, name: str) -> Source:
             name, bound = inputs.added(frame, name)
-            return _source(name, bound.table, Layout.of(frame))
+            return source_of(name, bound.table, Layout.of(frame))
 
         anchors = [
             Anchor(at.name, Moment(at.cell, at.line), committed(each, _layouts[at]))
@@ -105,7 +110,15 @@ class FromCode:
         for site, layout, each in self.captured:
             captured.setdefault(site, []).append(committed(each, layout))
         until = Moment(*self.until)
-        code = Code(with_tables(self.cells), until, self.variables, anchors, captured, None, inputs.published)
+        code = Code(
+            with_tables(self.cells),
+            until,
+            self.variables,
+            anchors,
+            {len(self.cells): captured},
+            None,
+            inputs.published,
+        )
         code = replace(code, result_rows=self.rows)
         # A followed script writes values from run time into its cells, where they look like literals.
         run_time = any(RUN_TIME in cell for cell in self.cells)
@@ -136,7 +149,8 @@ def from_code(
     return FromCode(expression, (at.cell, at.line), cells(), dict(variables()), labels, parents, rows=rows)
 
 
-def _source(name: str, table: Table, layout: Layout) -> Source:
+def source_of(name: str, table: Table, layout: Layout) -> Source:
+    """A table as front ends read it."""
     from zkp_nb.frontends.symbolic import Source
 
     nullable = frozenset(each.name for each in table.columns if each.null is not None and each.null.any())

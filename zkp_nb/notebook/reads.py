@@ -6,6 +6,7 @@ Calls such as `pd.read_csv(...)` are wrapped in the cell's syntax tree. No libra
 from __future__ import annotations
 
 import ast
+import re
 import sys
 from dataclasses import dataclass, field
 from types import FrameType
@@ -36,6 +37,12 @@ class Read:
     site: str = field(repr=False)
     line: int
     frame: Any = field(repr=False)
+
+    @property
+    def name(self) -> str:
+        """That of its file without suffixes, if the code writes it out."""
+        written = re.search(r"""['"/\\](\w[\w -]*)(\.[A-Za-z]\w*)+['"]""", self.site)
+        return written[1] if written else "data"
 
 
 _reads: list[Read] | None = None

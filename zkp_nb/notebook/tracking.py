@@ -30,12 +30,14 @@ from zkp_nb.notebook.background import Job, Worker, committed
 from zkp_nb.notebook.change_detection import Held, Span, exposed_arrays, writes_past
 from zkp_nb.notebook.code.lineage import Made, globals_read, read_cell
 from zkp_nb.notebook.derivations import Layout, from_code, remember_layout
+from zkp_nb.notebook.origins import Origin
 from zkp_nb.notebook.reads import Read
 from zkp_nb.notebook.shell import cells, is_cell, running_line, shell_of
 from zkp_nb.notebook.shown import SHOWN, LastExpression, as_table, is_plain_column, last_expression
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
 from zkp_nb.progress import Progress
+from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.parent_resolution import Tracked
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_labelled_series
@@ -64,6 +66,9 @@ class TrackingStatus:
 
 
 _NONE: Final = frozenset[Version]()
+_UNLOGGED: Final = frozenset({Version("unlogged")})
+"""Stands for every frame while steps are not logged."""
+
 _MAX_REASONS: Final = 10
 
 
@@ -112,21 +117,24 @@ class Tracker:
         self._unread = ""
         self._undrawn = ""
         self._displayed = True
+        self._logs_steps = True
         self.on = False
+        self.origins: list[Origin] = []
         self.listeners: list[Callable[[], None]] = []
 
     # -- switching ----------------------------------------------------------------------------
 
-    def start(self, *, displayed: bool = True) -> None:
+    def start(self, *, displayed: bool = True, logs_steps: bool = True) -> None:
         """Commits the existing frames, and tracks all frames from now on.
 
         Args:
             displayed: results that cells only display are proven too. It applies even if tracking is on already.
+            logs_steps: if false, nothing is committed or proven, and only `origins` are noted.
         """
         self._displayed = displayed
         if self.on:
             return
-        self.on = True
+        self.on, self._logs_steps = True, logs_steps
         self._worker.isolation.resume()
         self._bare = any(map(writes_past, cells()))
         for event, hook in self._hooks():
@@ -150,6 +158,7 @@ class Tracker:
         self._seen.clear()
         self._values.clear()
         self._held.clear()
+        self.origins.clear()
 
     def wait(self, progress: Progress | None = None) -> None:
         """Waits until everything found so far is proven or asserted, and retries failed writes.
@@ -260,19 +269,39 @@ class Tracker:
             made = {}
             self._unread = f"The code of a cell could not be read ({type(error).__name__})."
         look = self._look(made, digests, files)
+        self._note_reads(look)
+        if not self._logs_steps:
+            return
         with suppress(Exception):  # as above; displayed results are logged on a best-effort basis
             self._take_others(look, made, digests)
             if shown is not None:
                 self._take_shown(look, result, *shown)
         self._tables.clear()
 
+    def _note_reads(self, look: _Look) -> None:
+        """Adds the files that a cell read to the origins."""
+        for placeholder, read in look.read_as.items():
+            version = self._versions.get(placeholder.digest)
+            if version or not self._logs_steps:
+                table, at = version if self._logs_steps else read.frame, session.at_this_moment("")
+                self.origins.append(Origin(read.name, at, Layout.of(read.frame), table, read.site))
+
+    def _note_origin(self, name: str, frame: object, made: Made | None, version: Version | None) -> None:
+        """Adds a frame that no other frame led to."""
+        table = version if self._logs_steps else copy_of(frame)
+        code = made.code.partition("=")[2] if made else ""
+        public_name, at = name if session.is_written_name(name) else "data", session.at_this_moment(name)
+        written = Written() if self._logs_steps else session.written_for(name)
+        if table is not None:
+            self.origins.append(Origin(public_name, at, Layout.of(frame), table, "", code or name, written))
+
     def _touched(self, digests: Mapping[str, bytes | None]) -> list[str]:
         """Variables whose frame was edited in place to content that has no version yet."""
-        frames = self._frames()
+        frames = self._frames() if self._logs_steps else {}
         return [
             name
             for name, seen in self._seen.items()
-            if seen() is frames.get(name) and digests.get(name) not in self._versions
+            if name in frames and seen() is frames[name] and digests.get(name) not in self._versions
         ]
 
     def _look(
@@ -294,7 +323,12 @@ class Tracker:
                     # New content in the same object is an in-place edit; a new object has an unknown origin.
                     sources = look.before.get(name, _NONE) if self._is_same(name, frames.get(name)) else _NONE
                 if name in frames:
+                    is_origin = (
+                        not sources and is_followed(frames[name]) and not self._is_same(name, frames[name])
+                    )
                     sources = self._take(look, name, frames[name], digests.get(name), sources, made.get(name))
+                    if is_origin:
+                        self._note_origin(name, frames[name], made.get(name), next(iter(sources), None))
                 look.now[name] = sources
             except Exception as error:  # noqa: BLE001 - one odd frame must not hide the others
                 self._troubles[name] = f"not tracked ({type(error).__name__})."
@@ -351,7 +385,7 @@ class Tracker:
         """Records a frame, and returns what its children take as parents: its version, or else its own sources."""
         if digest is None:
             self._seen[name] = weakref.ref(frame)
-            return sources
+            return sources if self._logs_steps else _UNLOGGED
         if (earlier := self._versions.get(digest)) and earlier.optional and earlier.dataset is None:
             self._versions.pop(digest, None)  # other frames may depend on this content now, so it cannot wait
         sources = self._with_files(look, name, digest, sources)
@@ -436,6 +470,8 @@ class Tracker:
 
     def _digests(self) -> dict[str, bytes | None]:
         """Digest of each frame's content; None where it cannot be committed."""
+        if not self._logs_steps:
+            return {}
         # A cell may have written to an array and then dropped it.
         before, self._exposed = self._exposed, exposed_arrays(self._shell.user_ns)
         exposed = before | self._exposed

@@ -14,6 +14,7 @@ import numpy as np
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Expr, Literal, Opaque, Unsupported, call, walk
+from zkp_nb.frontends.categories import is_placeholder
 from zkp_nb.frontends.relations.rows import FALSE, as_condition, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
 
@@ -358,6 +359,8 @@ def filled(col: Col, value: Col) -> Col:
 
 def comparable(col: Col, value: Any) -> bool:
     """Whether a constant could equal a value of the column."""
+    if is_placeholder(value):
+        return True
     kind = "string" if col.kind == "object" and isinstance(col.first(), str) else col.kind
     if kind in TEXT:
         return kind == "object" or isinstance(value, str) or kind == "mixed"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from itertools import product
-from typing import Any
+from typing import Any, Final
 
 import pandas as pd
 
@@ -27,6 +27,8 @@ from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT
 
+_NULL_IF_EMPTY: Final = ("mean", "median", "min", "max", "first", "last")
+
 
 def _shown() -> list[Any]:
     """The labels of the result, and the parts of those that are tuples."""
@@ -34,8 +36,20 @@ def _shown() -> list[Any]:
     return list(dict.fromkeys(it for each in labels for it in (each if isinstance(each, tuple) else [each])))
 
 
-def _occurring(col: Col, others: Sequence[Any] = ()) -> list[Any]:
+def spread_labels(rows: Rows, col: Col, drop_first: bool = False) -> list[Any] | None:
+    """The labels that a column gives in a translation that must hold for any data; None in any other."""
+    spreads = CONTEXT.get().spreads
+    if spreads and col.kind in ("period", "bins"):
+        raise Unsupported("Periods and bins can become columns here only as strings or with `labels`.")
+    return (
+        spreads.labels(rows, col.expr, floats=col.kind == "float", drop_first=drop_first) if spreads else None
+    )
+
+
+def _occurring(rows: Rows, col: Col, others: Sequence[Any] = ()) -> list[Any]:
     """The values of a column that become labels. Where that is not known, the labels of the result tell."""
+    if (labels := spread_labels(rows, col)) is not None:
+        return labels
     CONTEXT.get().computed = True
     known, shown = col.categories or col.values(), [each for each in _shown() if each not in others]
     if known is None or col.kind in ("period", "bins"):
@@ -67,12 +81,18 @@ def _is_label(col: Col, labels: Sequence[Any], label: Any) -> Col:
 
 
 def _pivoted(
-    groups: GroupBy, keys: Sequence[Level], cell: Callable[[Series], Col], fill_value: Any, *, outer: bool
+    groups: GroupBy,
+    rows: Rows,
+    keys: Sequence[Level],
+    cell: Callable[[Series], Col],
+    fill_value: Any,
+    *,
+    outer: bool,
 ) -> Any:
-    """One column for each column of the groups and each value of the keys. With `outer` the labels name both."""
+    """One column for each column of the groups and each value of the keys in `rows`. With `outer`, labels name both."""
     table = groups.inside()
     others = [*(table.columns if outer else ()), *(each.name for each in groups.by)]
-    values = [_occurring(each.col, others) for each in keys]
+    values = [_occurring(rows, each.col, others) for each in keys]
     combinations = list(product(*values))
     if len(keys) > 1:
         shown = {each[-len(keys) :] for each in CONTEXT.get().result_labels if isinstance(each, tuple)}
@@ -102,7 +122,12 @@ def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
         self, self, [it for at, it in enumerate(self.levels) if at not in moved], drops_nulls=False
     )
     return _pivoted(
-        groups, [self.levels[at] for at in moved], _only, fill_value, outer=isinstance(self, DataFrame)
+        groups,
+        self.rows,
+        [self.levels[at] for at in moved],
+        _only,
+        fill_value,
+        outer=isinstance(self, DataFrame),
     )
 
 
@@ -144,8 +169,13 @@ def pivot_table(
         aggfunc if isinstance(aggfunc, Mapping) else keys.table.columns if values is None else listed(values)
     )
     counts = isinstance(aggfunc, str) and aggfunc == "size"
+    # Leaving out the rows without a value drops the empty groups, and needs no test of each label.
+    skips_empty = dropna and columns and sort and isinstance(aggfunc, str) and aggfunc in _NULL_IF_EMPTY
+    if skips_empty and all(col.nullable for col in data[labels].cols):
+        data = data.kept(c.logic("or", map(c.not_null, data[labels].cols)))
     table = data.series(0, constant(1)).to_frame() if counts else data[labels]
     outer = not counts and (values is None or isinstance(values, list | tuple))
+    keyed = data.kept(c.logic("and", (c.not_null(key.col) for key in keys.by[: len(index)])))
 
     def cell(series: Series) -> Col:
         found = aggregated(series, aggfunc[series.name] if isinstance(aggfunc, Mapping) else aggfunc)
@@ -157,8 +187,8 @@ def pivot_table(
         if not columns:
             found = groups.agg(dict(sorted(aggfunc.items())) if isinstance(aggfunc, Mapping) else aggfunc)
             return found.dropna(how="all").fillna(fill_value) if dropna else found.fillna(fill_value)
-        found = _pivoted(groups, keys.by[len(index) :], cell, None, outer=outer)
-        if dropna and any(each.nullable for each in table.cols):
+        found = _pivoted(groups, keyed.rows, keys.by[len(index) :], cell, None, outer=outer)
+        if dropna and not skips_empty and any(each.nullable for each in table.cols):
             found = found.dropna(how="all")
         found = found.fillna(fill_value)
         for label, series in groups.inside().items() if margins else ():
@@ -290,7 +320,7 @@ def transpose(self: Table) -> Any:
         tests = [condition(self, key, False) for key in keys]
     else:
         name, col = self.levels[0]
-        labels = _occurring(col)
+        labels = _occurring(self.rows, col)
         shown = [each for each in _shown() if each in labels]
         labels = shown if len(shown) == len(labels) else labels
         index, tests = pd.Index(labels, name=name), [_is_label(col, labels, each) for each in labels]
@@ -307,7 +337,7 @@ Table.T = property(transpose)  # type: ignore[attr-defined]
 Row.T = property(lambda self: self)  # type: ignore[attr-defined]
 
 
-def _dummies(col: Col, prefix: str, dummy_na: bool, drop_first: bool) -> list[tuple[Any, Col]]:
+def _dummies(rows: Rows, col: Col, prefix: str, dummy_na: bool, drop_first: bool) -> list[tuple[Any, Col]]:
     CONTEXT.get().computed = True
     known, shown = col.categories or col.values(), CONTEXT.get().result_labels
 
@@ -317,8 +347,11 @@ def _dummies(col: Col, prefix: str, dummy_na: bool, drop_first: bool) -> list[tu
     values: list[Any]
     if known is None and col.kind == "bool":
         known = (False, True)
-    if not prefix and (known is None or col.kind in ("bins", "period")):
-        values = _occurring(col)
+    is_listed = col.categories and not isinstance(col.categories, c.DataCategories)
+    if not is_listed and (labels := spread_labels(rows, col, drop_first)) is not None:
+        values = labels
+    elif not prefix and (known is None or col.kind in ("bins", "period")):
+        values = _occurring(rows, col)
     elif known is None or col.kind in ("bins", "period"):
         values = [
             each.removeprefix(prefix) for each in shown if isinstance(each, str) and each.startswith(prefix)
@@ -376,7 +409,9 @@ def get_dummies(
         )
         encoded = [(own, table[label].col) for own, label in zip(prefixes, columns, strict=True)]
     for own, col in encoded:
-        flags = _dummies(c.once(col), "" if own is None else f"{own}{prefix_sep}", dummy_na, drop_first)
+        flags = _dummies(
+            table.rows, c.once(col), "" if own is None else f"{own}{prefix_sep}", dummy_na, drop_first
+        )
         named += [(label, conversions.cast(flag, dtype or bool)) for label, flag in flags]
     return table.as_type(
         DataFrame, columns=labels_index(label for label, _ in named), cols=[col for _, col in named]

@@ -10,6 +10,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.reductions import only
+from zkp_nb.frontends.pandas.reshaping import spread_labels
 from zkp_nb.frontends.pandas.scalars import of_cells
 from zkp_nb.frontends.pandas.table import MAX_LISTED
 from zkp_nb.frontends.polars.expressions import selection
@@ -106,8 +107,9 @@ def pivot(
     exprs = []
     for name in measured:
         prefix = name + separator if len(measured) > 1 else ""
-        labels = _categories(self.cols[key], prefix) if on_columns is None else on_columns
-        for label in sorted(labels, key=_label) if sort_columns else labels:
+        spread = spread_labels(self.rows, self.cols[key]) if on_columns is None else None
+        labels = spread or (_categories(self.cols[key], prefix) if on_columns is None else on_columns)
+        for label in sorted(labels, key=_label) if sort_columns and not spread else labels:
             cells = selection(name).filter(
                 selection(key).is_null() if label is None else selection(key) == label
             )
@@ -132,9 +134,12 @@ def to_dummies(
         if name not in names:
             found[name] = col
             continue
-        labels = _categories(col, name + separator)
+        spread = None if drop_first else spread_labels(self.rows, col)
+        labels = spread or _categories(col, name + separator)
         labels = labels[1:] if drop_first and col.exact else labels
-        for label in sorted((each for each in labels if each is not None or not drop_nulls), key=_label):
+        for label in spread or sorted(
+            (each for each in labels if each is not None or not drop_nulls), key=_label
+        ):
             test = c.is_null(col) if label is None else c.computed("=", "bool", col, label)
             found[name + separator + _label(label)] = c.case([(test, c.constant(1))], c.constant(0))
     return self.made(self.rows, found)

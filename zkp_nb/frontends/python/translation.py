@@ -11,6 +11,7 @@ from functools import cache, partial
 from typing import Any, Final
 
 from zkp_nb.formats.plan.expressions import Expr, Unsupported
+from zkp_nb.frontends.categories import Spread, Spreads
 from zkp_nb.frontends.masking import Mask
 from zkp_nb.frontends.python.evaluator import Evaluator, Site
 from zkp_nb.frontends.python.interpreter import Interpreter
@@ -38,19 +39,21 @@ class Code:
     Attributes:
         until: the line that is running, or that failed.
         variables: the real global variables.
-        captured: the tables that the last cell read from files.
+        captured: the tables that cells read from files, by the number of the cell.
         any_file: a table to try for reads that nobody saw.
         published, result_rows: see `Context`.
+        spreads: makes `Context.spreads` for each reading.
     """
 
     cells: Sequence[str]
     until: Moment
     variables: Mapping[str, Any] = field(repr=False)
     anchors: Sequence[Anchor] = ()
-    captured: Mapping[Site, Sequence[Source]] = field(default_factory=dict)
+    captured: Mapping[int, Mapping[Site, Sequence[Source]]] = field(default_factory=dict)
     any_file: Source | None = None
     published: Container[str] = ()
     result_rows: int = 0
+    spreads: Callable[[], Spreads] | None = None
 
 
 @dataclass(frozen=True)
@@ -59,7 +62,7 @@ class Translation:
 
     Attributes:
         computed: it may have constants that do not follow from the code's literals.
-        codes, places, disclosed: see `Context`.
+        codes, places, disclosed, spreads: see `Context`.
         masked: repeats it behind a mask.
     """
 
@@ -69,15 +72,20 @@ class Translation:
     places: frozenset[Expr]
     disclosed: frozenset[Expr]
     masked: Callable[[Mask], Result] = field(repr=False, compare=False)
+    spreads: Sequence[Spread] = field(default=(), repr=False)
 
 
 def translate(
-    code: Code, expression: str, labels: Sequence[Any], add_source: Callable[[Any, str], Source]
+    code: Code,
+    expression: str,
+    labels: Sequence[Any],
+    add_source: Callable[[Any, str], Source],
+    mask: Mask | None = None,
 ) -> list[Translation]:
     """The readings of an expression after the code has run: several where the code branches on the data.
 
     Args:
-        labels, add_source: see `Context`.
+        labels, add_source, mask: see `Context`.
 
     Raises:
         Unsupported: there is none. The message names the first expression that could not be followed.
@@ -86,7 +94,7 @@ def translate(
     guessed = len(_GUESSES)
     for guesses in _GUESSES:
         if len(guesses) <= guessed:
-            run = _Run(code, guesses)
+            run = _Run(code, guesses, mask)
             try:
                 found.append(run.translated(expression, labels, add_source))
             except Unsupported as error:
@@ -102,7 +110,7 @@ class _Run:
         self._code, self._guesses, self._mask = code, guesses, mask
         sources = [
             *(each.source for each in code.anchors),
-            *(it for each in code.captured.values() for it in each),
+            *(source for sites in code.captured.values() for read in sites.values() for source in read),
         ]
         self._evaluator = Evaluator(code.variables, {name for each in sources for name in each.names})
         self._evaluator.any_file = code.any_file
@@ -128,6 +136,7 @@ class _Run:
         context = Context(labels, add, self._real_of, self._variable, guess, self._code.published)
         context.mask = self._mask or context.mask
         context.result_rows = self._code.result_rows
+        context.spreads = self._code.spreads() if self._code.spreads else None
         token = CONTEXT.set(context)
         try:
             context.name_of = self._name_of
@@ -140,7 +149,8 @@ class _Run:
             result = replace(value.as_result(), objectives=context.objectives)
             codes, places, disclosed = map(frozenset, (context.codes, context.places, context.disclosed))
             masked = partial(_masked, self._code, self._guesses, expression, labels, added)
-            return Translation(result, context.computed, codes, places, disclosed, masked)
+            spreads = context.spreads.all if context.spreads else ()
+            return Translation(result, context.computed, codes, places, disclosed, masked, spreads)
         finally:
             CONTEXT.reset(token)
 
@@ -148,13 +158,13 @@ class _Run:
         anchors = self._anchors()
         known = {place: [each.name for each in here] for place, here in anchors.items()}
         places = needed([each for _, each in self._history], last.reads, known)
+        cell = 0
         for place in range(-1, len(self._history)):
             if place in places:
                 moment, statement = self._history[place]
-                if moment.cell == len(self._code.cells) and not self._evaluator.captured:
-                    self._evaluator.captured = {
-                        site: [*map(stand_in, it)] for site, it in self._code.captured.items()
-                    }
+                if moment.cell != cell:
+                    cell, sites = moment.cell, self._code.captured.get(moment.cell, {})
+                    self._evaluator.captured = {site: [*map(stand_in, read)] for site, read in sites.items()}
                 self.interpreter.run(statement.node)
             for anchor in anchors.get(place, ()):
                 self._bind(anchor)
@@ -217,7 +227,10 @@ def _masked(
     code = replace(
         code,
         anchors=[replace(anchor, source=mask.source(anchor.source)) for anchor in code.anchors],
-        captured={site: [*map(mask.source, sources)] for site, sources in code.captured.items()},
+        captured={
+            cell: {site: [*map(mask.source, read)] for site, read in sites.items()}
+            for cell, sites in code.captured.items()
+        },
         any_file=code.any_file and mask.source(code.any_file),
     )
     sources = map(mask.source, added)

@@ -119,9 +119,8 @@ def counted(table: Rows, count: int) -> Rows:
 
 def one_row(scalars: Sequence[Expr]) -> Rows:
     """A single row, over which these scalars can be read."""
-    for definition in deferred.row_wise_definitions(scalars):
-        if isinstance(definition, deferred.Measured):
-            return Rows(definition.groups)
+    if groups := _groups_of(scalars):
+        return Rows(groups)
     reasons = (it.reason for each in scalars for it in walk(each) if isinstance(it, Opaque))
     raise Unsupported(next(reasons, "The values come from no table."))
 
@@ -129,4 +128,10 @@ def one_row(scalars: Sequence[Expr]) -> Rows:
 def of_scalars(names: Sequence[str], records: Sequence[Sequence[Expr]]) -> tuple[Rows, list[Expr]]:
     """A table whose cells are scalars and constants."""
     cells = [cell for record in records for cell in record]
-    return union(names, [(one_row([*record, *cells]), record) for record in records])
+    # The row of a record's own scalars needs no join.
+    return union(names, [(one_row(record if _groups_of(record) else cells), record) for record in records])
+
+
+def _groups_of(scalars: Sequence[Expr]) -> RowSet | None:
+    definitions = deferred.row_wise_definitions(scalars)
+    return next((scalar.groups for scalar in definitions if isinstance(scalar, deferred.Measured)), None)

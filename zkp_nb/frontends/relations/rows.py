@@ -165,7 +165,7 @@ class Rows:
         """The table with these committed names and columns."""
         named = tuple(Named(name=name, expr=expr) for name, expr in columns)
         plan, _ = deferred.build(self.members, [*(it.expr for it in named), *(it.expr for it in self.order)])
-        return Result(plan, named, self.order)
+        return Result(plan, named, self.order, firm=self.firm)
 
 
 def _measure(function: Any, arg: Expr | None, options: dict[str, Any]) -> tuple[str, Measure]:

@@ -69,16 +69,21 @@ def saved(file: Path, found: Version | str, made: Mapping[str, Version], place: 
     if isinstance(found, str) or found.dataset is None or found.receipt is None:
         why = found if isinstance(found, str) else found.trouble
         return Output(file, "failed", reasons=(why.removeprefix("not tracked. "),))
+    return saved_steps(file, found.dataset.id, _steps(found.dataset.id, found.receipt, made), place)
+
+
+def saved_steps(file: Path, table: str, steps: list[Receipt], place: Path) -> Output:
+    """As `saved`, given the id of the table and the receipts of its steps, the last one first."""
     if place == file and not file.exists():
         why = "It is no longer there, or on another machine. --out names a folder for receipts."
         return Output(file, "failed", reasons=(why,))
-    steps = _steps(found.dataset.id, found.receipt, made)
+    dataset = Dataset(steps[0].file.records()[table], steps[0])
     try:
         paths = _save(steps, place)
-        answer = trace(paths).came_from(found.dataset.id)
+        answer = trace(paths).came_from(table)
     except (ZkpError, OSError) as error:
         return Output(file, "failed", reasons=(str(error),))
-    opening, remark = _opening(file, found.dataset, steps[0])
+    opening, remark = _opening(file, dataset, steps[0])
     how, entries = steps[0].sentence, [each.file.entry for each in steps]
     notes = [
         note for each in steps if unproven_columns(each.file.entries) for note in each.disclosed.withheld
@@ -86,8 +91,8 @@ def saved(file: Path, found: Version | str, made: Mapping[str, Version], place: 
     return Output(
         file,
         "proven" if answer else "committed" if steps[0].status == "committed" else "asserted",
-        found.dataset.name,
-        found.dataset.id,
+        dataset.name,
+        table,
         (answer.sentence,) if how in answer.sentence else (*how.split("\n"), answer.sentence),
         tuple(dict.fromkeys([*(each.reason for each in entries if isinstance(each, AssertedEntry)), *notes])),
         paths,

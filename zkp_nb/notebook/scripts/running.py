@@ -23,6 +23,11 @@ INTERRUPTED: Final = 130
 """Exit code after Ctrl-C."""
 
 
+def is_query(script: str, module: bool) -> bool:
+    """Whether it is a SQL file."""
+    return not module and script.lower().endswith(".sql")
+
+
 def run_script(
     script: str, arguments: Sequence[str], around: AbstractContextManager[object], *, module: bool = False
 ) -> int:

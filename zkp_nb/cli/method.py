@@ -1,0 +1,171 @@
+"""`zkp method`: makes, shows, signs and timestamps the computation that a reader approves."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Sequence
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import click
+
+from zkp_nb.cli.output import data_file, say
+from zkp_nb.errors import MethodError
+
+_method_file = click.argument("path", metavar="FILE", type=data_file)
+
+
+@click.group()
+def method() -> None:
+    """Agree on a computation before it is run on the real data."""
+
+
+@method.command(context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False})
+@click.argument("script", metavar="SCRIPT")
+@click.argument("arguments", nargs=-1, type=click.UNPROCESSED, metavar="[ARGUMENTS]...")
+@click.option("-m", "module", is_flag=True, help="Treat SCRIPT as a module name, like python -m.")
+@click.option(
+    "--out", type=data_file, metavar="FILE", help="The file to write. Default: SCRIPT's name with .method."
+)
+@click.option("--name", help="The method's title. Default: SCRIPT's name.")
+@click.option(
+    "--publish", multiple=True, metavar="PATH",
+    help="An output: a file, a folder or a pattern. Repeatable. Default: every table that SCRIPT writes.",
+)  # fmt: skip
+@click.option(
+    "--custodian", "custodians", multiple=True, metavar="[SOURCE=]KEY",
+    help="The public key that must have signed the sources, or one of them. Repeatable.",
+)  # fmt: skip
+@click.option(
+    "--rename", "renames", multiple=True, metavar="OLD=NEW", help="Another name for a source. Repeatable."
+)
+@click.option("--force", is_flag=True, help="Replace the file if it holds another method.")
+@click.option("-q", "--quiet", is_flag=True, help="Show no progress bar and no steps.")
+def make(
+    script: str, arguments: Sequence[str], module: bool, out: Path | None, name: str | None, publish: Sequence[str],
+    custodians: Sequence[str], renames: Sequence[str], force: bool, quiet: bool,
+) -> None:  # fmt: skip
+    """Run a script on dummy data, and write its method.
+
+    This RUNS the script, with all its side effects, so use it only on code that you trust. SCRIPT is a Python file,
+    a notebook, or a SQL file followed by the files of its tables. Options go before SCRIPT. Nothing is logged.
+    """
+    # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
+    from zkp_nb.formats.methods.document import SUFFIX, output_name
+    from zkp_nb.notebook import session
+    from zkp_nb.notebook.publishing.tables import method_of
+    from zkp_nb.notebook.scripts.publishing import Job
+    from zkp_nb.progress import progress_bar
+
+    signers, new_names = [*map(_signer, custodians)], dict(map(_rename, renames))
+    if misplaced := {argument.partition("=")[0] for argument in arguments} & {"--custodian", "--publish"}:
+        raise click.UsageError(f"Write {min(misplaced)} before {script}: what follows it goes to the script.")
+    job = Job(script, arguments, module, Path.cwd())
+    out = out or Path(output_name(script))
+    out = out if out.suffix else out.with_suffix(SUFFIX)
+    if not quiet:
+        say(f"Running {script} to record its steps. It reads and writes its files as usual.", err=True)
+    with TemporaryDirectory() as scratch:
+        os.environ |= {"ZKP_NB_PROJECT": f"{scratch}/project", "ZKP_NB_SERVER": ""}
+        try:
+            code, tables, trouble = job.run(Path(scratch))
+            if code or trouble:
+                raise MethodError(
+                    f"{script} was not followed to its end.", why=trouble, todo="Fix that, and try again."
+                )
+            if (missing := job.unmatched(tables, publish)) or not tables:
+                raise MethodError(
+                    f"{script} wrote no table{f' to {missing[0]}' if missing else ''}.",
+                    todo="Write each output as a DataFrame, with to_csv, to_parquet or their polars forms.",
+                )
+            chosen = [
+                table
+                for table in tables
+                if not publish or any(job.matches(table.file, path) for path in publish)
+            ]
+            with progress_bar(quiet) as progress:
+                agreed = method_of(chosen, name or output_name(script), new_names, signers, progress)
+        finally:
+            session.close()
+    if force or not (job.folder / out).exists():
+        agreed.save(job.folder / out)
+    elif _id_in(job.folder / out) != agreed.id:  # It may carry signatures.
+        raise MethodError(
+            f"{out} exists already.", todo="Name another file with --out, or replace it with --force."
+        )
+    for line in () if quiet else (*agreed.lines(), ""):
+        say(line)
+    for output, template in agreed.outputs.items():
+        for rule in (rule for rule in template.categories if rule.values):
+            say(
+                f"Note: {output} treats the categories of {rule.name} one by one, so the real data must have the same."
+            )
+    if not all(source.signed_by for source in agreed.sources.values()):
+        say("Note: A source has no custodian. Add --custodian KEY, or bind it in the policy of the audit.")
+    say(f"Wrote {out}, id {agreed.id}.")
+
+
+@method.command()
+@_method_file
+def show(path: Path) -> None:
+    """Print a method's id, sources and steps. No code is run."""
+    from zkp_nb.formats.methods.document import Method
+    from zkp_nb.verification.auditing.endorsements import Endorsements
+    from zkp_nb.verification.auditing.policy import AuditPolicy
+
+    agreed = Method.read(path)
+    title, *lines = agreed.lines()
+    stamps = (stamp for stamp in Endorsements(AuditPolicy()).of_method(agreed) if stamp.kind == "timestamp")
+    for line in (title, *map(str, stamps), *lines):
+        say(line)
+
+
+@method.command()
+@_method_file
+def sign(path: Path) -> None:
+    """Approve a method with your key. Its id stays the same."""
+    from zkp_nb.formats.methods.document import Method
+    from zkp_nb.ledger.keys import required_signer
+
+    agreed, signer = Method.read(path), required_signer()
+    say(f"Signed {agreed.with_approval(signer).save(path)}, id {agreed.id}, as {signer.name}.")
+
+
+@method.command()
+@_method_file
+@click.option("--timestamp", "url", required=True, metavar="URL", help="An RFC 3161 timestamp authority.")
+def stamp(path: Path, url: str) -> None:
+    """Have a third party date a method. It learns only a hash."""
+    from zkp_nb.formats.methods.document import Method
+    from zkp_nb.ledger.stamping import request_timestamp
+
+    agreed = Method.read(path)
+    say(
+        f"Timestamped {agreed.with_timestamp(request_timestamp(agreed.message, url)).save(path)}, id {agreed.id}."
+    )
+
+
+def _id_in(path: Path) -> str | None:
+    from zkp_nb.formats.methods.document import Method
+
+    try:
+        return Method.read(path).id
+    except MethodError:
+        return None
+
+
+def _signer(argument: str) -> tuple[str, str]:
+    """The source, or "" for all, and the key."""
+    from zkp_nb.formats.note import VerifierKey
+
+    named = re.fullmatch("([^+=]+)=(.+)", argument.strip())
+    source, key = named.groups() if named else ("", argument.strip())
+    return source, str(VerifierKey.parse(key, "signer"))
+
+
+def _rename(argument: str) -> tuple[str, str]:
+    old, _, new = argument.partition("=")
+    if not old or not new:
+        raise click.BadParameter("Write it as OLD=NEW.", param_hint="--rename")
+    return old, new

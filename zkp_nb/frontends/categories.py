@@ -1,0 +1,88 @@
+"""The labels that a pivot or dummies get in a translation that must hold for any data.
+
+Two placeholders enclose the labels, so the plan shows what the code does with a category that it does not know.
+`proving.planner.templates` turns that into a rule.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from decimal import Decimal
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from zkp_nb.formats.plan.expressions import Column, Expr, Literal
+from zkp_nb.formats.plan.operators import Project
+
+if TYPE_CHECKING:
+    from zkp_nb.frontends.relations.rows import Rows
+
+PLACEHOLDER: Final = re.compile("⟦(?P<rule>[0-9]+)(?P<end>[<>])⟧")
+"""The number of a `Spread`, and `<` for its first placeholder or `>` for its last. `repr` leaves it as it is."""
+
+
+class Spread(NamedTuple):
+    """An expression whose values become columns.
+
+    Attributes:
+        rows: has it as its only column.
+        values: those in the data, ascending.
+        labels: those that the translation got, between the placeholders.
+    """
+
+    name: str
+    rows: Project
+    values: Sequence[Literal]
+    labels: Sequence[object]
+    drop_first: bool
+
+
+class Spreads:
+    """The spreads of one translation.
+
+    Args:
+        values_of: the distinct values of a plan's only column, given the number of its spread.
+        is_written: whether the code may name a label. None gives all labels and no placeholders.
+    """
+
+    def __init__(
+        self,
+        values_of: Callable[[int, Project], Sequence[Literal]],
+        is_written: Callable[[object], bool] | None,
+    ) -> None:
+        self._values_of, self._is_written = values_of, is_written
+        self._numbers: dict[object, int] = {}
+        self.all: list[Spread] = []
+
+    def labels(self, rows: Rows, expr: Expr, *, floats: bool, drop_first: bool = False) -> list[object]:
+        """The labels of the columns that an expression spreads into. With `floats`, numbers are of that type."""
+        key = rows.members, expr, drop_first
+        number = self._numbers.get(key, len(self.all))
+        if number == len(self.all):
+            result = rows.result([("value", expr)])
+            plan = Project(input=result.plan, columns=result.columns)
+            values = self._values_of(number, plan)
+            labels = [_label(value, floats) for value in values[drop_first:]]
+            labels = [*filter(self._is_written, labels)] if self._is_written else labels
+            name = expr.name.partition("#")[0] if isinstance(expr, Column) else "category"
+            self.all.append(Spread(name, plan, values, labels, drop_first))
+            self._numbers[key] = number
+        known = self.all[number].labels
+        return [placeholder(number, "<"), *known, placeholder(number, ">")] if self._is_written else [*known]
+
+
+def placeholder(number: int, end: str) -> str:
+    """See `PLACEHOLDER`."""
+    return f"⟦{number}{end}⟧"
+
+
+def is_placeholder(label: object) -> bool:
+    """Whether a label stands for any category, of whatever type."""
+    return isinstance(label, str) and bool(PLACEHOLDER.fullmatch(label))
+
+
+def _label(literal: Literal, floats: bool) -> object:
+    value = literal.as_python()
+    return (
+        float(literal.value) if isinstance(value, Decimal) or (floats and literal.type == "number") else value
+    )

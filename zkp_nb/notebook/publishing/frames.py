@@ -1,0 +1,52 @@
+"""`df.zkp.publish`: writes a frame for a reader, with a receipt that holds its values."""
+
+from __future__ import annotations
+
+from os import PathLike
+from pathlib import Path
+
+import polars as pl
+
+from zkp_nb.errors import TableError
+from zkp_nb.formats.methods.document import AnyMethod, Method
+from zkp_nb.formats.receipt import SUFFIX
+from zkp_nb.notebook import session
+from zkp_nb.notebook.publishing.code import WholeCode
+from zkp_nb.notebook.publishing.tables import WrittenTable
+from zkp_nb.progress import progress_bar
+from zkp_nb.receipt import Receipt
+from zkp_nb.table.frames import as_frame, is_pandas
+
+
+def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, *, quiet: bool) -> Receipt:
+    """See `ZkpAccessor.publish`. No file is written unless the proof succeeds."""
+    file, table = Path(path), as_frame(frame)
+    if file.suffix.lower() not in (".csv", ".parquet"):
+        raise TableError(
+            f"A table cannot be published as {file.name}.", todo="Use a name that ends in .csv or .parquet."
+        )
+    if not (is_pandas(table) or isinstance(table, pl.DataFrame)):
+        raise TableError(
+            "Only a pandas or polars frame can be published.", todo="Collect or convert it first."
+        )
+    agreed = None if method is None else Method.read(method)
+    try:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        if session.tracking is not None:
+            with progress_bar(quiet) as progress:
+                session.tracking.wait(progress)
+        with session.watched(quiet) as progress:
+            receipt = WrittenTable(file, frame, WholeCode(frame)).prove(agreed, progress)
+        is_csv = file.suffix.lower() == ".csv"
+        if isinstance(table, pl.DataFrame):
+            (table.write_csv if is_csv else table.write_parquet)(file)
+        else:
+            (output,) = receipt.file.entry.named()["outputs"]
+            has_index = len(receipt.file.records()[output].columns) > len(table.columns)
+            (table.to_csv if is_csv else table.to_parquet)(file, index=has_index)
+    except OSError as error:
+        raise TableError(
+            f"{file} cannot be written.", why=f"{error.strerror}.", todo="Choose another place."
+        ) from None
+    receipt.save(f"{file}{SUFFIX}")
+    return receipt

@@ -1,0 +1,102 @@
+"""A table that is written for a reader: its proof, and the method that several of them make."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from pydantic import ValidationError
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.wording import listed
+from zkp_nb.errors import MethodError
+from zkp_nb.formats.documents import first_complaint
+from zkp_nb.formats.methods.document import Method, MethodSource, output_name
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.notebook import session
+from zkp_nb.progress import Progress
+from zkp_nb.proving.project.outputs import Computation, OutputStep
+from zkp_nb.receipt import Receipt
+
+
+@dataclass(frozen=True, eq=False)
+class WrittenTable:
+    """A frame, the file that it was written to, and what computed it."""
+
+    file: Path
+    frame: object = field(repr=False)
+    computation: Computation = field(repr=False)
+
+    @property
+    def name(self) -> str:
+        """Its name in a method and in its record."""
+        return output_name(self.file)
+
+    def prove(self, method: Method | None, progress: Progress | None) -> Receipt:
+        """Proves it in one step from its sources. Raises as `OutputStep.prove`."""
+        if method and self.name not in method.outputs:
+            raise MethodError(
+                f"The method has no output {fenced(self.name)}.",
+                todo=f"Name the file after {listed(map(fenced, method.outputs), 'or')}.",
+            )
+        with self.step(method, progress) as step:
+            return step.prove()
+
+    @contextmanager
+    def step(self, method: Method | None, progress: Progress | None) -> Iterator[OutputStep]:
+        """Its step in the session's project."""
+        with session.lock:
+            workspace = session.project().workspace
+            with workspace.tables.step():
+                yield OutputStep(workspace, self.frame, self.name, self.computation, method, progress)
+
+
+def method_of(
+    tables: Sequence[WrittenTable], name: str, renames: Mapping[str, str], signers: Sequence[tuple[str, str]],
+    progress: Progress | None,
+) -> Method:  # fmt: skip
+    """The method that gives these tables. Nothing is logged.
+
+    Args:
+        renames: other names for sources.
+        signers: pairs of a source, or "" for all, and the key of its custodian.
+
+    Raises:
+        MethodError: a table is not one computation from sources, or a name is unknown or ambiguous.
+    """
+    outputs: dict[str, Template] = {}
+    columns: dict[str, dict[str, str]] = {}
+    original_names: set[str] = set()
+    for table in tables:
+        with table.step(None, progress) as step:
+            template = step.own_template()
+            for source, read in step.columns_read(template).items():
+                columns.setdefault(renames.get(source, source), {}).update(read)
+        original_names.update(template.sources)
+        template = template.with_sources(renames)
+        if outputs.setdefault(table.name, template) != template or table.name in columns:
+            raise MethodError(
+                f"Two tables are called {fenced(table.name)}.", todo="Give the output file another name."
+            )
+    if len(columns) < len(original_names):
+        raise MethodError("Two sources would have the same name.", todo="Check --rename.")
+    if unknown := (renames.keys() - original_names) | (
+        {source for source, _ in signers if source} - columns.keys()
+    ):
+        raise MethodError(
+            f"There is no source {fenced(min(unknown))}.", todo=f"Use {listed(map(fenced, columns), 'or')}."
+        )
+    sources = {
+        source: MethodSource(
+            columns=read, signed_by=tuple(key for signed, key in signers if signed in ("", source))
+        )
+        for source, read in columns.items()
+    }
+    try:
+        return Method(name=name, sources=sources, outputs=outputs)
+    except ValidationError as error:
+        raise MethodError(
+            "The method cannot be written.", why=first_complaint(error), todo="Change that name."
+        ) from None

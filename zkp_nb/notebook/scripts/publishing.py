@@ -1,0 +1,122 @@
+"""Runs a script, a notebook or a SQL file for its outputs alone: to make a method, or to publish by one."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.wording import listed
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.notebook.publishing.code import WholeCode
+from zkp_nb.notebook.publishing.query import QueryFile
+from zkp_nb.notebook.publishing.tables import WrittenTable
+from zkp_nb.notebook.scripts.outputs import Output, saved_steps
+from zkp_nb.notebook.scripts.recording import Followed, follow, merged_disclosure, receipt_place
+from zkp_nb.notebook.scripts.running import INTERRUPTED, is_query
+from zkp_nb.notebook.versions import copy_of
+from zkp_nb.progress import progress_bar
+from zkp_nb.receipt import Receipt
+
+
+@dataclass(frozen=True)
+class Job:
+    """What to run.
+
+    Attributes:
+        script, arguments, module: as in `scripts.run`.
+        folder: the working directory at the start.
+    """
+
+    script: str
+    arguments: Sequence[str]
+    module: bool
+    folder: Path
+
+    def run(self, out: Path | None) -> tuple[int, list[WrittenTable], str]:
+        """Its exit code, the tables that it wrote, and why it was not followed to the end, if so. It logs nothing.
+
+        Args:
+            out: the folder for the result of a SQL file.
+        """
+        if is_query(self.script, self.module):
+            query = QueryFile(Path(self.script), self.arguments)
+            frame, file = query.result(), (out or self.folder) / f"{output_name(self.script)}.csv"
+            if file.exists() and any(
+                file.samefile(source) for source in query.files if os.path.exists(source)
+            ):
+                raise ZkpError(
+                    f"The result would replace its source {file}.", todo="Give the SQL file another name."
+                )
+            file.parent.mkdir(parents=True, exist_ok=True)
+            frame.write_csv(file)
+            return 0, [WrittenTable(file, frame, query)], ""
+        ran = follow(
+            self.script, self.arguments, _snapshot,
+            module=self.module, logs_steps=False,
+        )  # fmt: skip
+        ran.tracking.stop()
+        tables = [WrittenTable(file, *written) for file, written in ran.written.items() if written]
+        return ran.code, tables, ran.trouble
+
+    def matches(self, file: Path, pattern: str) -> bool:
+        """Whether a path or a pattern with `*` names the file, or a folder above it."""
+        wanted = Path(os.path.abspath(self.folder / pattern))
+        return file.is_relative_to(wanted) or fnmatchcase(
+            os.path.relpath(file, self.folder), os.path.normpath(pattern)
+        )
+
+    def unmatched(self, tables: Sequence[WrittenTable], patterns: Sequence[str]) -> list[str]:
+        """The patterns that name none of the tables."""
+        return [
+            pattern for pattern in patterns if not any(self.matches(table.file, pattern) for table in tables)
+        ]
+
+
+def _snapshot(_: object, frame: object, is_read: bool) -> tuple[object, WholeCode] | None:
+    return None if is_read else (copy_of(frame), WholeCode(frame))
+
+
+def run_outputs(
+    job: Job, method: Method | None, publish: Sequence[str], out: Path | None, quiet: bool
+) -> Followed:
+    """Runs a job, and proves each of these in one step from the sources: the outputs of the method, and the tables
+    that are to be published. Without either, all that it wrote. The exit code is 1 if one is missing or unproven.
+    """
+    code, tables, trouble = job.run(out)
+    if code == INTERRUPTED:
+        return Followed(code)
+    agreed = method.outputs if method else {}
+    public = [it for it in tables if it.name in agreed or any(job.matches(it.file, path) for path in publish)]
+    chosen = public if method or publish else tables
+    outputs: list[Output] = []
+    receipts: list[Receipt] = []
+    with progress_bar(quiet) as progress:
+        for table in chosen:
+            try:
+                receipts.append(table.prove(method, progress))
+            except ZkpError as error:
+                outputs.append(Output(table.file, "failed", reasons=(str(error),)))
+                continue
+            place = (
+                table.file if is_query(job.script, job.module) else receipt_place(table.file, job.folder, out)
+            )
+            outputs.append(
+                saved_steps(table.file, receipts[-1].file.entry.named()["outputs"][0], receipts[-1:], place)
+            )
+    missing = [*job.unmatched(tables, publish), *sorted(agreed.keys() - {table.name for table in tables})]
+    others = [table.file.name for table in tables if table not in chosen]
+    notes = [
+        trouble,
+        f"The script wrote no table for {listed(map(fenced, missing))}." if missing else "",
+        f"Not published, and without a receipt: {listed(others)}." if others else "",
+    ]
+    is_complete = not missing and all(output.status == "proven" for output in outputs)
+    disclosed = merged_disclosure([receipt.disclosed for receipt in receipts])
+    return Followed(
+        code or int(not is_complete), (), tuple(outputs), None, " ".join(filter(None, notes)), disclosed
+    )

@@ -1,0 +1,272 @@
+"""Proves an output as one plan over the sources, so that no intermediate table is committed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from typing import Protocol
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.wording import listed, quoted
+from zkp_nb.errors import MethodError, StatementError, StatementFalse, ZkpError
+from zkp_nb.formats.methods.document import Method, MethodSource, family_of
+from zkp_nb.formats.methods.steps import first_difference
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Literal, columns_of
+from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.formats.records import MAX_LEAF_BYTES
+from zkp_nb.progress import Progress
+from zkp_nb.proving.bound_table import BoundTable, uncommitted
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.planner.fitting import Planned
+from zkp_nb.proving.project.committed_tables import Content
+from zkp_nb.proving.project.workspace import Workspace
+from zkp_nb.proving.statements.plans.distinct import distinct_values
+from zkp_nb.proving.statements.plans.statement import evaluation_of
+from zkp_nb.receipt import Receipt
+from zkp_nb.verification.auditing.versions import split_version
+
+
+@dataclass(frozen=True, eq=False)
+class Input:
+    """A table that an output may be computed from.
+
+    Attributes:
+        name: under which it is committed, unless it is already.
+        content: its cells, under the column names that may be public.
+    """
+
+    name: str
+    content: Content = field(repr=False)
+
+
+class Computation(Protocol):
+    """The code or the query that gave an output."""
+
+    @property
+    def written(self) -> Written:
+        """Its literals."""
+
+    def inputs(self, workspace: Workspace) -> Sequence[Input]:
+        """The tables that it may have read."""
+
+    def templates(self, step: OutputStep) -> Iterator[Template]:
+        """What it may compute from `step.sources`, the most likely first. Raises `StatementError` if nothing."""
+
+
+class OutputStep:
+    """One output. Use it inside `CommittedTables.step`: nothing is logged before `prove` succeeds.
+
+    Args:
+        method: gives the sources its names.
+
+    Attributes:
+        sources: in the order of `Computation.inputs`, by their names in a plan.
+    """
+
+    def __init__(
+        self, workspace: Workspace, frame: object, name: str, computation: Computation, method: Method | None,
+        progress: Progress | None,
+    ) -> None:  # fmt: skip
+        self._workspace, self._frame, self._name = workspace, frame, name
+        self._computation, self._method, self._progress = computation, method, progress
+        wanted = {table: method.sources[table] for table in method.outputs[name].sources} if method else {}
+        self.sources = _name_inputs(computation.inputs(workspace), wanted)
+        self.schemas = {table: source.content.table.names for table, source in self.sources.items()}
+        self._committed: dict[str, BoundTable] = {}
+        self._values: dict[op.Project, list[Literal]] = {}
+        self._contents: dict[tuple[str, ...], Content] = {}
+
+    @cached_property
+    def columns(self) -> tuple[str, ...]:
+        """The names of the output's columns."""
+        return self._content({}).table.names
+
+    @cached_property
+    def strings(self) -> set[str]:
+        """The strings in the output's cells."""
+        columns = (column for column in self._content({}).table.columns if column.type.kind == "text")
+        return {text for column in columns for text in column.known_texts() or () if text is not None}
+
+    @property
+    def may_publish_values(self) -> bool:
+        """Whether the user accepts constants that are not written in the code."""
+        return "values" in self._workspace.gate.policy.publish
+
+    def distinct_values(self, plan: op.Project) -> list[Literal]:
+        """The values of a plan's only column, ascending and without null."""
+        if plan not in self._values:
+            self._values[plan] = distinct_values(plan, self._tables(plan))
+        return self._values[plan]
+
+    def own_template(self) -> Template:
+        """The first template of the computation that gives the output.
+
+        Raises:
+            MethodError: there is none.
+        """
+        reasons = []
+        try:
+            for template in self._computation.templates(self):
+                try:
+                    self._fit(template)
+                except (StatementError, MethodError) as error:
+                    reasons.append(_reason(error))
+                else:
+                    return template
+        except StatementError as error:
+            reasons.append(_reason(error))
+        except RecursionError:
+            reasons.append("It has too many operations.")
+        raise MethodError(
+            f"{fenced(self._name)} cannot be proven as one computation from its sources.", why=reasons[0]
+        )
+
+    def columns_read(self, template: Template) -> dict[str, dict[str, str]]:
+        """For each source of a template, the type of each column that it reads."""
+        operators = [operator for plan in template.plans for operator in op.operators_of(plan)]
+        read = columns_of(*(expr for operator in operators for expr in op.expressions_of(operator)))
+        tables = {name: self.sources[name].content.table for name in template.sources}
+        return {
+            name: {
+                column.name: family_of(column.type.kind) for column in table.columns if column.name in read
+            }
+            for name, table in tables.items()
+        }
+
+    def prove(self) -> Receipt:
+        """Proves the method's plan, or else the computation's own, and logs it with the output and its sources.
+
+        Raises:
+            MethodError: the output is not its result, or it would disclose a private value.
+        """
+        template = self._method.outputs[self._name] if self._method else self.own_template()
+        try:
+            planned = self._fit(template)
+        except (StatementError, MethodError) as error:
+            raise self._deviation(template, error) from None
+        self._check_categories(template, planned)
+        workspace, parents = self._workspace, [table.dataset_id for table in planned.tables.values()]
+        record = workspace.commit_with_step(self._content(planned.tables), self._name, None, self._progress)
+        subject = workspace.subject(record.id, parents, self._frame)
+        statement = workspace.gate.state_plan(planned, subject, self._computation.written)
+        return workspace.recorder.prove(statement, self._progress)
+
+    def _tables(self, plan: op.Plan) -> dict[str, BoundTable]:
+        for name in {*op.tables_of(plan)} - self._committed.keys():
+            content = self.sources[name].content
+            # A table that a custodian signed keeps its record, whatever it is called here.
+            record = self._workspace.commit_with_step(
+                content, None if content.known else name, None, self._progress
+            )
+            self._committed[name] = self._workspace.tables.bound(record.id)
+        return {name: self._committed[name] for name in op.tables_of(plan)}
+
+    def _content(self, tables: Mapping[str, BoundTable]) -> Content:
+        """The output, typed like its sources. It is published, so no column name is hidden."""
+        parents = tuple(table.dataset_id for table in tables.values())
+        if parents not in self._contents:
+            content = self._workspace.tables.read(self._frame, sources=parents)
+            names = content.table.names
+            same = [it for it in content.known if tuple(column.name for column in it.record.columns) == names]
+            self._contents[parents] = replace(content, known=[it for it in same if it.is_called(self._name)])
+        return self._contents[parents]
+
+    def _categories(self, template: Template) -> dict[str, list[str]]:
+        return {
+            rule.name: [it.value for it in self.distinct_values(rule.rows)] for rule in template.categories
+        }
+
+    def _fit(self, template: Template) -> Planned:
+        categories = self._categories(template)
+        for rule in template.categories:
+            if rule.values is not None and {*rule.values} != {*categories[rule.name]}:
+                raise MethodError(
+                    f"The data do not have exactly the categories of {rule.name} that it lists."
+                )
+        plan = template.instance(categories, self.columns)
+        if op.names_of(plan, self.schemas) != self.columns:
+            expected = listed(quoted(column.name) for column in template.plan.columns)
+            raise MethodError(f"Its columns are not {expected}.")
+        if (size := len(plan.model_dump_json().encode())) > MAX_LEAF_BYTES:
+            raise MethodError(
+                f"Its plan takes {size:,} bytes, and an entry of the log holds {MAX_LEAF_BYTES:,}.",
+                todo="Split it into several outputs, or use a group-by in place of a wide pivot.",
+            )
+        tables = self._tables(plan)
+        result = uncommitted(self._content(tables).table, "result", next(iter(tables.values())))
+        sort = top_sort(plan)
+        if evaluation_of(plan, tables, result).fields["ordered_by"] < (len(sort.keys) if sort else 0):
+            raise MethodError(
+                "The order of its rows cannot be proven.", todo="Sort it by numbers or short strings."
+            )
+        return Planned(plan, tables)
+
+    def _deviation(self, agreed: Template, error: ZkpError) -> MethodError:
+        why = _reason(error)
+        with suppress(ZkpError):
+            steps = first_difference(agreed.plan, self.own_template().plan)
+            why = (
+                "The first step that differs is agreed as: {} The code has: {}".format(*steps)
+                if any(steps)
+                else why
+            )
+        return MethodError(
+            f"{fenced(self._name)} is not what the method gives on these data.",
+            why=why,
+            todo="Run the agreed code, or agree on a new method.",
+        )
+
+    def _check_categories(self, template: Template, planned: Planned) -> None:
+        """Refuses a rare category that the plan would name although the output does not."""
+        gate, written = self._workspace.gate, self._computation.written
+        private = gate.private_literals(planned, written, computed=True, codes=(), places=())
+        for rule in template.categories:
+            values = self.distinct_values(rule.rows)
+            if any(rule.token in column.name for column in template.plan.columns):
+                values = values[: rule.drop_first]
+            is_agreed = self._method is not None and rule.values is not None
+            if not is_agreed and any(
+                value in private and value.value not in self.columns for value in values
+            ):
+                raise MethodError(
+                    f"The proof of {fenced(self._name)} would name a rare value of {rule.name} that the table lacks.",
+                    todo="Use a group-by in place of the pivot, or accept that with ZKP_NB_PUBLISH=values.",
+                )
+
+
+def _name_inputs(inputs: Sequence[Input], wanted: Mapping[str, MethodSource]) -> dict[str, Input]:
+    """Names the inputs as a method does: the one of that name, or else the only one that has the columns."""
+    names = {
+        table: split_version(table.content.known[0].record.name)[0] if table.content.known else table.name
+        for table in inputs
+    }
+    chosen: dict[Input, str] = {}
+    for name, source in wanted.items():
+        free = [
+            table
+            for table in inputs
+            if table not in chosen and (names[table] == name or names[table] not in wanted)
+        ]
+        fitting = [table for table in free if source.columns.keys() <= {*table.content.table.names}]
+        matches = [table for table in fitting if name in (names[table], table.name)][-1:] or fitting
+        if len(matches) != 1:
+            raise MethodError(
+                f"{'Several tables' if matches else 'No table'} that the code read can be the source {fenced(name)}.",
+                why=f"It needs the columns {listed(map(quoted, source.columns))}.",
+                todo=f"Read it from a file that is called {name}, or commit it under that name.",
+            )
+        chosen[matches[0]] = name
+    for table in (table for table in inputs if table not in chosen):
+        is_taken = names[table] in chosen.values()
+        chosen[table] = f"{names[table]} {len(chosen) + 1}" if is_taken else names[table]
+    return {chosen[table]: table for table in inputs}
+
+
+def _reason(error: ZkpError) -> str:
+    if isinstance(error, StatementFalse):
+        return "Its values are not those that the steps give from the sources."
+    return f"{error.what} {error.todo}".strip()

@@ -1,0 +1,48 @@
+"""Evaluates a plan to find the categories in the data."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from decimal import Decimal
+
+import numpy as np
+
+from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
+from zkp_nb.circuits.plans.lowering import Lowering
+from zkp_nb.circuits.plans.strings.encodings import memory_of
+from zkp_nb.circuits.plans.terms import ONE
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.formats.methods.template import MAX_CATEGORIES
+from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported
+from zkp_nb.formats.plan.operators import Project
+from zkp_nb.proving.bound_table import BoundTable, records_of
+
+_ADVICE = "Use a group-by, which gives a row for each value, or convert the values to strings."
+
+
+def distinct_values(plan: Project, tables: Mapping[str, BoundTable]) -> list[Literal]:
+    """The values of a plan's only column, ascending and without null.
+
+    Raises:
+        Unsupported: they cannot be categories of a method.
+    """
+    builder = Builder(records_of(*tables.values()))
+    sources = {name: builder.table(table.dataset_id, may_be_empty=True) for name, table in tables.items()}
+    data = {table.dataset_id: table.table for table in tables.values()}
+    column = Column(name=plan.columns[0].name)
+    circuit = Circuit(WIDTHS[-1], tables=data, version=LATEST)
+    relation = Lowering(circuit, plan, sources, next(iter(sources.values()))).relation_for([column])
+    value = relation.value(column)
+    rows = relation.rows.where(value.present)
+    if value.kind not in ("text", "bool", "number") or value.divisor != ONE:
+        raise Unsupported(f"Only strings, booleans, integers and decimals can become columns here. {_ADVICE}")
+    cells = np.unique(rows.values(value.number)[rows.mask]).tolist()
+    if not 0 < len(cells) <= MAX_CATEGORIES:
+        raise Unsupported(f"From 1 to {MAX_CATEGORIES} values can become columns here. {_ADVICE}")
+    if value.kind == "text":
+        texts, _ = memory_of(rows, value).texts_of(rows, value)
+        return [Literal(type="string", value=text.decode()) for text in sorted(texts)]
+    if value.kind == "bool":
+        return [Literal(type="bool", value="true" if cell else "false") for cell in cells]
+    numbers = (Decimal(cell * value.unit.numerator) / value.unit.denominator for cell in cells)
+    return [Literal(type="number", value=f"{number.normalize():f}") for number in sorted(numbers)]
