@@ -74,6 +74,7 @@ nav:
       - Trusted setup: ceremony.md
   - What a receipt discloses: disclosure.md
   - For auditors:
+      - Methods: methods.md
       - Auditing receipts: audit.md
       - report.md
       - Receipts: receipt.md
@@ -105,6 +106,7 @@ nav:
       - specification/programs.md
       - specification/statements.md
       - specification/plans.md
+      - specification/methods.md
       - specification/operations.md
       - specification/meaning.md
       - specification/floats.md
