@@ -97,11 +97,7 @@ def _with_null_for_undefined(query):
     for node in reversed([*tree.find_all(exp.Add, exp.Sub, exp.Mul, exp.Div, exp.IntDiv, exp.Mod, exp.Pow)]):
         if isinstance(node, exp.Div | exp.IntDiv | exp.Mod):
             node.set("expression", exp.func("nullif", node.expression, "0"))
-        defined = exp.func("nan_as_null", node.copy())
-        if isinstance(node, exp.Pow):
-            is_division = exp.and_(node.this.eq(0), node.expression < 0)
-            defined = exp.case().when(is_division, exp.null()).else_(defined)
-        node.replace(defined)
+        node.replace(exp.func("nan_as_null", node.copy()))
     return tree.sql("duckdb")
 
 
@@ -111,7 +107,7 @@ def duckdb_result(case):
     for name, table in case.tables.items():
         database.register("frame", table)
         database.execute(f"CREATE OR REPLACE TABLE {name} AS FROM frame")
-    may_be_undefined = re.search(r" (//?|%) |(?i:pow)|\binf\b", str(case))
+    may_be_undefined = re.search(r"[/%]|(?i:pow)|\binf\b", str(case))
     relation = database.sql(_with_null_for_undefined(case.query) if may_be_undefined else case.query)
     try:
         return pa.table(relation), True

@@ -25,6 +25,19 @@ def test_random_plans_have_one_result():
     assert (report.faults, report.shortfalls()) == ([], []), str(report)
 
 
+@pytest.mark.parametrize(
+    "query",
+    [
+        "SELECT CAST(median(k * 2.5) AS INT) FROM t",
+        "SELECT pow(f, CASE WHEN k < 0 THEN 3 ELSE -1 END) FROM t",
+        "SELECT count(*) FROM t WHERE f = (SELECT min(0.3e0) FROM t AS r WHERE r.f = t.f)",
+    ],
+)
+def test_former_disagreements(query):
+    comparison = compare(Case(query, {"t": pa.table({"k": [0, 1, 2], "f": [0.0, 0.3, 2.0]})}))
+    assert comparison.verdict is Verdict.AGREES, str(comparison)
+
+
 def test_the_search_finds_that_windows_changed_results_in_version_2(monkeypatch):
     assert not search([VERSION_2_FAULT], version=2).faults, "such a receipt must be weak"
     monkeypatch.setattr(statement, "meaning_freedoms", lambda *_, **__: ())

@@ -23,6 +23,8 @@ def kind_of(expr: Expr | Measure, inner: Callable[[Expr], str]) -> str:
             return _LITERALS.get(expr.type, expr.type)
         case Measure(function="count" | "row_number" | "rank" | "dense_rank"):
             return "int"
+        case Measure(function="quantile", arg=arg) if arg and inner(arg) == "decimal":
+            return "decimal"
         case Measure(function="avg" | "var_samp" | "var_pop" | "quantile", arg=arg) if arg:
             return "float64" if inner(arg) in NUMBERS else ""
         case Measure(function=function, arg=arg) if arg:
