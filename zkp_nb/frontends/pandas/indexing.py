@@ -306,6 +306,8 @@ def _is_new(table: Table, label: Any) -> bool:
     if not isinstance(label, str | int) or len(table.levels) > 1 or col.kind == "time":
         return False
     known = range(table.rows.count) if table.rows.count and (col.expr,) == table.rows.key else col.values()
+    if known is None and CONTEXT.get().spreads and c.comparable(col, label):
+        return CONTEXT.get().guess("the label is new")
     return not c.comparable(col, label) or (known is not None and label not in known)
 
 

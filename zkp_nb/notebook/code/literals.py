@@ -27,6 +27,9 @@ from zkp_nb.notebook.code.written_values import date_of, duration_of, plain
 from zkp_nb.proving.disclosure.written import Spread, Written
 from zkp_nb.proving.project.committed_tables import VariableAt
 
+ARGUMENT: Final = "  # argument"
+"""Ends a line with `RUN_TIME` whose code gives the value itself, as the argument of a function does."""
+
 RUN_TIME: Final = "  # from: "
 """Ends a line `name = value` that holds a value from run time. The expression that gave the value follows."""
 

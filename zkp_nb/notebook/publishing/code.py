@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import ast
+import re
 from collections import defaultdict
 from collections.abc import Callable, Container, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import NoReturn
@@ -19,7 +21,7 @@ from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, Translation, translate
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.notebook import session
-from zkp_nb.notebook.code.literals import RUN_TIME
+from zkp_nb.notebook.code.literals import ARGUMENT, RUN_TIME
 from zkp_nb.notebook.derivations import Layout, layout_of, source_of
 from zkp_nb.notebook.origins import Origin
 from zkp_nb.notebook.shell import cells, current_shell, variables
@@ -63,7 +65,13 @@ class WholeCode:
                 todo="Assign the frame to a variable in a notebook, or run the script with `zkp run`.",
             )
         code = self._with_sources(step)
+        # An argument such as `len(df)` must be computed again. One from the command line is known only by its value.
+        if (with_arguments := [*map(_with_arguments, code.cells)]) != [*code.cells]:
+            with suppress(StatementError):
+                yield from self._templates_of(replace(code, cells=with_arguments), step)
+        yield from self._templates_of(code, step)
 
+    def _templates_of(self, code: Code, step: OutputStep) -> Iterator[Template]:
         def values_of(_: int, plan: op.Project) -> list[Literal]:
             return step.distinct_values(canonical_plan(plan, step.schemas))
 
@@ -144,6 +152,11 @@ class WholeCode:
 
 def _plan(reading: Translation, step: OutputStep) -> op.Project:
     return whole_plan(reading.result, step.schemas, () if reading.spreads else step.columns)
+
+
+def _with_arguments(cell: str) -> str:
+    """The cell, with the code of each argument in place of the value that it had."""
+    return re.sub(rf"(?m)^(\w+) = .*{RUN_TIME}(.*){ARGUMENT}$", r"\1 = \2", cell)
 
 
 def _mask_cell(cell: str, mask: Mask) -> str:

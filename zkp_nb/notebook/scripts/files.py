@@ -47,7 +47,9 @@ def file_call(frame: FrameType) -> FileCall | None:
     written, path = (None, given[0]) if code.co_name in _READ else given
     if not isinstance(path, (str, os.PathLike)):
         return None
-    if code.co_name in _WRITE and not (is_of(written, "pandas", "DataFrame") or _is_of_polars(written)):
+    if code.co_name in _WRITE and not (
+        is_of(written, "pandas", "DataFrame", "Series") or _is_of_polars(written)
+    ):
         return None
     return FileCall(code.co_name, os.fspath(path), written)
 

@@ -22,7 +22,7 @@ from typing import Any, Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
-from zkp_nb.notebook.code.literals import RUN_TIME
+from zkp_nb.notebook.code.literals import ARGUMENT, RUN_TIME
 from zkp_nb.notebook.scripts.cell_synthesis import cell, expression, is_constant, place
 from zkp_nb.notebook.scripts.files import FUNCTIONS, FileCall, file_call, read_again
 from zkp_nb.notebook.scripts.runs import Run, own_names, shared_names
@@ -182,7 +182,7 @@ class Follower:
                     if given is None
                     else ast.unparse(expression(given, self._stack[-1].names, self._stack[-1].results))
                 )
-                constants.append(f"{called} = {value!r}{RUN_TIME}{source}")
+                constants.append(f"{called} = {value!r}{RUN_TIME}{source}{ARGUMENT if given else ''}")
             elif name in arguments:
                 above = self._stack[-1]
                 made[called] = ast.unparse(expression(arguments[name], above.names, above.results))
