@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 import os
 from collections.abc import Callable, Collection, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, overload
@@ -17,6 +17,7 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.files import save
 from zkp_nb.verification.disclosure.report import Disclosure, Notes
 from zkp_nb.verification.outcome import why_no_proof
+from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import Origin, origin_of
 from zkp_nb.verification.verdict import Status, Verdict, Verifier, reason_of, sentence_of, status_of, verify
@@ -97,8 +98,14 @@ class Receipt:
 
     @cached_property
     def disclosed(self) -> Disclosure:
-        """All that the receipt makes public: names, schemas, row counts, constants and results."""
-        return Disclosure.of(self.file.entries, self.file.records(), self.notes)
+        """All that the receipt makes public: names, schemas, row counts, constants, results and values."""
+        disclosure = Disclosure.of(self.file.entries, self.file.records(), self.notes)
+        return replace(disclosure, published=(self.published,) if self.published else ())
+
+    @cached_property
+    def published(self) -> PublishedTable | None:
+        """The values of its output, if it holds them. They are not verified here; `verify().published` is."""
+        return PublishedTable.of(self.file, self.file.records())
 
     @property
     def proofs(self) -> tuple[bytes, ...]:

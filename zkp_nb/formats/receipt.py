@@ -22,6 +22,7 @@ from zkp_nb.errors import LedgerError, ReceiptError
 from zkp_nb.formats.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp
 from zkp_nb.formats.merkle import leaf_hash, verify_inclusion
 from zkp_nb.formats.note import Checkpoint, VerifierKey, check_local_name, decode_base64
+from zkp_nb.formats.published import PublishedValues
 from zkp_nb.formats.records import (
     AssertedEntry,
     DatasetEntry,
@@ -50,6 +51,9 @@ VERSION: Final = 6
 
 _ENDORSED: Final = 3
 """The version that adds signatures and stamps."""
+
+_PUBLISHED: Final = 6
+"""The version that adds published values."""
 
 MAX_STEPS: Final = 64
 """Steps of one change."""
@@ -129,6 +133,7 @@ class ReceiptFile(Document):
         created: when the receipt was written, RFC 3339 UTC; not covered by any proof.
         signatures: of users, on the entry, its steps or its datasets.
         stamps: this or earlier checkpoints, with cosignatures or timestamps.
+        published: the values of the entry's output, if its owner published them. They need version 6.
     """
 
     version: Literal[1, 2, 3, 4, 5, 6] = 1
@@ -144,6 +149,7 @@ class ReceiptFile(Document):
         default=(), max_length=MAX_SIGNATURES, exclude_if=lambda signatures: not signatures
     )
     stamps: tuple[Stamp, ...] = Field(default=(), max_length=MAX_STAMPS, exclude_if=lambda stamps: not stamps)
+    published: PublishedValues | None = Field(default=None, exclude_if=lambda values: values is None)
 
     @field_validator("created")
     @classmethod
@@ -166,7 +172,8 @@ class ReceiptFile(Document):
     def _lowest_version(self) -> int:
         endorsed = _ENDORSED if self.signatures or self.stamps else 1
         records = (record.receipt_version for record in self._own_records())
-        return max(endorsed, *records, *(entry.version for entry in self.entries))
+        published = _PUBLISHED if self.published else 1
+        return max(endorsed, published, *records, *(entry.version for entry in self.entries))
 
     @classmethod
     def parse(cls, data: bytes) -> ReceiptFile:
@@ -288,6 +295,11 @@ class ReceiptFile(Document):
         if self.verification_key is not None:
             return self
         return self.model_copy(update={"verification_key": base64.b64encode(verification_key).decode()})
+
+    def with_values(self, values: PublishedValues | None) -> ReceiptFile:
+        """A copy that publishes these values, or none. They are not checked."""
+        copy = self.model_copy(update={"published": values})
+        return copy.model_copy(update={"version": copy._lowest_version()})
 
     def endorsed(self, signatures: Sequence[Signature] = (), stamps: Sequence[Stamp] = ()) -> ReceiptFile:
         """The receipt with these signatures and stamps in addition to its own. They are not checked.

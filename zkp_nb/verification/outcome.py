@@ -9,6 +9,7 @@ from typing import Final, Literal
 
 from zkp_nb.verification.actions import receipt_actions
 from zkp_nb.verification.known import Head
+from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import FORGEABLE, TRUSTED, Origin
 
@@ -70,6 +71,7 @@ class Verdict:
     _results: Results = field(default_factory=Results, repr=False, compare=False)
     _query_tables: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
     reason: str = ""
+    _published: PublishedTable | None = field(default=None, repr=False)
 
     def __bool__(self) -> bool:
         return self.ok
@@ -91,6 +93,11 @@ class Verdict:
     def results(self) -> Results:
         """The proven values, typed; empty unless `ok`."""
         return self._results if self.ok else Results()
+
+    @property
+    def published(self) -> PublishedTable | None:
+        """The values of its output, checked against their commitment; None if it holds none, or is not `ok`."""
+        return self._published if self.ok else None
 
     @cached_property
     def actions(self) -> tuple[str, ...]:

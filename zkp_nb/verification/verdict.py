@@ -29,6 +29,7 @@ from zkp_nb.verification.entries import check_ranges, verify_entry, verify_steps
 from zkp_nb.verification.known import Head, KnownLogs, forked
 from zkp_nb.verification.outcome import VERSION_CHECK, Check, Status, Verdict
 from zkp_nb.verification.pins import pin_checks
+from zkp_nb.verification.published import PublishedTable, check_values
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import Origin, origin_of, trust_in
 from zkp_nb.verification.verifiers import Verifier
@@ -116,9 +117,10 @@ def verify(
     # 3. set-up: its verification key is a valid one. How far the reader trusts it is reported, not required.
     # 4. proof: each step's proofs verify for the circuits compiled here from its statement, as do the type proofs.
     # 5. ranges: range analysis shows that no step can have overflowed the field.
-    # 6. table: the caller's table, if any, opens a commitment that the receipt is about.
-    # 7. query: the proven plan is that of the caller's query, if any.
-    # 8. pin: the tables have the ids that the caller expects, if any.
+    # 6. published: the values that it holds, if any, open the commitment of its entry's output.
+    # 7. table: the caller's table, if any, opens a commitment that the receipt is about.
+    # 8. query: the proven plan is that of the caller's query, if any.
+    # 9. pin: the tables have the ids that the caller expects, if any.
     #
     # 3 to 5 apply to proven entries. An asserted or committed entry has no proof, and the status says so.
     found = _Findings()
@@ -168,13 +170,20 @@ def verify(
             if document.verification_key is not None:
                 found.origin = origin_of(_verification_key(document))
 
-        # 6. table
+        # 6. published
+        found.step = "published"
+        published = PublishedTable.of(document, records)
+        if published and document.published:
+            check_values(document.published, records[published.id], _verification_key(document), verifier)
+            found.passed("published", "The published values are those of the committed table.")
+
+        # 7. table
         if table is not None or opening is not None:
             found.step = "table"
             found.passed("table", _check_table(table, opening, document, records, verifier))
             found.origin = trust_in(_verification_key(document), verifier).origin
 
-        # 7. query
+        # 8. query
         if query is not None:
             found.step = "query"
             confirmation, query_tables = _check_query(query, opening, document, records)
@@ -193,8 +202,9 @@ def verify(
         reason=reason_of(document.entry),
         _results=Results.of(document.entries, records),
         _query_tables=query_tables,
+        _published=published,
     )
-    # 8. pin
+    # 9. pin
     return with_pins([verdict], pinned or {})[0]
 
 

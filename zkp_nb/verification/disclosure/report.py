@@ -16,6 +16,7 @@ from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry, without_witness_tables
 from zkp_nb.verification.disclosure.constants import NOUNS, constants_of
 from zkp_nb.verification.disclosure.properties import Properties
+from zkp_nb.verification.published import PublishedTable
 
 FEW_ROWS: Final = 10
 """Below this number of rows, a table gets a warning."""
@@ -128,6 +129,7 @@ class Disclosure:
         reasons: why a step is only asserted.
         withheld: what was kept private, and what was logged instead. Only the owner sees this.
         properties: what the prover's choices and tolerances reveal about the data. Computed on first use.
+        published: the tables whose values the receipt holds. The log does not hold them.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -144,6 +146,7 @@ class Disclosure:
     reasons: tuple[str, ...] = ()
     withheld: tuple[str, ...] = ()
     properties: Sequence[str] = ()
+    published: tuple[PublishedTable, ...] = ()
 
     @classmethod
     def of(
@@ -197,6 +200,7 @@ class Disclosure:
             *([("steps", ", ".join(self.steps))] if self.steps else []),
             *(("constants", line) for line in self._constant_lines()),
             *(("result", each.sentence) for each in self.results),
+            *(("published", f"all values of {fenced(table.name)}\n{table}") for table in self.published),
             *(("property", line) for line in self.properties),
             *(("code", each) for each in self.code),
             *(("reason", each) for each in self.reasons),

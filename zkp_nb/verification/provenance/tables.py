@@ -24,6 +24,7 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.verification.edges import Order, ProvenanceEdge, ordered
 from zkp_nb.verification.provenance import words
 from zkp_nb.verification.provenance.accumulation import Accumulation
+from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.verdict import Verdict
 
 Origin = Callable[[str], ProvenanceEdge | None]
@@ -160,6 +161,11 @@ class Trace:
         """All tables, parents first. Intermediate tables made for a proof are folded into steps."""
         parents = {parent for change in self.order.origins.values() for parent in change.inputs}
         return self._tables(self.order, [each for each in self.records if each not in parents])
+
+    @cached_property
+    def published(self) -> Mapping[str, PublishedTable]:
+        """The tables whose values a valid receipt holds, by id."""
+        return {table.id: table for receipt in self.receipts if (table := receipt.verdict.published)}
 
     @property
     def sources(self) -> tuple[Table, ...]:

@@ -133,7 +133,7 @@ class OpenedTable(NamedTuple):
     """
 
     depth: int
-    columns: Sequence[Cells]
+    columns: Sequence[Cells | list[int]]
     labels: Sequence[bytes]
     seed: bytes
     commitments: Sequence[bytes]
@@ -169,10 +169,15 @@ def check_table(
         from zkp_nb.formats.cells.encoding import to_ints
         from zkp_nb.verification.verifiers.reference.opened import check_table
 
-        cells = [to_ints(column) for column in table.columns]
+        cells = [column if isinstance(column, list) else to_ints(column) for column in table.columns]
         check_table(verification_key, *table.holding(cells), opening)
 
-    _check(natively, by_reference, verifier)
+    try:
+        _check(natively, by_reference, verifier)
+    except ImportError:  # The native module takes its cells from numpy, which a reader may lack.
+        if verifier != "auto":
+            raise
+        by_reference()
 
 
 Members: TypeAlias = tuple[str, list[tuple[str, bytes]]]

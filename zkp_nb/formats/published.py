@@ -1,0 +1,32 @@
+"""The values of a table, as a receipt holds them (docs/receipt.md, "Published values")."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final, TypeAlias
+
+from pydantic import Field
+
+from zkp_nb.formats.documents import Document
+
+MAX_CELLS: Final = 10_000
+"""Rows times columns of a published table. The reference verifier checks as many in under a second."""
+
+MAX_BYTES: Final = 1024 * 1024
+"""Of its rows as canonical JSON."""
+
+Rows: TypeAlias = tuple[tuple[str | None, ...], ...]
+
+
+class PublishedValues(Document):
+    """The only output of a receipt's entry, with its opening.
+
+    Attributes:
+        rows: the canonical text of each value, or None for null, in the record's order of columns.
+        labels: how many of the last columns label the rows, and are shown first. No proof covers it.
+        seed, proof: as in an opening.
+    """
+
+    rows: Annotated[Rows, Field(max_length=MAX_CELLS)]
+    labels: Annotated[int, Field(ge=0, le=MAX_CELLS)]
+    seed: Annotated[str, Field(pattern=r"^[0-9a-f]{64}$", repr=False)]
+    proof: Annotated[str, Field(pattern=r"^[0-9a-f]{192}$", repr=False)]

@@ -1,0 +1,137 @@
+"""The values that a receipt publishes, and their check against the table's commitment."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import asdict, dataclass
+from typing import Any, Final
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.errors import ProofRejected, ReceiptError
+from zkp_nb.formats.cells.spelling import cell_text, text_cells
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.published import MAX_BYTES, MAX_CELLS, PublishedValues
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import ColumnRecord, DatasetRecord, ProofEntry, canonical_json
+from zkp_nb.util.text import printable
+from zkp_nb.verification.verifiers import OpenedTable, Verifier, check_table
+
+_SHOWN_ROWS: Final = 50
+_MAX_PADDING: Final = 60
+
+
+@dataclass(frozen=True)
+class PublishedTable:
+    """A table whose values a receipt holds.
+
+    Attributes:
+        id, name: of its record.
+        columns: their names, the label columns first.
+        values: the exact text of each cell, row by row; None for null.
+        labels: how many of the first columns label the rows.
+        numeric: for each column, whether it holds numbers.
+    """
+
+    id: str
+    name: str
+    columns: tuple[str, ...]
+    values: tuple[tuple[str | None, ...], ...]
+    labels: int
+    numeric: tuple[bool, ...]
+
+    @classmethod
+    def of(cls, file: ReceiptFile, records: Mapping[str, DatasetRecord]) -> PublishedTable | None:
+        """The table that a receipt publishes, if any. Only its shape is checked, as in `published_record`."""
+        if file.published is None:
+            return None
+        record, labels = published_record(file, file.published, records), file.published.labels
+        order = range(-labels, len(record.columns) - labels)
+        return cls(
+            record.id,
+            record.name,
+            tuple(record.columns[at].name for at in order),
+            tuple(tuple(row[at] for at in order) for row in file.published.rows),
+            labels,
+            tuple(record.columns[at].type.get("kind") in ("int", "decimal", "float64") for at in order),
+        )
+
+    @property
+    def rows(self) -> tuple[tuple[str, ...], ...]:
+        """The values for display: null is empty, and control characters are escaped."""
+        return tuple(tuple(printable(text or "") for text in row) for row in self.values)
+
+    def lines(self) -> Iterator[str]:
+        """Yields the header and the first rows, aligned. The bars keep a cell from posing as other output."""
+        shown = [tuple(map(printable, self.columns)), *self.rows[:_SHOWN_ROWS]]
+        grid = [[text.replace("|", "\\|") for text in row] for row in shown]
+        widths = [min(max(map(len, column)), _MAX_PADDING) for column in zip(*grid, strict=True)]
+        for row in grid:
+            cells = zip(row, widths, self.numeric, strict=True)
+            padded = (text.rjust(width) if numeric else text.ljust(width) for text, width, numeric in cells)
+            yield f"| {' | '.join(padded)} |"
+        if len(self.values) > _SHOWN_ROWS:
+            yield f"… ({len(self.values) - _SHOWN_ROWS:,} more in the JSON output)"
+
+    def to_json(self) -> dict[str, Any]:
+        """The fields, as values that `json.dumps` takes."""
+        return asdict(self)
+
+    def __str__(self) -> str:
+        return "\n".join(self.lines())
+
+
+def published_record(
+    file: ReceiptFile, values: PublishedValues, records: Mapping[str, DatasetRecord]
+) -> DatasetRecord:
+    """The record of the table that a receipt's values claim to be.
+
+    Raises:
+        ReceiptError: the entry has no output of their shape, or they are too large.
+    """
+    outputs = file.entry.named().get("outputs", ()) if isinstance(file.entry, ProofEntry) else ()
+    record = records.get(outputs[0]) if len(outputs) == 1 else None
+    if record is None or record.partitions or record.made_for_a_proof:
+        raise ReceiptError("The receipt holds values, but does not prove exactly one table.")
+    width, rows = len(record.columns), values.rows
+    if len(rows) != record.n_rows or values.labels > width or any(len(row) != width for row in rows):
+        raise ReceiptError(f"The published values do not have the rows and columns of {fenced(record.name)}.")
+    if len(rows) * width > MAX_CELLS or len(canonical_json([*map(list, rows)])) > MAX_BYTES:
+        raise ReceiptError(f"The published values exceed {MAX_CELLS:,} cells or {MAX_BYTES:,} bytes.")
+    return record
+
+
+def check_values(values: PublishedValues, record: DatasetRecord, key: bytes, verifier: Verifier) -> None:
+    """Checks that values of a record's shape open its commitments.
+
+    Raises:
+        ProofRejected: they do not.
+    """
+    # Imported on first use: most receipts hold no values.
+    from zkp_nb.verification.openings import column_label
+
+    vectors, labels, commitments = [], [], []
+    try:
+        for number, column in enumerate(record.columns):
+            type_ = ColumnType.from_json(column.type)
+            cells = [_parts(column, type_, row[number]) for row in values.rows]
+            for at, part in enumerate((*type_.parts, "null") if column.nullable else type_.parts):
+                vectors.append([parts[at] for parts in cells])
+                labels.append(column_label(number, part))
+                commitments.append(bytes.fromhex(column.commitments[part]))
+        seed, context = bytes.fromhex(values.seed), record.id.encode()
+        table = OpenedTable(record.depth, vectors, labels, seed, commitments, context)
+        check_table(key, table, bytes.fromhex(values.proof), verifier=verifier)
+    except ProofRejected as error:
+        raise ProofRejected(
+            f"The published values are not those of {fenced(record.name)}.", why=error.what
+        ) from None
+
+
+def _parts(column: ColumnRecord, type_: ColumnType, text: str | None) -> tuple[int, ...]:
+    """A value's cells, then its null flag. Only canonical text is accepted, so the cells fix what is shown."""
+    if text is None and column.nullable:
+        return (*[0] * len(type_.parts), 1)
+    cells = None if text is None else text_cells(type_, text)
+    if cells is None or (type_.kind != "text" and cell_text(type_, cells[0]) != text):
+        raise ProofRejected(f"A value of {fenced(column.name)} is not a canonical {type_.describe()}.")
+    return (*cells, 0)
