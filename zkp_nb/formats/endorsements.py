@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Annotated, Final
@@ -19,6 +19,7 @@ from pydantic import Field
 from zkp_nb.formats.documents import Document
 from zkp_nb.formats.merkle import leaf_hash, verify_consistency
 from zkp_nb.formats.note import Checkpoint, NoteError, Signer, VerifierKey, decode_base64, signature_lines
+from zkp_nb.formats.records import DatasetRecord, dataset_leaf
 
 COSIGNATURE: Final = b"\x04"
 """Signature type of a timestamped Ed25519 cosignature."""
@@ -55,6 +56,28 @@ class Signature(Document):
         key = VerifierKey.parse(self.key, "signer")
         if not key.verify(_message(key.name, log, leaf), decode_base64(self.signature, "a signature")):
             raise NoteError(f"The signature of {key.name} on entry {self.index} is wrong.")
+
+
+class TableSignature(Document):
+    """A `Signature` on a table's record, taken out of its log so that it can travel with the table.
+
+    Attributes:
+        dataset: the id of the record.
+        log: the name of the log in which it was signed.
+    """
+
+    dataset: Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
+    log: Annotated[str, Field(pattern=r"^[^\n]+$", max_length=1000)]
+    key: Annotated[str, Field(max_length=300)]
+    signature: Annotated[str, Field(max_length=100)]
+
+    def check(self, records: Mapping[str, DatasetRecord]) -> None:
+        """Raises `NoteError` unless it is the key's signature on one of these records, which are given by id."""
+        if self.dataset not in records:
+            raise NoteError("A signature is on a table that the file lacks.")
+        key, leaf = VerifierKey.parse(self.key, "signer"), dataset_leaf(records[self.dataset].canonical())
+        if not key.verify(_message(key.name, self.log, leaf), decode_base64(self.signature, "a signature")):
+            raise NoteError(f"The signature of {key.name} on a table is wrong.")
 
 
 def _message(signer: str, log: str, leaf: bytes) -> bytes:

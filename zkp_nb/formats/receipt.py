@@ -19,7 +19,7 @@ from pydantic import Field, ValidationError, field_validator, model_validator
 from pydantic_core import from_json
 
 from zkp_nb.errors import LedgerError, ReceiptError
-from zkp_nb.formats.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp
+from zkp_nb.formats.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp, TableSignature
 from zkp_nb.formats.merkle import leaf_hash, verify_inclusion
 from zkp_nb.formats.note import Checkpoint, VerifierKey, check_local_name, decode_base64
 from zkp_nb.formats.published import PublishedValues
@@ -54,6 +54,9 @@ _ENDORSED: Final = 3
 
 _PUBLISHED: Final = 6
 """The version that adds published values."""
+
+_ADOPTED: Final = 6
+"""The version that adds the signatures of adopted tables."""
 
 MAX_STEPS: Final = 64
 """Steps of one change."""
@@ -133,6 +136,7 @@ class ReceiptFile(Document):
         created: when the receipt was written, RFC 3339 UTC; not covered by any proof.
         signatures: of users, on the entry, its steps or its datasets.
         stamps: this or earlier checkpoints, with cosignatures or timestamps.
+        table_signatures: those that came with its adopted tables.
         published: the values of the entry's output, if its owner published them. They need version 6.
     """
 
@@ -149,6 +153,9 @@ class ReceiptFile(Document):
         default=(), max_length=MAX_SIGNATURES, exclude_if=lambda signatures: not signatures
     )
     stamps: tuple[Stamp, ...] = Field(default=(), max_length=MAX_STAMPS, exclude_if=lambda stamps: not stamps)
+    table_signatures: tuple[TableSignature, ...] = Field(
+        default=(), max_length=MAX_SIGNATURES, exclude_if=lambda signatures: not signatures
+    )
     published: PublishedValues | None = Field(default=None, exclude_if=lambda values: values is None)
 
     @field_validator("created")
@@ -170,7 +177,7 @@ class ReceiptFile(Document):
         return self
 
     def _lowest_version(self) -> int:
-        endorsed = _ENDORSED if self.signatures or self.stamps else 1
+        endorsed = _ADOPTED if self.table_signatures else _ENDORSED if self.signatures or self.stamps else 1
         records = (record.receipt_version for record in self._own_records())
         published = _PUBLISHED if self.published else 1
         return max(endorsed, published, *records, *(entry.version for entry in self.entries))
@@ -320,6 +327,26 @@ class ReceiptFile(Document):
             update={"signatures": all_signatures, "stamps": all_stamps, "version": version}
         )
 
+    def with_table_signatures(self, signatures: Sequence[TableSignature]) -> ReceiptFile:
+        """The receipt with these in addition to its own, as far as they fit. They are not checked."""
+        if not signatures:
+            return self
+        merged = tuple(dict.fromkeys((*self.table_signatures, *signatures)))[:MAX_SIGNATURES]
+        return self.model_copy(update={"table_signatures": merged, "version": max(self.version, _ADOPTED)})
+
+    def signatures_on(self, dataset: str) -> list[TableSignature]:
+        """The signatures on a table's record: those that came with it, then those made in this log."""
+        indices = {
+            index
+            for index, entry in self.leaves().items()
+            if isinstance(entry, DatasetEntry) and entry.record.id == dataset
+        }
+        return [signed for signed in self.table_signatures if signed.dataset == dataset] + [
+            TableSignature(dataset=dataset, log=self.ledger_id, key=signed.key, signature=signed.signature)
+            for signed in self.signatures
+            if signed.index in indices
+        ]
+
     def leaves(self) -> dict[int, DatasetEntry | ProofEntry | AssertedEntry]:
         """The entries that it shows to be in the log, by index: its own, then its datasets, then its steps."""
         found = {self.inclusion.index: self.entry}
@@ -384,6 +411,9 @@ class ReceiptFile(Document):
                 if each.index not in leaves:
                     raise LedgerError(f"A signature is on entry {each.index}, which the receipt lacks.")
                 each.check(checkpoint.origin, leaves[each.index].leaf())
+            records = self.records() if self.table_signatures else {}
+            for signature in self.table_signatures:
+                signature.check(records)
             for stamp in self.stamps:
                 stamp.check(key, checkpoint)
         except LedgerError as error:

@@ -9,7 +9,7 @@ from typing import Final
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.formats.documents import sha256_hex
-from zkp_nb.formats.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp
+from zkp_nb.formats.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp, TableSignature
 from zkp_nb.formats.note import Checkpoint, VerifierKey
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, ReceiptFile
 from zkp_nb.ledger.keys import own_signer
@@ -18,17 +18,25 @@ from zkp_nb.storage.sql import Schema
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT, Database
 from zkp_nb.verification.known import LogView
 
+_TABLE_SIGNATURES: Final = """
+    CREATE TABLE table_signatures (dataset TEXT NOT NULL, log TEXT NOT NULL, key TEXT NOT NULL,
+                                   signature TEXT NOT NULL, PRIMARY KEY (dataset, key));
+"""
+"""The table that version 2 adds."""
+
 _SCHEMA: Final = Schema(
     label="store of signatures and stamps",
     application_id=0x7A6B7065,  # "zkpe"
-    version=1,
+    version=2,
     script="""
         CREATE TABLE signatures (log TEXT NOT NULL, leaf INTEGER NOT NULL, key TEXT NOT NULL,
                                  signature TEXT NOT NULL, PRIMARY KEY (log, leaf, key));
         CREATE TABLE stamps (log TEXT NOT NULL, service TEXT NOT NULL, size INTEGER NOT NULL, note BLOB NOT NULL,
                              response BLOB, PRIMARY KEY (log, service, size));
-    """,
+    """
+    + _TABLE_SIGNATURES,
     error=LedgerError,
+    changes=(_TABLE_SIGNATURES,),
 )
 
 
@@ -61,6 +69,14 @@ class Endorser:
                     "INSERT INTO signatures VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING", rows
                 )
         return indices
+
+    def keep(self, signatures: Sequence[TableSignature]) -> None:
+        """Keeps the verified signatures of an adopted table, for every receipt that names it."""
+        if rows := [(signed.dataset, signed.log, signed.key, signed.signature) for signed in signatures]:
+            with self._database.writing() as connection:
+                connection.executemany(
+                    "INSERT INTO table_signatures VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING", rows
+                )
 
     def stamp(self, timestamp: str | None, witness: str | None) -> int:
         """Has the newest checkpoint timestamped or cosigned by the services at these URLs, and returns its size.
@@ -95,12 +111,18 @@ class Endorser:
             connection.execute("INSERT INTO stamps VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING", row)
 
     def attach(self, file: ReceiptFile) -> ReceiptFile:
-        """The receipt with the signatures on its entries, and each service's earliest stamp of each entry."""
+        """The receipt with the signatures on its entries and tables, and each service's earliest stamp of each entry."""
         if not self._path.exists():
             return file
         log, size = str(self._key), Checkpoint.open(file.checkpoint.encode(), self._key).size
         signatures, stamps = list[Signature](), dict[tuple[str, int], tuple[bytes, bytes | None]]()
         with self._database.reading() as connection:
+            query = "SELECT log, key, signature FROM table_signatures WHERE dataset = ? ORDER BY rowid"
+            adopted = [
+                TableSignature(dataset=dataset, log=origin, key=key, signature=signature)
+                for dataset in sorted(file.spoken_of)
+                for origin, key, signature in connection.execute(query, (dataset,)).fetchall()
+            ]
             for index in file.leaves():
                 query = "SELECT key, signature FROM signatures WHERE log = ? AND leaf = ? ORDER BY key"
                 for key, signature in connection.execute(query, (log, index)).fetchall():
@@ -114,7 +136,7 @@ class Endorser:
             _stamp(note, [response] if response else [], self._proof(at, size))
             for (_, at), (note, response) in [*stamps.items()][:MAX_STAMPS]
         ]
-        endorsed = file.endorsed(signatures[:MAX_SIGNATURES], proven)
+        endorsed = file.endorsed(signatures[:MAX_SIGNATURES], proven).with_table_signatures(adopted)
         if endorsed is not file and len(endorsed.to_bytes()) > MAX_RECEIPT_BYTES:
             return file  # no verifier would read it
         return endorsed
@@ -130,6 +152,7 @@ class Endorser:
             for each in saved.stamps
         ]
         fresh = fresh.endorsed([each for each in saved.signatures if each.index in leaves], stamps)
+        fresh = fresh.with_table_signatures(saved.table_signatures)
         if saved.verification_key is not None:
             fresh = fresh.with_key(base64.b64decode(saved.verification_key))
         fresh.verify_inclusion()

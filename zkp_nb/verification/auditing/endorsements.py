@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
@@ -13,6 +14,7 @@ from zkp_nb.errors import LedgerError
 from zkp_nb.formats.endorsements import Stamp, cosignatures
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import DatasetEntry
 from zkp_nb.formats.timestamps import read_timestamp
 from zkp_nb.verification.auditing.policy import AuditPolicy
 
@@ -58,11 +60,7 @@ class Endorsements:
 
     def of(self, file: ReceiptFile, index: int) -> tuple[Endorsement, ...]:
         """The endorsements of the receipt's entry with that index."""
-        found = [
-            Endorsement("signature", each.key.partition("+")[0], None, each.key in self._signers, each.key)
-            for each in file.signatures
-            if each.index == index
-        ]
+        found = [self._signature(signed.key) for signed in file.signatures if signed.index == index]
         for stamp in file.stamps:
             if index < stamp.head.size:
                 key = stamp.checkpoint, stamp.timestamps
@@ -70,6 +68,20 @@ class Endorsements:
                     self._seen[key] = tuple(self._read(stamp))
                 found += self._seen[key]
         return tuple(dict.fromkeys(found))
+
+    def of_tables(self, files: Collection[ReceiptFile]) -> dict[str, tuple[Endorsement, ...]]:
+        """The endorsements of each table's commitment, by its id. Those that came with an adopted table are first."""
+        tables = defaultdict[str, list[Endorsement]](list)
+        for signed in (signed for file in files for signed in file.table_signatures):
+            tables[signed.dataset].append(self._signature(signed.key))
+        for file in files:
+            for index, entry in file.leaves().items() if file.signatures or file.stamps else ():
+                if isinstance(entry, DatasetEntry):
+                    tables[entry.record.id] += self.of(file, index)
+        return {table: tuple(dict.fromkeys(endorsements)) for table, endorsements in tables.items()}
+
+    def _signature(self, key: str) -> Endorsement:
+        return Endorsement("signature", key.partition("+")[0], None, key in self._signers, key)
 
     def of_method(self, method: Method, approvers: Collection[str] = ()) -> tuple[Endorsement, ...]:
         """The signatures and timestamps in a method file. Of the signatures, those of `approvers` are trusted."""

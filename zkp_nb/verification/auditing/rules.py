@@ -16,7 +16,6 @@ from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.methods.document import AnyMethod
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.formats.records import DatasetEntry
 from zkp_nb.srs import known_key
 from zkp_nb.verification.auditing.claims import check_claim
 from zkp_nb.verification.auditing.conclusions import setup_advice
@@ -111,12 +110,7 @@ class _Auditor:
         self._of_receipt = {
             name: self._endorsements.of(file, file.inclusion.index) for name, file in self._files.items()
         }
-        self._of_table: dict[str, tuple[Endorsement, ...]] = {}
-        for file in self._files.values():
-            for index, entry in file.leaves().items() if file.signatures or file.stamps else ():
-                if isinstance(entry, DatasetEntry):
-                    found = (*self._of_table.get(entry.record.id, ()), *self._endorsements.of(file, index))
-                    self._of_table[entry.record.id] = tuple(dict.fromkeys(found))
+        self._of_table = self._endorsements.of_tables(self._files.values())
 
     def audit(self) -> Audit:
         findings = [*self._receipts()]
