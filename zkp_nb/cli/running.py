@@ -104,7 +104,9 @@ def _print_disclosed(disclosed: Disclosure) -> None:
     """Says what the run made public: of each kind of item the first ones."""
     grouped: dict[str, list[str]] = {}
     for label, text in disclosed.rows():
-        if label != "withheld":  # among the notes
+        if label == "published":
+            grouped.setdefault("in a receipt only", []).append(text.partition("\n")[0])
+        elif label != "withheld":  # among the notes
             grouped.setdefault(label, []).append(text)
     if grouped:
         say("Public in the log and the receipts:", err=True)

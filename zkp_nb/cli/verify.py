@@ -276,6 +276,10 @@ def _print_verdict(file: str, verdict: Verdict) -> None:
     if not verdict.ok or not verdict.status:
         say(f"{SHAPES[grade]} {file}: {grade_words(grade).upper()}")  # why is said on stderr
         return
+    if table := verdict.published:
+        say(f"{file} publishes {fenced(table.name)}:")
+        for line in table.lines():
+            say(f"    {line}")
     text, records = str(verdict), verdict.results.records
     steps = [step for statement in verdict.results.statements for step in statement.parts]
     if lines := outline(steps, records, names_of(records)):
@@ -285,7 +289,7 @@ def _print_verdict(file: str, verdict: Verdict) -> None:
     for line in limits(verdict.weaknesses, verdict.assumptions):
         say(f"    {line}")
     for check in verdict.checks:
-        if check.name in ("endorsements", "table", "query", "pin"):
+        if check.name in ("endorsements", "published", "table", "query", "pin"):
             say(f"    {check.detail}")
     for name, dataset in verdict.tables.items():
         note = source_note(records[dataset]) if verdict.status != "committed" and dataset in records else ""
@@ -346,6 +350,7 @@ def _verdict_document(file: str, verdict: Verdict) -> dict[str, Any]:
         "assumptions": verdict.assumptions,
         "sentence": verdict.sentence,
         "actions": verdict.actions,
+        "published": verdict.published.to_json() if verdict.published else None,
         "results": verdict.results.to_json(),
         "failure": verdict.failure,
         "origin": verdict.origin,

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+from os import PathLike
+from pathlib import Path
 from typing import Annotated, Final, TypeAlias
 
 from pydantic import Field
@@ -9,12 +12,17 @@ from pydantic import Field
 from zkp_nb.formats.documents import Document
 
 MAX_CELLS: Final = 10_000
-"""Rows times columns of a published table. The reference verifier checks as many in under a second."""
+"""Rows times columns of a published table."""
 
 MAX_BYTES: Final = 1024 * 1024
 """Of its rows as canonical JSON."""
 
 Rows: TypeAlias = tuple[tuple[str | None, ...], ...]
+
+
+def output_name(file: str | PathLike[str]) -> str:
+    """The name of the output that a file holds: its own, without the suffixes of its format."""
+    return re.sub(r"(?<=.)\.[A-Za-z]+(\.(gz|bz2|xz|zst|zip))?$", "", Path(file).name)
 
 
 class PublishedValues(Document):

@@ -42,7 +42,7 @@ def cell_text(type_: ColumnType, cell: int) -> str:
 def text_cells(type_: ColumnType, text: str) -> tuple[int, ...] | None:
     """The cell of each part of a value, from its canonical text or as pandas and polars write it.
 
-    None if the text is not exactly a value of the type.
+    None if the text is not exactly a value of the type. Only a type of rounded floats rounds.
     """
     try:
         if type_.kind == "text":
@@ -61,7 +61,8 @@ def _parse_cell(type_: ColumnType, text: str) -> Fraction | int | None:
         case "bool":
             return {"false": 0, "true": 1}.get(text.lower())
         case "int" | "decimal" if _NUMBER.fullmatch(text):
-            return Fraction(text) * Fraction(10) ** (type_.scale or 0)
+            scaled = Fraction(text) * Fraction(10) ** (type_.scale or 0)
+            return round(scaled) if type_.rounded else scaled
         case "float64" if text in ("inf", "-inf") or (_NUMBER.fullmatch(text) and math.isfinite(float(text))):
             return code_of(float(text) + 0.0)
         case "date" | "timestamp" if (parts := _TIME.fullmatch(text)) and bool(parts[4]) == bool(type_.zone):

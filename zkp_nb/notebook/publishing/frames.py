@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from os import PathLike
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import polars as pl
 
@@ -16,6 +17,7 @@ from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.progress import progress_bar
 from zkp_nb.receipt import Receipt
 from zkp_nb.table.frames import as_frame, is_pandas
+from zkp_nb.table.index import index_columns
 
 
 def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, *, quiet: bool) -> Receipt:
@@ -35,15 +37,19 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
         if session.tracking is not None:
             with progress_bar(quiet) as progress:
                 session.tracking.wait(progress)
-        with session.watched(quiet) as progress:
-            receipt = WrittenTable(file, frame, WholeCode(frame)).prove(agreed, progress)
-        is_csv = file.suffix.lower() == ".csv"
-        if isinstance(table, pl.DataFrame):
-            (table.write_csv if is_csv else table.write_parquet)(file)
-        else:
-            (output,) = receipt.file.entry.named()["outputs"]
-            has_index = len(receipt.file.records()[output].columns) > len(table.columns)
-            (table.to_csv if is_csv else table.to_parquet)(file, index=has_index)
+        with TemporaryDirectory(dir=file.parent) as scratch, session.watched(quiet) as progress:
+            draft, is_csv = Path(scratch, file.name), file.suffix.lower() == ".csv"
+            written = WrittenTable(draft, frame, WholeCode(frame))
+            if isinstance(table, pl.DataFrame):
+                (table.write_csv if is_csv else table.write_parquet)(draft)
+            else:
+                (table.to_csv if is_csv else table.to_parquet)(draft, index=bool(index_columns(table)))
+            receipt = written.publish(agreed, progress)
+            draft.replace(file)
+    except pl.exceptions.PolarsError:
+        raise TableError(
+            f"polars cannot write this frame as {file.name}.", todo="Use a name that ends in .parquet."
+        ) from None
     except OSError as error:
         raise TableError(
             f"{file} cannot be written.", why=f"{error.strerror}.", todo="Choose another place."

@@ -46,11 +46,16 @@ class QueryFile:
         if {*map(folded, names)} != files.keys() or len(files) < len(arguments):
             example = " ".join(f"{name}=FILE" for name in names)
             raise ZkpError(f"{path} reads {listed(names)}.", todo=f"Give one file for each: {path} {example}")
-        self.files = [*files.values()]
+        self.files = [files[folded(name)] for name in names]
         self._tables = {name: read_file(files[folded(name)]) for name in names}
         columns = {name: from_frame(table).columns for name, table in self._tables.items()}
         kinds = {name: {column.name: column.type.kind for column in own} for name, own in columns.items()}
         self._plan = plan_of(self._text, {name: [*own] for name, own in kinds.items()}, kinds)
+
+    def digests(self) -> dict[Path, bytes]:
+        """The digest of the table in each file."""
+        pairs = zip(self.files, self._tables.values(), strict=True)
+        return {Path(file).absolute(): from_frame(table).digest for file, table in pairs}
 
     def result(self) -> pl.DataFrame:
         """Runs the query."""

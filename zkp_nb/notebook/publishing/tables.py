@@ -2,23 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from pydantic import ValidationError
 
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import MethodError
+from zkp_nb.errors import MethodError, TableError, ZkpError
 from zkp_nb.formats.documents import first_complaint
 from zkp_nb.formats.methods.document import Method, MethodSource, output_name
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.published import PublishedValues, Rows
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.notebook import session
+from zkp_nb.notebook.publishing.values import published_rows
 from zkp_nb.progress import Progress
 from zkp_nb.proving.project.outputs import Computation, OutputStep
-from zkp_nb.receipt import Receipt
+from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.table import Table
+from zkp_nb.table.frames import as_frame
+from zkp_nb.table.index import index_columns
+from zkp_nb.verification.openings import typed
+from zkp_nb.verification.table_files import check_rows, is_plain_text
 
 
 @dataclass(frozen=True, eq=False)
@@ -34,7 +42,46 @@ class WrittenTable:
         """Its name in a method and in its record."""
         return output_name(self.file)
 
-    def prove(self, method: Method | None, progress: Progress | None) -> Receipt:
+    def publish(self, method: Method | None, progress: Progress | None) -> Receipt:
+        """As `prove`, with its values in the receipt.
+
+        Raises:
+            TableError: it cannot be published, or its file holds something else. Nothing is logged then.
+        """
+        outputs: list[tuple[DatasetRecord, Rows]] = []
+
+        def read_values(record: DatasetRecord, table: Table) -> None:
+            rows = published_rows(table, self.name)
+            self._check_file(record, rows)
+            outputs.append((record, rows))
+
+        with session.lock:
+            receipt = self.prove(method, progress, read_values)
+            ((record, rows),) = outputs
+            opening = session.project().opening(Dataset(record, receipt), progress)
+        labels = len(index_columns(as_frame(self.frame)))
+        values = PublishedValues(rows=rows, labels=labels, seed=opening.seed, proof=opening.proof)
+        return replace(receipt, file=receipt.file.with_values(values))
+
+    def _check_file(self, record: DatasetRecord, rows: Rows) -> None:
+        """The receipt must not disclose columns or digits that the owner left out of the file."""
+        try:
+            if is_plain_text(self.file):
+                check_rows(self.file, record, rows)
+            elif published_rows(typed(self.file, record), self.name) != rows:
+                raise TableError("Its values differ.")
+        except ZkpError as error:
+            raise TableError(
+                f"{self.file.name} does not hold exactly the frame that would be published.",
+                why=error.why or error.what,
+                todo="Round and select in the frame, and write it with the default options. "
+                "To leave out an index of labels, use reset_index(drop=True).",
+            ) from None
+
+    def prove(
+        self, method: Method | None, progress: Progress | None,
+        check: Callable[[DatasetRecord, Table], None] | None = None,
+    ) -> Receipt:  # fmt: skip
         """Proves it in one step from its sources. Raises as `OutputStep.prove`."""
         if method and self.name not in method.outputs:
             raise MethodError(
@@ -42,7 +89,7 @@ class WrittenTable:
                 todo=f"Name the file after {listed(map(fenced, method.outputs), 'or')}.",
             )
         with self.step(method, progress) as step:
-            return step.prove()
+            return step.prove(check)
 
     @contextmanager
     def step(self, method: Method | None, progress: Progress | None) -> Iterator[OutputStep]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -9,6 +10,7 @@ from pathlib import Path
 
 from zkp_nb.circuits.exactness import ordering_first, unproven_columns
 from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.formats.records import AssertedEntry, ProofEntry
@@ -17,7 +19,8 @@ from zkp_nb.notebook.versions import State, Version
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.provenance import trace
-from zkp_nb.verification.verdict import made_by, verify
+from zkp_nb.verification.table_files import check_file
+from zkp_nb.verification.verdict import made_by
 
 
 @dataclass(frozen=True)
@@ -40,7 +43,7 @@ class Output:
         reasons: why steps are only asserted, or why there is no receipt.
         receipts: files; the first one is of the last step.
         opening: the file with which a holder of the table can check it against the receipts; None if the file that
-            was written does not hold that table.
+            was written does not hold that table, or if the receipt holds its values.
         remark: why there is no opening.
         exact: whether every step to it is proven and exact.
     """
@@ -85,6 +88,9 @@ def saved_steps(file: Path, table: str, steps: list[Receipt], place: Path) -> Ou
         return Output(file, "failed", reasons=(str(error),))
     opening, remark = _opening(file, dataset, steps[0])
     how, entries = steps[0].sentence, [each.file.entry for each in steps]
+    sentences = (answer.sentence,) if how in answer.sentence else (*how.split("\n"), answer.sentence)
+    if steps[0].published:
+        sentences = (f"Published: {count_of(dataset.n_rows, 'row')}.", answer.sentence)
     notes = [
         note for each in steps if unproven_columns(each.file.entries) for note in each.disclosed.withheld
     ]
@@ -93,7 +99,7 @@ def saved_steps(file: Path, table: str, steps: list[Receipt], place: Path) -> Ou
         "proven" if answer else "committed" if steps[0].status == "committed" else "asserted",
         dataset.name,
         table,
-        (answer.sentence,) if how in answer.sentence else (*how.split("\n"), answer.sentence),
+        sentences,
         tuple(dict.fromkeys([*(each.reason for each in entries if isinstance(each, AssertedEntry)), *notes])),
         paths,
         opening,
@@ -158,9 +164,13 @@ def _opening(file: Path, dataset: Dataset, receipt: Receipt) -> tuple[Path | Non
     """Saves the table's opening if the file really holds that table; otherwise returns the reason."""
     place = Path(f"{file}{OPENING}")
     place.unlink(missing_ok=True)
+    if receipt.published:
+        return None, ""
     try:
         opening = session.project().opening(dataset)
-        verdict = verify(receipt, table=file, opening=opening)
+        check_file(
+            file, dataset.record, opening, base64.b64decode(receipt.file.verification_key or ""), "auto"
+        )
     except ZkpError as error:
         return None, str(error)
-    return (opening.save(place), "") if verdict else (None, verdict.failure)
+    return opening.save(place), ""

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from pathlib import Path
 
@@ -12,15 +12,17 @@ from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.code import WholeCode
 from zkp_nb.notebook.publishing.query import QueryFile
 from zkp_nb.notebook.publishing.tables import WrittenTable
-from zkp_nb.notebook.scripts.outputs import Output, saved_steps
+from zkp_nb.notebook.scripts.outputs import Input, Output, saved_steps
 from zkp_nb.notebook.scripts.recording import Followed, follow, merged_disclosure, receipt_place
 from zkp_nb.notebook.scripts.running import INTERRUPTED, is_query
 from zkp_nb.notebook.versions import copy_of
 from zkp_nb.progress import progress_bar
 from zkp_nb.receipt import Receipt
+from zkp_nb.table import from_frame
 
 
 @dataclass(frozen=True)
@@ -30,12 +32,14 @@ class Job:
     Attributes:
         script, arguments, module: as in `scripts.run`.
         folder: the working directory at the start.
+        read: the digest of the table in each file that the run has read.
     """
 
     script: str
     arguments: Sequence[str]
     module: bool
     folder: Path
+    read: dict[Path, bytes] = field(default_factory=dict)
 
     def run(self, out: Path | None) -> tuple[int, list[WrittenTable], str]:
         """Its exit code, the tables that it wrote, and why it was not followed to the end, if so. It logs nothing.
@@ -54,14 +58,27 @@ class Job:
                 )
             file.parent.mkdir(parents=True, exist_ok=True)
             frame.write_csv(file)
+            self.read.update(query.digests())
             return 0, [WrittenTable(file, frame, query)], ""
         ran = follow(
             self.script, self.arguments, _snapshot,
             module=self.module, logs_steps=False,
         )  # fmt: skip
         ran.tracking.stop()
-        tables = [WrittenTable(file, *written) for file, written in ran.written.items() if written]
+        self.read.update({file: note for file, note in ran.read.items() if isinstance(note, bytes)})
+        tables = [WrittenTable(file, *note) for file, note in ran.written.items() if isinstance(note, tuple)]
         return ran.code, tables, ran.trouble
+
+    def inputs(self, receipts: Sequence[Receipt]) -> Iterator[Input]:
+        """The files that hold the sources of these receipts."""
+        tables = session.project().workspace.tables
+        sources = dict.fromkeys(
+            table for receipt in receipts for table in receipt.file.entry.named()["inputs"]
+        )
+        for file, digest in self.read.items():
+            for source in sources:
+                if source in tables and tables[source].table.digest == digest:
+                    yield Input(file, tables[source].record.name, source)
 
     def matches(self, file: Path, pattern: str) -> bool:
         """Whether a path or a pattern with `*` names the file, or a folder above it."""
@@ -77,8 +94,14 @@ class Job:
         ]
 
 
-def _snapshot(_: object, frame: object, is_read: bool) -> tuple[object, WholeCode] | None:
-    return None if is_read else (copy_of(frame), WholeCode(frame))
+def _snapshot(_: object, frame: object, is_read: bool) -> tuple[object, WholeCode] | bytes | None:
+    """A written frame with its code, or the digest of one that was read."""
+    if not is_read:
+        return copy_of(frame), WholeCode(frame)
+    try:
+        return from_frame(frame).digest
+    except ZkpError:
+        return None
 
 
 def run_outputs(
@@ -98,7 +121,7 @@ def run_outputs(
     with progress_bar(quiet) as progress:
         for table in chosen:
             try:
-                receipts.append(table.prove(method, progress))
+                receipts.append((table.publish if table in public else table.prove)(method, progress))
             except ZkpError as error:
                 outputs.append(Output(table.file, "failed", reasons=(str(error),)))
                 continue
@@ -117,6 +140,7 @@ def run_outputs(
     ]
     is_complete = not missing and all(output.status == "proven" for output in outputs)
     disclosed = merged_disclosure([receipt.disclosed for receipt in receipts])
+    inputs = tuple(job.inputs(receipts)) if receipts else ()
     return Followed(
-        code or int(not is_complete), (), tuple(outputs), None, " ".join(filter(None, notes)), disclosed
+        code or int(not is_complete), inputs, tuple(outputs), None, " ".join(filter(None, notes)), disclosed
     )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -17,7 +17,7 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, columns_of
 from zkp_nb.formats.plan.positions import top_sort
-from zkp_nb.formats.records import MAX_LEAF_BYTES
+from zkp_nb.formats.records import MAX_LEAF_BYTES, DatasetRecord
 from zkp_nb.progress import Progress
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.disclosure.written import Written
@@ -27,6 +27,7 @@ from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.statements.plans.distinct import distinct_values
 from zkp_nb.proving.statements.plans.statement import evaluation_of
 from zkp_nb.receipt import Receipt
+from zkp_nb.table import Table
 from zkp_nb.verification.auditing.versions import split_version
 
 
@@ -137,8 +138,11 @@ class OutputStep:
             for name, table in tables.items()
         }
 
-    def prove(self) -> Receipt:
+    def prove(self, check: Callable[[DatasetRecord, Table], None] | None = None) -> Receipt:
         """Proves the method's plan, or else the computation's own, and logs it with the output and its sources.
+
+        Args:
+            check: gets the output before anything is proven or logged, and may refuse it.
 
         Raises:
             MethodError: the output is not its result, or it would disclose a private value.
@@ -151,6 +155,8 @@ class OutputStep:
         self._check_categories(template, planned)
         workspace, parents = self._workspace, [table.dataset_id for table in planned.tables.values()]
         record = workspace.commit_with_step(self._content(planned.tables), self._name, None, self._progress)
+        if check:
+            check(record, self._content(planned.tables).table)
         subject = workspace.subject(record.id, parents, self._frame)
         statement = workspace.gate.state_plan(planned, subject, self._computation.written)
         return workspace.recorder.prove(statement, self._progress)

@@ -36,6 +36,8 @@ Rule: TypeAlias = Literal[
     "split",
     "precision",
     "method",
+    "file",
+    "unchecked",
 ]
 
 _LONGEST_STEP: Final = 400
@@ -48,6 +50,7 @@ class Finding:
     """The outcome of one check.
 
     Attributes:
+        rule: "unchecked" is no check: it names files that were not checked, and does not fail the audit.
         detail: what was found, in plain English.
         waived: the check failed, and passes only because the policy allows that.
         steps: the steps that it is about, the earliest first. A plan has a line of actions, then one with its query.
@@ -62,7 +65,7 @@ class Finding:
     table: str | None = None
 
     def __str__(self) -> str:
-        mark = "!" if self.waived else "✓" if self.ok else "✗"
+        mark = "!" if self.waived else "?" if self.rule == "unchecked" else "✓" if self.ok else "✗"
         return printable(
             f"{mark} {self.rule:<9}  {'Allowed by the policy: ' if self.waived else ''}{self.detail}"
         )
@@ -82,6 +85,7 @@ class Audit:
         advice: what the author should run, if the audit fails on this machine's own development setup; otherwise "".
         fixed_seeds: the seeds of the policy that are shown to draw rows from a table that it pins.
         method_endorsements: the signatures and timestamps on its `method`.
+        required_signers: the keys of which one must have signed a table, by the table's id.
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
@@ -98,6 +102,7 @@ class Audit:
     advice: str = ""
     fixed_seeds: frozenset[int] = frozenset()
     method_endorsements: tuple[Endorsement, ...] = ()
+    required_signers: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     def __bool__(self) -> bool:
         return self.ok
@@ -130,13 +135,15 @@ class Audit:
     @property
     def summary(self) -> str:
         """The outcome in one sentence."""
-        checks = count_of(len(self.findings), "check")
+        unchecked = sum(finding.rule == "unchecked" for finding in self.findings)
+        checks = count_of(len(self.findings) - unchecked, "check")
         under = f" under the policy {self.policy_name!r}" if self.policy_name else ""
         if not self.ok:
             return f"The audit FAILED{under}: {len(self.failures):,} of {checks} did not pass."
         waived = sum(each.waived for each in self.findings)
         exceptions = f", {count_of(waived, 'exception')}" if waived else ""
-        return f"The audit passed{under}: {checks}{exceptions}."
+        caveat = " Some files were NOT checked." if unchecked else ""
+        return f"The audit passed{under}: {checks}{exceptions}.{caveat}"
 
     def _result_lines(self) -> Iterator[str]:
         """Yields each table with proven facts and each final result, with its origin, followed by its facts."""
@@ -147,6 +154,10 @@ class Audit:
 
     def lines(self) -> Iterator[str]:
         """Yields the results, then each finding with its steps. One that passed leaves out steps quoted above it."""
+        for table in self.trace.published.values():
+            caveat = "" if self.ok else " (the audit failed, so do not rely on it)"
+            yield printable(f"• published  {fenced(self.trace.names[table.id])}{caveat}:")
+            yield from (_INDENT + line for line in table.lines())
         yield from self._result_lines()
         shown = set[str]()
         for finding in self.findings:
@@ -166,6 +177,7 @@ class Audit:
             "ok": self.ok,
             "policy": self.policy_name,
             **({"method": {"name": self.method.name, "id": self.method.id}} if self.method else {}),
+            "published": [table.to_json() for table in self.trace.published.values()],
             "findings": [vars(each) | {"steps": [*each.steps]} for each in self.findings],
             "results": [
                 {

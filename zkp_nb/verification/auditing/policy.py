@@ -279,6 +279,7 @@ class Allowed(_Section):
     repeated_rows: bool = False
     rewritten_keys: bool = False
     unbound_sources: bool = False
+    unchecked_files: bool = False
 
     def accepts(self, freedoms: Iterable[Freedom]) -> bool:
         """Whether a proven step may leave these choices to its prover."""

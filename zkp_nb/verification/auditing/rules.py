@@ -8,6 +8,8 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from contextlib import suppress
 from datetime import datetime
 from functools import cached_property, partial
+from os import PathLike
+from pathlib import Path
 from typing import Final
 
 from zkp_nb.circuits.freedom import Bound, Cause
@@ -20,6 +22,7 @@ from zkp_nb.srs import known_key
 from zkp_nb.verification.auditing.claims import check_claim
 from zkp_nb.verification.auditing.conclusions import setup_advice
 from zkp_nb.verification.auditing.endorsements import Endorsement, Endorsements, time_text, witnessed
+from zkp_nb.verification.auditing.files import FileCheck
 from zkp_nb.verification.auditing.findings import Audit, Finding, Rule
 from zkp_nb.verification.auditing.flow.graph import FlowGraph
 from zkp_nb.verification.auditing.independence import ALWAYS_CHECKED, Independence
@@ -48,6 +51,8 @@ from zkp_nb.verification.provenance.words import complaint
 from zkp_nb.verification.trust import TRUSTED, trust_in
 from zkp_nb.verification.verdict import AnyReceipt, Verifier
 
+_NO_LISTS: Final = (str, bytes, ReceiptFile, Mapping)
+
 _SHOWN: Final = 4
 """The maximum number of names that a finding lists."""
 
@@ -62,7 +67,8 @@ def audit(
     """Returns whether you should believe a set of receipts. It works offline and without the data.
 
     The audit passes only if every receipt verifies under a setup that you trust, no column type is assumed, and every
-    step is proven exactly. A policy can demand more, or allow less.
+    step is proven exactly. Table files beside the receipts must hold the proven tables.
+    A policy can demand more, or allow less.
 
     Args:
         receipts: as in `zkp_nb.trace`.
@@ -86,10 +92,16 @@ def audit(
         True
     """
     read = (AuditPolicy() if policy is None else AuditPolicy.read(policy)).with_method(method)
+    if isinstance(receipts, Iterator):
+        receipts = [*receipts]
+    given = (
+        [*receipts] if isinstance(receipts, Iterable) and not isinstance(receipts, _NO_LISTS) else [receipts]
+    )
+    paths = [Path(path) for path in given if isinstance(path, (str, PathLike))]
     found = trace(receipts, verifier=verifier)
     if not found.receipts:
         raise ReceiptError("There are no receipts to audit.")
-    return _Auditor(found, read, verifier).audit()
+    return _Auditor(found, read, verifier).audit(paths)
 
 
 class _Auditor:
@@ -104,6 +116,7 @@ class _Auditor:
         self._fixed: set[str] = set()
         """The tables and models that the policy gives by id, or dates."""
         self._fixed_seeds: set[int] = set()
+        self._required_signers: dict[str, tuple[str, ...]] = {}
         self._endorsements = Endorsements(policy)
         agreed = policy.method
         self._of_method = self._endorsements.of_method(agreed.file, agreed.signed_by) if agreed else ()
@@ -112,7 +125,7 @@ class _Auditor:
         }
         self._of_table = self._endorsements.of_tables(self._files.values())
 
-    def audit(self) -> Audit:
+    def audit(self, paths: Sequence[Path]) -> Audit:
         findings = [*self._receipts()]
         if self._files:
             for rule in (
@@ -136,12 +149,14 @@ class _Auditor:
             on_claims += found if matched else self._as_split(claim) or found
             required += matched
         findings += self._check_method(required)
+        findings += self._check_files(paths)
         findings += self._models(required)
         findings += [*self._independence(required), *self._precision(required), *on_claims]
         advice = "" if self._policy.allow.untrusted_setup else self._advice
         return Audit(
             tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table,
             frozenset(self._fixed), advice, frozenset(self._fixed_seeds), self._of_method,
+            required_signers=self._required_signers,
         )  # fmt: skip
 
     def _check_method(self, required: Collection[ProvenanceEdge]) -> Iterator[Finding]:
@@ -152,6 +167,14 @@ class _Auditor:
             check = MethodCheck(rule.file, self._policy, self._trace, self._called)
             yield from (*check_approval(rule, self._of_method), *check.findings(required))
             self._approved |= check.passed
+
+    def _check_files(self, paths: Sequence[Path]) -> Iterator[Finding]:
+        rule, agreed = self._policy.method, dict[str, str]()
+        for name in (*rule.file.sources, *rule.file.outputs) if rule else ():
+            with suppress(ZkpError):  # reported as a finding on the method
+                agreed[name] = self._called(name).id
+        allowed = self._policy.allow.unchecked_files
+        return FileCheck(self._trace, agreed if rule else None, allowed, self._verifier).findings(paths)
 
     def _splits(self) -> Iterator[Finding]:
         if self._policy.splits or self._graph.has_plans:
@@ -473,6 +496,7 @@ class _Auditor:
     def _endorsed(self, called: str, table: Table, rule: TableRule | ModelRule) -> Iterator[Finding]:
         found = self._of_table.get(table.id, ())
         if rule.signed_by:
+            self._required_signers[table.id] = rule.signed_by
             ok = _is_signed(found, rule.signed_by)
             detail = (
                 f"The commitment of {called} is {'' if ok else 'not '}signed by {_any_of(rule.signed_by)}."

@@ -1,0 +1,55 @@
+"""The values of an output, as its receipt will hold them."""
+
+from __future__ import annotations
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import to_ints
+from zkp_nb.formats.cells.packed import unpack_scalar
+from zkp_nb.formats.cells.spelling import cell_text
+from zkp_nb.formats.published import MAX_BYTES, MAX_CELLS, Rows
+from zkp_nb.formats.records import canonical_json
+from zkp_nb.table import Table
+
+
+def published_rows(table: Table, name: str) -> Rows:
+    """The canonical text of every value.
+
+    Raises:
+        TableError: the table is too large, or has a column without a text form.
+    """
+    if (cells := table.n_rows * len(table.columns)) > MAX_CELLS:
+        raise _too_large(name, f"It has {cells:,} cells, and a receipt holds {MAX_CELLS:,}.")
+    rows = tuple(zip(*map(_texts, table.columns), strict=True))
+    if (size := len(canonical_json([*map(list, rows)]))) > MAX_BYTES:
+        raise _too_large(name, f"Its values take {size:,} bytes, and a receipt holds {MAX_BYTES:,}.")
+    return rows
+
+
+def _too_large(name: str, why: str) -> TableError:
+    return TableError(
+        f"{fenced(name)} is too large to publish.",
+        why=why,
+        todo="Publish a summary, or send the file with the opening that a plain `zkp run` writes.",
+    )
+
+
+def _texts(column: Column) -> list[str | None]:
+    type_, cannot = column.type, f"Column {column.name!r} cannot be published."
+    if type_.is_hashed and type_.kind != "text":
+        raise TableError(cannot, why=f"Its type is {type_.kind}.", todo="Leave it out.")
+    strings = column.strings(column.data[0]) if type_.is_hashed and not type_.words else {}
+
+    def text(head: int, *words: int) -> str:
+        if not type_.is_hashed:
+            return cell_text(type_, head)
+        return (unpack_scalar(words) if type_.words else strings[head]).decode()
+
+    rows, null = zip(*map(to_ints, column.data), strict=True), column.null
+    try:
+        return [None if null is not None and null[at] else text(*cells) for at, cells in enumerate(rows)]
+    except OverflowError:
+        raise TableError(
+            cannot, why="It has a date outside the years 1 to 9999.", todo="Replace that by null."
+        ) from None

@@ -1,0 +1,208 @@
+"""Accounts for the table files that came with the receipts (docs/publishing.md)."""
+
+from __future__ import annotations
+
+import base64
+import os
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Final
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.errors import ProofRejected, ZkpError
+from zkp_nb.formats.published import PublishedValues, output_name
+from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
+from zkp_nb.verification.auditing.findings import Finding
+from zkp_nb.verification.auditing.versions import split_version
+from zkp_nb.verification.openings import READ_AS_BEFORE, Opening
+from zkp_nb.verification.openings import SUFFIX as OPENING
+from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.table_files import check_file
+from zkp_nb.verification.verdict import Verifier, made_by
+
+_TABLE: Final = re.compile(
+    r"\.([ctp]sv|tab|parquet|pq|arrows?|feather|ipc|orc|avro|dta|sav|xls[xmb]?|ods|jsonl|ndjson)"
+    r"(\.(gz|bz2|xz|zst|zip))?[\s.]*$",
+    re.IGNORECASE,
+)
+_MAYBE_TABLE: Final = (".txt", ".json", ".dat")
+_OWN_SUFFIXES: Final = (SUFFIX, OPENING, ".method", ".toml")
+_SKIPPED_CONTENT: Final = re.compile(r"Left out: (?!the first column, which has no name)")
+"""In a reader's note: a title, a comment or another sheet."""
+
+_STRICT_VERSION: Final = 6
+"""A table without an opening passed beside a receipt of an earlier format, and so must still pass."""
+
+
+class FileCheck:
+    """The files in some folders, and beside some receipts.
+
+    Args:
+        agreed: under a method, the ids of its sources and outputs by name; otherwise None.
+        allows_unchecked: the policy accepts a file that cannot be checked. One that differs always fails.
+    """
+
+    def __init__(
+        self, trace: Trace, agreed: Mapping[str, str] | None, allows_unchecked: bool, verifier: Verifier
+    ) -> None:
+        self._trace, self._agreed, self._verifier = trace, agreed, verifier
+        self._allows_unchecked = allows_unchecked
+        self._receipts = {Path(receipt.name): receipt.file for receipt in trace.receipts if receipt.file}
+        self._keys = {
+            setup: base64.b64decode(file.verification_key)
+            for file in self._receipts.values()
+            for setup in file.setups
+            if file.verification_key
+        }
+        self._values = {
+            made_by(file.entry)[0]: file.published for file in self._receipts.values() if file.published
+        }
+
+    def findings(self, paths: Sequence[Path]) -> Iterator[Finding]:
+        """One for each file that belongs to a receipt, and one for each kind of the rest."""
+        strays, others, covered = list[Path](), list[Path](), set[Path]()
+        for file in dict.fromkeys(file for path in paths for file in _files_at(path)):
+            if self._agreed is None and not covered.isdisjoint(file.parents):
+                continue
+            if not self._is_table(file):
+                others += [file] if file.is_file() and not file.name.startswith(".") else []
+            elif finding := self._account_for(file):
+                covered.add(file)
+                yield finding
+            else:
+                strays.append(file)
+        if strays:
+            yield self._unchecked(
+                strays,
+                "No receipt accounts for that.",
+                "Remove it from the folder.",
+                self._agreed is not None,
+            )
+        if others and self._agreed is not None:
+            yield self._unchecked(others, "Only tables are checked.", "", False)
+        yield from self._stale_receipts()
+
+    def _is_table(self, file: Path) -> bool:
+        receipt = self._receipts.get(Path(f"{file}{SUFFIX}"))
+        if os.path.isfile(f"{file}{OPENING}") and (file.suffix or not file.is_dir()):
+            return True
+        if file.is_dir():
+            return file.is_symlink()  # It is not entered, and may hold tables.
+        if _TABLE.search(file.name) or (receipt and receipt.published):
+            return True
+        is_named = receipt is not None or output_name(file) in (self._agreed or ())
+        return is_named and file.suffix.lower() in _MAYBE_TABLE
+
+    def _account_for(self, file: Path) -> Finding | None:
+        """None if nothing ties the file to a receipt."""
+        receipt, name = self._receipts.get(Path(f"{file}{SUFFIX}")), output_name(file)
+        places = (Path(f"{file}{OPENING}"), file.with_name(name + OPENING))
+        place = next(filter(os.path.isfile, places), None)
+        if receipt and receipt.published:
+            return self._check(file, made_by(receipt.entry)[0], receipt.published, receipt)
+        # `zkp run --out` puts the receipts into another folder.
+        if namesakes := [table for table in self._values if self._name(table) == name and not receipt]:
+            findings = [self._check(file, table, self._values[table], None) for table in namesakes]
+            return max(findings, key=lambda finding: finding.ok)
+        if place:
+            try:
+                opening = Opening.read(place)
+            except ZkpError as error:
+                return Finding("file", False, f"{place}: {error}")
+            if receipt or opening.dataset in self._trace.records:
+                return self._check(file, opening.dataset, opening, receipt)
+        if receipt is None:
+            return None
+        return self._unchecked(
+            [file],
+            "It has no opening, and its receipt holds no values.",
+            "Ask for its opening, or for a receipt from `zkp run --publish`.",
+            self._agreed is not None or receipt.version >= _STRICT_VERSION,
+        )
+
+    def _check(
+        self, file: Path, table: str, evidence: PublishedValues | Opening, receipt: ReceiptFile | None
+    ) -> Finding:
+        if mistake := self._mistaken_identity(file, table, receipt):
+            return Finding("file", False, f"{file} {mistake}")
+        record, called = self._trace.records[table], fenced(self._trace.names[table])
+        if record.srs_id not in self._keys:
+            reason = "No receipt has the verification key of its setup."
+            return self._unchecked([file], reason, "Ask for one that does.", self._agreed is not None)
+        try:
+            if not (file.is_file() or file.is_dir()):
+                raise ProofRejected("It is not a regular file.")
+            note = check_file(file, record, evidence, self._keys[record.srs_id], self._verifier)
+        except ImportError:
+            reason = "Reading it needs the full zkp-nb package."
+            return self._unchecked([file], reason, "Install that, or ask for CSV.", self._agreed is not None)
+        except ZkpError as error:
+            why = error.why if isinstance(error, ProofRejected) and error.why else error.what
+            return Finding("file", False, f"{file} does not hold {called}. {why}")
+        # A source may have been committed from a file with a title. No program writes an output that way.
+        versions = [other.version for other in self._receipts.values() if table in made_by(other.entry)]
+        if versions and (
+            _SKIPPED_CONTENT.search(note) or (note == READ_AS_BEFORE and max(versions) >= _STRICT_VERSION)
+        ):
+            return Finding("file", False, f"{file} holds more than {called}. {note}")
+        return Finding("file", True, f"{file} holds {called}. {note}".strip())
+
+    def _mistaken_identity(self, file: Path, table: str, receipt: ReceiptFile | None) -> str:
+        """Why a file of this name may not be that table, even if it holds it; or ""."""
+        name = output_name(file)
+        own = [receipt] if receipt else self._receipts_elsewhere(file)
+        if own and not any(table in (made_by(other.entry) or other.spoken_of) for other in own):
+            return "has the opening of a table that is not the output of its receipt."
+        if self._agreed is not None:
+            is_misnamed = self._agreed.get(name) != table
+        elif receipt and receipt.published:
+            is_misnamed = self._name(table) != name
+        else:
+            results = {self._name(result.id) for result in self._trace.results}
+            is_misnamed = not own and name in results and self._name(table) != name
+        called = fenced(self._trace.names[table])
+        return (
+            f"is named {fenced(name)}, but comes with the proof of another table: {called}."
+            if is_misnamed
+            else ""
+        )
+
+    def _receipts_elsewhere(self, file: Path) -> list[ReceiptFile]:
+        return [
+            receipt
+            for path, receipt in self._receipts.items()
+            if path.name == file.name + SUFFIX and not os.path.exists(path.with_suffix(""))
+        ]
+
+    def _stale_receipts(self) -> Iterator[Finding]:
+        answers = defaultdict[tuple[Path, str], dict[str, str]](dict)
+        for receipt in self._trace.receipts:
+            if (table := receipt.verdict.published) and os.path.isfile(receipt.name):
+                answers[Path(receipt.name).parent, self._name(table.id)][table.id] = receipt.name
+        for (_, name), receipts in answers.items():
+            if len(receipts) > 1:
+                detail = f"{listed(receipts.values())} publish different tables as {fenced(name)}."
+                yield Finding("file", False, f"{detail} Remove the stale receipt.")
+
+    def _name(self, table: str) -> str:
+        return split_version(self._trace.records[table].name)[0]
+
+    def _unchecked(self, files: Sequence[Path], reason: str, advice: str, is_required: bool) -> Finding:
+        detail = f"NOT checked: {listed(first_few([*map(str, files)], 6))}. {reason}"
+        if is_required and not self._allows_unchecked:
+            return Finding("file", False, f"{detail} {advice} To accept it, set allow.unchecked_files.")
+        return Finding("unchecked", True, detail, waived=is_required)
+
+
+def _files_at(path: Path) -> list[Path]:
+    """Everything in a folder, each folder before its content; or the file that a receipt is named after."""
+    if not path.is_dir():
+        return [path.with_suffix("")] if path.suffix == SUFFIX and path.with_suffix("").exists() else []
+    return sorted(
+        file
+        for file in path.rglob("*")
+        if file.suffix not in _OWN_SUFFIXES and ".ipynb_checkpoints" not in file.relative_to(path).parts
+    )

@@ -1,0 +1,70 @@
+"""Checks that a file holds a committed table, by published values or by an opening.
+
+Each check returns a note on what else the file holds, and raises `ZkpError` if it is another table. It raises
+`ImportError` if the file needs a data library that is not installed.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from zkp_nb.circuits.wording import quoted
+from zkp_nb.errors import ProofRejected, TableError
+from zkp_nb.formats.published import MAX_CELLS, PublishedValues, Rows
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.verification.openings import Opening
+from zkp_nb.verification.published import check_values
+from zkp_nb.verification.strict_csv import read_rows
+from zkp_nb.verification.verifiers import Verifier
+
+_NOT_CSV: Final = re.compile(
+    r"\.(parquet|pq|arrows?|feather|ipc|xls[xmb]?|ods|(nd)?jsonl?|gz|bz2|xz|zst|zip)"
+)
+
+
+def is_plain_text(file: Path) -> bool:
+    """Whether a table in this file would be uncompressed CSV."""
+    return file.is_file() and not _NOT_CSV.fullmatch(file.suffix.lower())
+
+
+def check_rows(file: Path, record: DatasetRecord, rows: Rows) -> str:
+    """Checks a CSV file against known values. CSV cannot tell an empty string from null."""
+    actual, note = read_rows(file, record)
+    for number, (own, expected) in enumerate(zip(actual, rows, strict=True), 1):
+        for column, left, right in zip(record.columns, own, expected, strict=True):
+            if (left or "") != (right or ""):
+                raise ProofRejected(f"Row {number:,} has another value of {quoted(column.name)}.")
+    return note
+
+
+def check_file(
+    file: Path, record: DatasetRecord, evidence: PublishedValues | Opening, key: bytes, verifier: Verifier
+) -> str:
+    """Checks a file against the record's opening, or its values from a verified receipt."""
+    if isinstance(evidence, PublishedValues):
+        if is_plain_text(file):
+            return check_rows(file, record, evidence.rows)
+        evidence = Opening(dataset=record.id, seed=evidence.seed, proof=evidence.proof)
+    mismatch = None
+    is_small = not record.partitions and 0 < record.n_rows * len(record.columns) <= MAX_CELLS
+    if is_small and evidence.version == 2 and is_plain_text(file):
+        with suppress(TableError):  # The full reader knows more dialects.
+            rows, note = read_rows(file, record)
+            values = PublishedValues(rows=rows, labels=0, seed=evidence.seed, proof=evidence.proof)
+            try:
+                check_values(values, record, key, verifier)
+                return note
+            except ProofRejected:
+                mismatch = ProofRejected("At least one value differs, or stands in another row.")
+    try:
+        return evidence.check(file, record, key, verifier)
+    except ImportError:
+        # The full reader may take a string such as NA for null.
+        if mismatch and not any(
+            column.nullable and "head" in column.commitments for column in record.columns
+        ):
+            raise mismatch from None
+        raise
