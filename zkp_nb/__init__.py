@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.notebook import load_ipython_extension
     from zkp_nb.notebook.accessors import of
+    from zkp_nb.notebook.custody import adopt, handover
     from zkp_nb.notebook.evaluating import Evaluation, evaluate
     from zkp_nb.notebook.models import commit_model
     from zkp_nb.notebook.reporting import report
@@ -36,11 +37,13 @@ if TYPE_CHECKING:
     from zkp_nb.proving.disclosure.source import RevealedSource
     from zkp_nb.proving.distributed import Distributed
     from zkp_nb.proving.project import Project
+    from zkp_nb.proving.project.slips import make_slips
     from zkp_nb.receipt import Dataset, Receipt
     from zkp_nb.verification.auditing import Audit, audit
     from zkp_nb.verification.disclosure.report import Disclosure
     from zkp_nb.verification.provenance import Trace, trace
     from zkp_nb.verification.results import Results
+    from zkp_nb.verification.slips import check_slip
     from zkp_nb.verification.verdict import Verdict, verify
 
 _CLAIMS = "zkp_nb.proving.claims"
@@ -59,12 +62,16 @@ _HOMES = {
     "Trace": "zkp_nb.verification.provenance",
     "Verdict": "zkp_nb.verification.outcome",
     "ZkpError": "zkp_nb.errors",
+    "adopt": "zkp_nb.notebook.custody",
     "audit": "zkp_nb.verification.auditing",
+    "check_slip": "zkp_nb.verification.slips",
     "col": "zkp_nb.circuits.arguments",
     "commit_model": "zkp_nb.notebook.models",
     "connect": "zkp_nb.notebook.session",
     "evaluate": "zkp_nb.notebook.evaluating",
+    "handover": "zkp_nb.notebook.custody",
     "load_ipython_extension": "zkp_nb.notebook",
+    "make_slips": "zkp_nb.proving.project.slips",
     "of": "zkp_nb.notebook.accessors",
     "report": "zkp_nb.notebook.reporting",
     "reveal": "zkp_nb.notebook.session",
@@ -90,12 +97,16 @@ __all__ = [
     "Trace",
     "Verdict",
     "ZkpError",
+    "adopt",
     "audit",
+    "check_slip",
     "col",
     "commit_model",
     "connect",
     "evaluate",
+    "handover",
     "load_ipython_extension",
+    "make_slips",
     "of",
     "report",
     "reveal",

@@ -13,6 +13,7 @@ from zkp_nb.cli.audit import audit
 from zkp_nb.cli.ceremony import ceremony
 from zkp_nb.cli.commit import commit, open_
 from zkp_nb.cli.common import open_project
+from zkp_nb.cli.custody import adopt, handover, slip
 from zkp_nb.cli.endorse import key, sign, stamp
 from zkp_nb.cli.export import export
 from zkp_nb.cli.method import method
@@ -138,6 +139,9 @@ commands: Final[list[click.Command]] = [
     page,
     export,
     open_,
+    handover,
+    adopt,
+    slip,
     log,
     setup,
     ceremony,

@@ -11,7 +11,7 @@ import click
 SECTIONS: Final = {
     "Prove": ("demo", "run", "commit", "prove", "report", "export", "log"),
     "Check what you were given": ("audit", "method", "policy", "verify", "trace", "page"),
-    "Share more than a receipt": ("open", "reveal"),
+    "Share more than a receipt": ("handover", "adopt", "slip", "open", "reveal"),
     "Trusted setup and signatures": ("setup", "ceremony", "key", "sign", "stamp"),
 }
 """Commands that are not named here come last."""

@@ -41,6 +41,7 @@ class Source:
         nullable: the committed columns that have nulls.
         distinct: the values of a committed column in the order of their first rows; None if there are many.
         first: its first value that is not null; None if that is not known.
+        kinds: of the committed columns. An adopted table may have strings where the frame has dates, or the reverse.
     """
 
     table: str
@@ -51,6 +52,7 @@ class Source:
     nullable: frozenset[str] = frozenset()
     distinct: Callable[[str], Sequence[object] | None] = field(default=lambda _: None, repr=False)
     first: Callable[[str], object] = field(default=lambda _: None, repr=False)
+    kinds: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
 
 
 @dataclass(frozen=True)

@@ -111,7 +111,7 @@ class Endorser:
             connection.execute("INSERT INTO stamps VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING", row)
 
     def attach(self, file: ReceiptFile) -> ReceiptFile:
-        """The receipt with the signatures on its entries and tables, and each service's earliest stamp of each entry."""
+        """The receipt with the signatures that it can carry, and each service's earliest stamp of each entry."""
         if not self._path.exists():
             return file
         log, size = str(self._key), Checkpoint.open(file.checkpoint.encode(), self._key).size

@@ -155,7 +155,10 @@ def source_of(name: str, table: Table, layout: Layout) -> Source:
 
     nullable = frozenset(each.name for each in table.columns if each.null is not None and each.null.any())
     distinct, first = partial(_distinct, table), partial(_first, table)
-    return Source(name, table.names, layout.header, table.n_rows, layout.numbered, nullable, distinct, first)
+    kinds = {column.name: column.type.kind for column in table.columns}
+    return Source(
+        name, table.names, layout.header, table.n_rows, layout.numbered, nullable, distinct, first, kinds
+    )
 
 
 def _first(table: Table, name: str) -> object:

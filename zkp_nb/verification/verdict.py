@@ -65,7 +65,7 @@ AnyReceipt: TypeAlias = str | PathLike[str] | bytes | ReceiptFile | HoldsReceipt
 """A receipt, the path of its file, or its bytes."""
 
 # A receipt is untrusted input, so an error that no check anticipated also rejects it.
-_UNFORESEEN = (
+UNFORESEEN = (
     ArithmeticError,
     AssertionError,
     AttributeError,
@@ -188,7 +188,7 @@ def verify(
             found.step = "query"
             confirmation, query_tables = _check_query(query, opening, document, records)
             found.passed("query", confirmation)
-    except (ZkpError, MemoryError, *_UNFORESEEN) as error:
+    except (ZkpError, MemoryError, *UNFORESEEN) as error:
         return found.refusal(error)
 
     verdict = replace(

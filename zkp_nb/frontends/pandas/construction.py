@@ -18,6 +18,7 @@ from zkp_nb.frontends.pandas.merging import concat
 from zkp_nb.frontends.pandas.scalars import Row, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table
+from zkp_nb.frontends.pandas.times import as_read
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Result, Source, Symbolic, Unknown
@@ -50,7 +51,7 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
         kind = _NUMBERS.get(type(first()), kind)
     # A column of nothing but nulls is committed as integers, whatever its dtype.
     is_empty = kind not in c.NUMERIC and name in source.nullable and first() is None and values() == [None]
-    return Col(
+    col = Col(
         NULL if is_empty else Column(name=name),
         kind,
         name in source.nullable,
@@ -62,6 +63,7 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
         dtype=dtype,
         unit=str(getattr(dtype, "tz", None) or ""),
     )
+    return as_read(col, source.kinds.get(name))
 
 
 class Constructor:

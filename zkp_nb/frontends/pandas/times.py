@@ -181,6 +181,19 @@ def column_text(col: Col) -> Col:
     return strftime(col, "%F %T" if has_clock or not CONTEXT.get().guess("all at midnight") else "%F")
 
 
+def as_read(col: Col, committed_kind: str | None) -> Col:
+    """A column of a source, with the conversion between strings and times that its reader made, if any."""
+    if col.kind == "time" and committed_kind == "text":
+        converted = to_datetime(replace(col, kind="string", dtype=None))
+    elif col.kind == "string" and committed_kind in ("date", "timestamp"):
+        converted = strftime(
+            replace(col, kind="time", dtype=None), "%F" if committed_kind == "date" else "%F %T"
+        )
+    else:
+        return col
+    return replace(converted, dtype=col.dtype, masked=col.masked)
+
+
 def period_text(col: Col) -> Col:
     """Periods as pandas prints them."""
     if col.unit == "week":

@@ -13,6 +13,7 @@ from zkp_nb.formats.plan.expressions import Column, Unsupported
 from zkp_nb.frontends.pandas import api as pandas
 from zkp_nb.frontends.pandas import table as pandas_table
 from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.times import as_read
 from zkp_nb.frontends.polars import dtypes, frame, selectors, series
 from zkp_nb.frontends.polars.functions import FUNCTIONS
 from zkp_nb.frontends.polars.joining import concat as concat
@@ -29,7 +30,7 @@ def stand_in(source: Source) -> Table:
     for name, (label, dtype) in zip(source.names, schema.items(), strict=True):
         values, first = cache(partial(source.distinct, name)), cache(partial(source.first, name))
         col = Col(Column(name=name), nullable=name in source.nullable, values=values, exact=True, first=first)
-        cols[label] = dtypes.typed(col, dtype)
+        cols[label] = as_read(dtypes.typed(col, dtype), source.kinds.get(name))
     return (series.Series if is_series else frame.DataFrame)(Rows.scan(source), cols)
 
 

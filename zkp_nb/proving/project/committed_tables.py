@@ -5,6 +5,7 @@ What must not be lost is written first: the opening is stored before its dataset
 
 from __future__ import annotations
 
+import sys
 import time
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
@@ -13,6 +14,7 @@ from dataclasses import dataclass, replace
 from itertools import chain, count
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from zkp_nb.circuits.naming import fenced
 from zkp_nb.errors import TableError, reporting_memory
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.columns import Column
@@ -31,6 +33,7 @@ from zkp_nb.ledger.sizes import check_receipt_size
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.project.adopted import AdoptedTable
 from zkp_nb.proving.project.committing import committed
 from zkp_nb.proving.project.setup_change import note_recommit
 from zkp_nb.proving.project.string_types import with_default_encodings
@@ -43,6 +46,7 @@ from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
 from zkp_nb.table.repacking import can_pack
 from zkp_nb.table.rounding import as_floats
+from zkp_nb.util.text import printable
 from zkp_nb.verification.openings import typed
 
 if TYPE_CHECKING:
@@ -73,6 +77,7 @@ class Known:
 
     record: DatasetRecord
     seed: bytes
+    is_adopted: bool = False
 
     def is_called(self, name: str) -> bool:
         """Whether the dataset has that name, in any version."""
@@ -86,12 +91,14 @@ class Content:
     Attributes:
         digest: the digest of the frame as it is; if columns are rounded, the table has another one.
         source: the version of the Delta or Iceberg table that it was read from.
+        lookalike: an adopted table that this source was probably meant to be, and the source with its dates.
     """
 
     table: Table
     known: Sequence[Known]
     digest: bytes
     source: TableVersion | None = None
+    lookalike: tuple[AdoptedTable, Table] | None = None
 
 
 class CommittedTables:
@@ -118,6 +125,7 @@ class CommittedTables:
         self._named: dict[str, bytes] = {}
         self._variables: dict[str, set[VariableAt]] = {}
         self._unlogged: dict[str, DatasetRecord] = {}
+        self._warned: set[bytes] = set()
 
     def __getitem__(self, dataset_id: str) -> CommittedTable:
         return self._held[dataset_id]
@@ -181,6 +189,8 @@ class CommittedTables:
             return self._read_in_place(natural, scales, widths, sources, variable)
         frame = at_hand(frame)
         table = from_frame(frame, scales=scales, widths=widths)
+        if not sources:
+            table = self._as_adopted(table, frame)
         # Declared scales may round, so a frame is identified by its unrounded content.
         is_rounded = any(column.type.rounded for column in table.columns)
         digest = from_frame(frame).digest if is_rounded else table.digest
@@ -200,7 +210,47 @@ class CommittedTables:
         if sources or self.packs_sources:
             others = [self._held[name].table for name in self if name not in sources]
             table = with_default_encodings(table, {*types, *(widths or ())}, parents, others)
-        return Content(table, known, digest)
+        return Content(table, known, digest, lookalike=None if sources else self._lookalike(table, frame))
+
+    def adopted(self) -> list[AdoptedTable]:
+        """The tables that this project has adopted, the newest first."""
+        return AdoptedTable.all_in(self._vault)
+
+    def _as_adopted(self, table: Table, frame: object) -> Table:
+        """The adopted table that differs at most in the types of its dates, or else the table itself."""
+        for adopted in self.adopted():
+            if adopted.record.srs_id == self._srs_id() and adopted.matches(
+                same := adopted.restore_dates(table, frame)
+            ):
+                # A step of this session may have converted the dates, and its result is a table of its own.
+                is_derived = any(dataset in self._held for dataset in self._vault.datasets_of(table.digest))
+                return table if is_derived else same
+        return table
+
+    def _lookalike(self, table: Table, frame: object) -> tuple[AdoptedTable, Table] | None:
+        """Once an adopted table is loaded, similar ones are probably derived from it."""
+        similar = [adopted for adopted in self.adopted() if adopted.resembles(table)]
+        if not similar or any(adopted.record.id in self._held for adopted in similar):
+            return None
+        return similar[0], similar[0].restore_dates(table, frame)
+
+    def difference(self, content: Content, name: str) -> str:
+        """How a source differs from the adopted table of that name; "" if it is adopted, or there is none."""
+        tables = self.adopted()
+        named = next((adopted for adopted in tables if adopted.record.name == name), None)
+        if not named or {known.record.id for known in content.known} & {
+            adopted.record.id for adopted in tables
+        }:
+            return ""
+        return named.difference(content.lookalike[1] if content.lookalike else content.table, self._srs_id())
+
+    def _warn_of_copy(self, content: Content, record: DatasetRecord) -> None:
+        is_adopted = any(known.is_adopted and known.record == record for known in content.known)
+        if content.lookalike and not is_adopted and content.digest not in self._warned:
+            self._warned.add(content.digest)
+            adopted, table = content.lookalike
+            warning = f"Warning about {fenced(record.name)}: {adopted.difference(table, self._srs_id())}"
+            print(printable(warning), file=sys.stderr)
 
     def _on_workers(self, frame: object) -> Natural | None:
         """A Dask DataFrame as the prover's workers read it; None for other frames and provers."""
@@ -234,7 +284,7 @@ class CommittedTables:
         if natural := self._on_workers(frame):
             content = self._read_in_place(natural, variable=variable)
             return next((each.record for each in content.known if self._hold(content, each)), None)
-        table = from_frame(frame)
+        table = self._as_adopted(from_frame(frame), frame)
         known = self._meant(table.digest, variable)
         if not known:
             return None
@@ -246,7 +296,7 @@ class CommittedTables:
 
     def datasets_of(self, frame: object) -> list[str]:
         """Ids of all datasets with a frame's content, in whatever types."""
-        digest = (self._on_workers(frame) or from_frame(frame)).digest
+        digest = (self._on_workers(frame) or self._as_adopted(from_frame(frame), frame)).digest
         return [each.record.id for each in self._known(digest, made_for_a_proof=False)]
 
     def commit(
@@ -273,7 +323,7 @@ class CommittedTables:
         def is_meant(known: Known) -> bool:
             # A variable whose frame got a name of its own is not another table.
             held = {each.name for each in self.variables(known.record.id)}
-            return name is None or known.is_called(name) or name in held
+            return name is None or known.is_adopted or known.is_called(name) or name in held
 
         known = filter(is_meant, content.known)
         found = next((each.record for each in known if self._hold(content, each)), None)
@@ -290,6 +340,7 @@ class CommittedTables:
             self._hold(content, made)
             seconds = time.perf_counter() - started
             note_recommit(self._ledger, found, self._vault.datasets_of(content.digest))
+        self._warn_of_copy(content, found)
         if variable is not None:
             self._variables.setdefault(found.id, set()).add(variable)
         return found, seconds
@@ -338,6 +389,9 @@ class CommittedTables:
         content = Content(typed(table, record), [], table.digest)
         self._vault.put_opening(record.id, seed, content.digest, record.name)
         self._append(DatasetEntry(record=record))
+        AdoptedTable.keep(self._vault, record, table)
+        for copy in {*self._vault.datasets_of(content.digest)} - {record.id}:
+            self._variables.setdefault(record.id, set()).update(self._variables.pop(copy, ()))
         self._hold(content, Known(record, seed))
 
     def commit_for_a_proof(self, table: Table, name: str) -> str:
@@ -397,14 +451,21 @@ class CommittedTables:
     def _meant(self, digest: bytes, variable: VariableAt | None) -> list[Known]:
         """The user's datasets with this content digest, in order of preference: those that a variable held or named,
         then the loaded ones (another process may commit the same content concurrently), then the newest.
+        An adopted table comes before all that the variable did not hold in this session.
         """
+        adopted = [table.record.id for table in self.adopted()]
 
-        def is_other(known: Known) -> tuple[bool, bool]:
+        def is_other(known: Known) -> tuple[int, bool, bool]:
             held = {each.name for each in self.variables(known.record.id)}
             named = variable is not None and (variable.name in held or known.is_called(variable.name))
-            return not named, known.record.id not in self._held
+            rank = adopted.index(known.record.id) if known.is_adopted else len(adopted)
+            is_held = bool(adopted) and variable is not None and variable.name in held
+            return -1 if is_held else rank, not named, known.record.id not in self._held
 
-        return sorted(self._known(digest, made_for_a_proof=False), key=is_other)
+        datasets = self._known(digest, made_for_a_proof=False)
+        return sorted(
+            (replace(known, is_adopted=known.record.id in adopted) for known in datasets), key=is_other
+        )
 
     def _known(self, digest: bytes, *, made_for_a_proof: bool) -> list[Known]:
         """The datasets with the content of this digest that can be opened and are logged, the newest first."""

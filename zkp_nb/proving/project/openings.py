@@ -2,20 +2,29 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.errors import ReceiptError, SetupError, StatementError
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.progress import Progress
 from zkp_nb.proving import Prover
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.runner import Job, Runner, Site
 from zkp_nb.receipt import Dataset
-from zkp_nb.srs import srs_id_of
+from zkp_nb.srs import DEVELOPMENT, known_key, srs_id_of
 from zkp_nb.verification.openings import AnyOpening, Opening
 from zkp_nb.verification.verdict import AnyReceipt, read_receipt, verify
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project.partitions.tables import Partition
+
+SHARED_SETUP: Final = (
+    "Both parties must run `zkp setup public`, or `zkp ceremony use FILE` with the same file. "
+    "Then the custodian runs `zkp handover` again."
+)
+_ASK_AGAIN: Final = "Use the table, the receipt and the opening that were sent together, unchanged."
 
 
 def open_table(workspace: Workspace, prover: Prover, frame: object, progress: Progress | None) -> Opening:
@@ -46,24 +55,56 @@ def _opened(site: Site, partition: Partition) -> bytes:
 
 
 def adopt_table(
-    workspace: Workspace, prover: Prover, frame: object, receipt: AnyReceipt, opening: AnyOpening
+    workspace: Workspace,
+    prover: Prover,
+    endorser: Endorser,
+    frame: object,
+    receipt: AnyReceipt,
+    opening: AnyOpening,
 ) -> Dataset:
     """See `Project.adopt`."""
     # Read once, so that what is adopted is what was verified, even if the files change meanwhile.
     file, held = read_receipt(receipt), Opening.read(opening)
-    if held.version == 3:
+    record = verified_record(frame, file, held, prover)
+    endorser.keep(file.signatures_on(record.id))
+    workspace.tables.adopt(frame, record, bytes.fromhex(held.seed))
+    return workspace.recorder.dataset(record)
+
+
+def opened_record(receipt: ReceiptFile, opening: Opening) -> DatasetRecord:
+    """The record that an opening belongs to, unverified. It raises `ReceiptError` if the receipt lacks it."""
+    if (record := receipt.records().get(opening.dataset)) is None:
+        raise ReceiptError(
+            "The receipt does not mention the table that the opening belongs to.", todo=_ASK_AGAIN
+        )
+    return record
+
+
+def verified_record(frame: object, receipt: ReceiptFile, opening: Opening, prover: Prover) -> DatasetRecord:
+    """The record of a frame, if the receipt is valid and this prover can prove about it. Raises as `Project.adopt`."""
+    if opening.version == 3:
         raise StatementError(
             "A partitioned dataset cannot be adopted.",
             todo="Check your copy with zkp.verify(receipt, table=..., opening=...), and commit it yourself.",
         )
-    verdict = verify(file, table=frame, opening=held)
+    verdict = verify(receipt, table=frame, opening=opening)
     if not verdict:
-        raise ReceiptError("The table cannot be imported.", why=verdict.failure)
-    record = file.records()[held.dataset]
-    if record.srs_id != srs_id_of(prover.verification_key()):
+        raise ReceiptError("The table cannot be imported.", why=verdict.failure, todo=_ASK_AGAIN)
+    record, ours = opened_record(receipt, opening), srs_id_of(prover.verification_key())
+    if record.srs_id != ours:
         raise SetupError(
             f"`{record.name}` was committed under another setup, and a proof cannot combine setups.",
-            todo="Work on the same ledger server (zkp.connect), or commit the frame yourself.",
+            why=f"Its trusted setup is {record.srs_id[:16]}, and yours is {ours[:16]}.",
+            todo=_setup_advice(record.srs_id, verdict.origin),
         )
-    workspace.tables.adopt(frame, record, bytes.fromhex(held.seed))
-    return workspace.recorder.dataset(record)
+    return record
+
+
+def _setup_advice(srs_id: str, origin: str) -> str:
+    if known_key(srs_id):
+        return f"You have that one too: set ZKP_NB_SETUP={DEVELOPMENT if origin == 'dev' else srs_id}."
+    if origin == "dev":
+        return f"That is the sender's own development setup. {SHARED_SETUP}"
+    if origin == "ptau":
+        return "Run `zkp setup public` with the same --rows as the sender, and try again."
+    return "Ask the sender for the file of their ceremony, run `zkp ceremony use FILE`, and try again."

@@ -148,6 +148,8 @@ class OutputStep:
             MethodError: the output is not its result, or it would disclose a private value.
         """
         template = self._method.outputs[self._name] if self._method else self.own_template()
+        if self._method:
+            self._check_sources(self._method, template)
         try:
             planned = self._fit(template)
         except (StatementError, MethodError) as error:
@@ -160,6 +162,24 @@ class OutputStep:
         subject = workspace.subject(record.id, parents, self._frame)
         statement = workspace.gate.state_plan(planned, subject, self._computation.written)
         return workspace.recorder.prove(statement, self._progress)
+
+    def _check_sources(self, method: Method, template: Template) -> None:
+        """Refuses a source that the audit would refuse although its table was adopted."""
+        tables = self._workspace.tables
+        adopted = {table.record.id: table.record.name for table in tables.adopted()}
+        for name in template.sources:
+            content = self.sources[name].content
+            if difference := tables.difference(content, name):
+                raise MethodError(f"The code read another table as {fenced(name)}.", why=difference)
+            if content.known and (signed_as := adopted.get(content.known[0].record.id)):
+                families = {column.name: family_of(column.type.kind) for column in content.table.columns}
+                if unmet := method.sources[name].columns.items() - families.items():
+                    column, family = min(unmet)
+                    raise MethodError(
+                        f"The method reads {quoted(column)} as {family}, and {fenced(signed_as)} was signed with "
+                        f"it as {families[column]}.",
+                        todo="Ask the custodian to run `zkp handover FILE --method METHOD`, and adopt it again.",
+                    )
 
     def _tables(self, plan: op.Plan) -> dict[str, BoundTable]:
         for name in {*op.tables_of(plan)} - self._committed.keys():

@@ -390,7 +390,7 @@ class Project:
             >>> ours.adopt(df, dataset.receipt, theirs.opening(df)).id == dataset.id
             True
         """
-        return self._owned(adopt_table(self.workspace, self._prover, frame, receipt, opening))
+        return self._owned(adopt_table(self.workspace, self._prover, self.endorser, frame, receipt, opening))
 
     def values(self, dataset_id: str, column: str) -> npt.NDArray[np.float64] | list[str | None] | None:
         """Returns a committed column: floats with NaN for null, or strings if it has few distinct ones.

@@ -204,6 +204,12 @@ class Vault:
             row = connection.execute("SELECT note FROM notes WHERE key = ?", (key,)).fetchone()
         return None if row is None else row[0]
 
+    def notes(self, prefix: str) -> list[str]:
+        """The notes whose keys are this prefix and ASCII letters or digits, the newest first."""
+        with self._database.reading() as connection:
+            query = "SELECT note FROM notes WHERE key > ? AND key < ? ORDER BY rowid DESC"
+            return [note for (note,) in connection.execute(query, (prefix, f"{prefix}~")).fetchall()]
+
     def forget(self, dataset_id: str) -> None:
         """Erase what is kept of a dataset, its seed also from the disk blocks of the file.
 

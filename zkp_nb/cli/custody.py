@@ -1,0 +1,134 @@
+"""`zkp handover`, `zkp adopt` and `zkp slip`. Each imports what it needs when it runs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+import click
+
+from zkp_nb.cli.common import open_project
+from zkp_nb.cli.output import data_file, project_option, quiet_option, say, tell
+from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
+
+_custodian_option = click.option(
+    "--custodian", metavar="KEY", help="The public key that must have signed the table."
+)
+
+
+@click.command()
+@click.argument("file", type=table_source)
+@click.option("--name", help="The table's public name. Default: the file's name.")
+@click.option("--method", type=data_file, help="Give the columns the types that this method needs.")
+@file_options
+@project_option
+@quiet_option
+def handover(
+    file: Source, name: str | None, method: Path | None, reading: FileOptions, folder: Path, quiet: bool
+) -> None:
+    """Commit and sign the table in FILE, for an analyst.
+
+    It writes NAME.signed.zkp and NAME.signed.opening beside FILE. Send all three files.
+    """
+    from zkp_nb.ledger.keys import required_signer
+    from zkp_nb.progress import progress_bar
+    from zkp_nb.proving.project.handover import hand_over
+
+    key, source = required_signer().key, reading.file(file)
+    with progress_bar(quiet) as progress:
+        signed = hand_over(open_project(folder), source, name, method, progress)
+    tell("✓", signed.dataset.receipt.sentence)
+    say(f"  id          {signed.dataset.id}")
+    say(f"  signed by   {key}")
+    say(f"Send {source.name}, {signed.receipt} and {signed.opening} to the analyst, who runs zkp adopt.")
+    say("The opening is as confidential as the table. Give readers the id and your key.")
+    for note in signed.notes:
+        say(f"Note on {source.name}: {note}", err=True)
+
+
+@click.command()
+@click.argument("file", type=table_source)
+@_custodian_option
+@file_options
+@project_option
+def adopt(file: Source, custodian: str | None, reading: FileOptions, folder: Path) -> None:
+    """Adopt the table in FILE from its custodian.
+
+    The two files of zkp handover must lie beside it. Your receipts about it then carry the custodian's signature.
+    """
+    from zkp_nb.proving.project.handover import read_handover
+
+    rows, receipt, opening = read_handover(reading.file(file), custodian)
+    dataset = open_project(folder).adopt(rows, receipt, opening)
+    tell("✓ Adopted.", dataset.receipt.sentence)
+    say(f"  id          {dataset.id}")
+    for signature in receipt.signatures_on(dataset.id):
+        say(f"  signed by   {signature.key}")
+    if custodian is None:
+        say("Anyone can use any name: require the custodian's key with --custodian KEY.")
+
+
+@click.group()
+def slip() -> None:
+    """Make or check proofs that a person's row is in a signed table."""
+
+
+@slip.command()
+@click.argument("file", type=table_source)
+@click.option(
+    "--by", required=True, metavar="COLUMN", help="The column that identifies a row and names its slip."
+)
+@click.option(
+    "--out", type=data_file, default=Path("slips"), show_default=True, help="The folder for the slips."
+)
+@click.option(
+    "--column",
+    "columns",
+    multiple=True,
+    metavar="COLUMN",
+    help="Show only this column and --by. May be repeated.",
+)
+@click.option(
+    "--only", multiple=True, metavar="VALUE", help="Only the row with this value of --by. May be repeated."
+)
+@file_options
+@quiet_option
+def make(
+    file: Source,
+    by: str,
+    out: Path,
+    columns: Sequence[str],
+    only: Sequence[str],
+    reading: FileOptions,
+    quiet: bool,
+) -> None:
+    """Write a slip for each row of the handed-over table in FILE.
+
+    Nothing is logged. Run it again to resume.
+    """
+    from zkp_nb.circuits.wording import count_of
+    from zkp_nb.proving.project.slips import make_slips
+
+    slips = make_slips(reading.file(file), by=by, out=out, columns=columns, only=only, quiet=quiet)
+    kept = f", and kept {slips.kept:,} from before" if slips.kept else ""
+    say(
+        f"Wrote {count_of(len(slips.files) - slips.kept, 'slip')} to {out}{kept}. Give each person only their own."
+    )
+    for warning in slips.warnings:
+        say(f"Warning: {warning}", err=True)
+
+
+@slip.command()
+@click.argument("file", type=data_file)
+@_custodian_option
+@click.option(
+    "--receipts",
+    multiple=True,
+    type=data_file,
+    help="A receipt, folder or report that must be computed from the table. May be repeated.",
+)
+def check(file: Path, custodian: str | None, receipts: Sequence[Path]) -> None:
+    """Check the slip in FILE, and show its row."""
+    from zkp_nb.verification.slips import check_slip
+
+    tell("✓", str(check_slip(file, custodian=custodian, receipts=receipts or None)))

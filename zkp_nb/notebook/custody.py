@@ -1,0 +1,56 @@
+"""`zkp.handover` and `zkp.adopt`, in the session's project."""
+
+from __future__ import annotations
+
+from os import PathLike
+
+from zkp_nb.formats.methods.document import AnyMethod
+from zkp_nb.notebook import session
+from zkp_nb.proving.project.handover import Handover, hand_over, read_handover
+from zkp_nb.receipt import Dataset
+
+
+def handover(
+    path: str | PathLike[str],
+    *,
+    name: str | None = None,
+    method: AnyMethod | None = None,
+    quiet: bool = False,
+) -> Handover:
+    """Commits and signs the table in a file, and returns the two files that an analyst needs beside it.
+
+    Args:
+        path: the file, or a `DataFile` with options for reading it.
+        name: the table's public name; by default the file's.
+        method: a method that has the table as a source. Columns get the types that it needs.
+        quiet: show no progress bar.
+
+    Raises:
+        LedgerError: you have no signing key.
+        TableError, MethodError: the file cannot be read, or does not fit the method.
+
+    Examples:
+        >>> zkp.handover("payroll.csv").receipt.name  # doctest: +SKIP
+        'payroll.signed.zkp'
+    """
+    with session.watched(quiet) as progress:
+        return hand_over(session.project(), path, name, method, progress)
+
+
+def adopt(path: str | PathLike[str], *, custodian: str | None = None) -> Dataset:
+    """Adopts a table that a custodian handed over, and returns its dataset. Later receipts carry their signature.
+
+    Args:
+        path: the table's file, with the two files of `handover` beside it.
+        custodian: the public key that must have signed it.
+
+    Raises:
+        ReceiptError: the file is not the signed table, or that key did not sign it.
+        SetupError: the custodian used another trusted setup.
+
+    Examples:
+        >>> zkp.adopt("payroll.csv").name  # doctest: +SKIP
+        'payroll'
+    """
+    with session.lock:
+        return session.project().adopt(*read_handover(path, custodian))

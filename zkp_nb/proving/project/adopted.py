@@ -1,0 +1,136 @@
+"""Recognizes an adopted table in a frame, however its reader typed the dates, or says how the frame differs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Final
+
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.wording import first_few, listed, quoted
+from zkp_nb.errors import TableError
+from zkp_nb.formats.documents import Frozen
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.proving.vault import Vault
+from zkp_nb.table import ColumnType, Table, column_of, from_frame
+
+_NOTE: Final = "adopted "
+_TIME_KINDS: Final = frozenset({"text", "date", "timestamp"})
+_UNCHANGED: Final = "Read the whole file that you adopted, and select or change things in a later line."
+
+
+class AdoptedTable(Frozen):
+    """What the vault keeps about an adopted table.
+
+    Attributes:
+        digests: of each column's values, in hexadecimal.
+    """
+
+    record: DatasetRecord
+    digests: dict[str, str]
+
+    @classmethod
+    def keep(cls, vault: Vault, record: DatasetRecord, table: Table) -> None:
+        """Notes that a table is adopted."""
+        note = cls(record=record, digests=_digests(table))
+        vault.put_note(_NOTE + record.id, record.id, note.model_dump_json())
+
+    @classmethod
+    def all_in(cls, vault: Vault) -> list[AdoptedTable]:
+        """The adopted tables, the newest first."""
+        return [*map(cls.model_validate_json, vault.notes(_NOTE))]
+
+    def restore_dates(self, table: Table, frame: object) -> Table:
+        """The frame's table, with the adopted column in place of each that has the same dates in another type."""
+        if table.n_rows != self.record.n_rows or {*table.names} != self.digests.keys():
+            return table
+        columns = {column.name: column for column in table.columns}
+        for name in self._changed(table):
+            kinds = {columns[name].type.kind, self._type(name).kind}
+            if len(kinds) == 2 and kinds <= _TIME_KINDS:
+                forms = (form for form in _date_forms(frame, name) if not self._changed(form))
+                columns[name] = next(forms, table).column(name)
+        return Table(table.n_rows, tuple(columns.values()))
+
+    def matches(self, table: Table) -> bool:
+        """Whether a table has exactly the adopted columns and values."""
+        return (table.n_rows, table.names) == (self.record.n_rows, (*self.digests,)) and not self._changed(
+            table
+        )
+
+    def resembles(self, table: Table) -> bool:
+        """Whether a table has the same column names, or most of its columns are adopted ones."""
+        return {*table.names} == self.digests.keys() or 2 * len(self._changed(table)) < len(table.names)
+
+    def difference(self, table: Table, srs_id: str) -> str:
+        """Sentences on why a table is not this one, and what to do. They quote no value."""
+        lead = (
+            f"It is not the adopted table {fenced(self.record.name)}, so no custodian's signature covers it."
+        )
+        return f"{lead} {self._cause(table, srs_id)}"
+
+    def _cause(self, table: Table, srs_id: str) -> str:
+        if srs_id != self.record.srs_id:
+            return "Another trusted setup is in use now. Go back to the one under which you adopted it."
+        if table.n_rows != self.record.n_rows:
+            return f"It has {table.n_rows:,} rows, and not {self.record.n_rows:,}. {_UNCHANGED}"
+        if odd := sorted(self.digests.keys() ^ {*table.names}):
+            return f"Only one of the two has {listed(first_few([*map(quoted, odd)], 6))}. {_UNCHANGED}"
+        if table.names != (*self.digests,):
+            return (
+                "Its columns are in another order. Read it without index_col, and call set_index afterwards."
+            )
+        if not (changed := self._changed(table)):
+            return "It has other scales or widths. Declare none, or ask the custodian to commit it with them."
+        name = changed[0]
+        ours, theirs = table.column(name).type, self._type(name)
+        if theirs.kind == "text" != ours.kind:
+            fix = (
+                f"Read it as strings, with dtype={{{name!r}: str}} and no parse_dates in pandas or "
+                f"schema_overrides={{{name!r}: pl.String}} in polars, and convert it in a later line."
+            )
+        elif ours.kind == theirs.kind == "float64":
+            fix = "If the file is unchanged, give pandas.read_csv float_precision='round_trip'."
+        else:
+            fix = (
+                "If the file is unchanged, check the reader's options for nulls, such as null_values='NA' in polars, "
+                "or ask the custodian for Parquet."
+            )
+        how = (
+            "has other values"
+            if ours.kind == theirs.kind
+            else f"is {ours.describe()}, and not {theirs.describe()}"
+        )
+        return f"Column {quoted(name)} {how}. {fix}"
+
+    def _changed(self, table: Table) -> list[str]:
+        return [name for name, digest in _digests(table).items() if self.digests.get(name) != digest]
+
+    def _type(self, name: str) -> ColumnType:
+        # A column whose name is private has another one in the record.
+        types = (column.type for column in self.record.columns if column.name == name)
+        return ColumnType.from_json(next(types, self.record.columns[[*self.digests].index(name)].type))
+
+
+def _digests(table: Table) -> dict[str, str]:
+    return dict(zip(table.names, map(bytes.hex, table.column_digests), strict=True))
+
+
+def _date_forms(frame: object, name: str) -> Iterator[Table]:
+    """One column as timestamps, dates and ISO 8601 strings, as far as that loses nothing."""
+    with suppress(pa.ArrowException, TableError, KeyError, TypeError):
+        values = pa.table({name: column_of(frame, name)})[name]
+        if getattr(values.type, "tz", None):
+            return
+        times = values.cast(pa.timestamp("us"))
+        yield from_frame(pa.table({name: times}))
+        days = times.cast(pa.date32())
+        if days.cast(times.type).equals(times):
+            yield from_frame(pa.table({name: days}))
+            yield from_frame(pa.table({name: days.cast(pa.string())}))
+        for unit in ("us", "ms", "s"):  # a cast that would round raises
+            for pattern in ("%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S"):
+                yield from_frame(pa.table({name: pc.strftime(times.cast(pa.timestamp(unit)), pattern)}))

@@ -1,0 +1,157 @@
+"""Checks a slip: that one row is in a signed table, and that published receipts start from that table."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from os import PathLike
+
+from zkp_nb.circuits.facts.opening import Opening
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.statement import parse
+from zkp_nb.circuits.wording import count_of, first_few, listed, quoted, value_text
+from zkp_nb.errors import ProofRejected, ReceiptError
+from zkp_nb.formats.endorsements import TableSignature
+from zkp_nb.formats.note import VerifierKey, decode_base64
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.formats.slips import CONTEXT, SlipFile
+from zkp_nb.util.text import printable
+from zkp_nb.verification.entries import verify_entry
+from zkp_nb.verification.provenance import Trace, trace
+from zkp_nb.verification.trust import Trust, trust_in
+from zkp_nb.verification.verdict import UNFORESEEN, AnyReceipt, Verifier
+
+
+@dataclass(frozen=True)
+class Slip:
+    """What a valid slip shows.
+
+    Attributes:
+        record: of the table.
+        row: the position of the row, from 0.
+        values: by column, as statements write them; None for null.
+        signers: the custodian's key if one was required, and otherwise all keys that signed.
+        is_signer_known: a key was required. Otherwise anyone could have signed, under any name.
+        results: the names of the receipts' final tables that are computed from it.
+        trust: in the trusted setup.
+    """
+
+    record: DatasetRecord = field(repr=False)
+    row: int
+    values: Mapping[str, object] = field(repr=False)
+    signers: tuple[str, ...]
+    is_signer_known: bool
+    results: tuple[str, ...]
+    trust: Trust
+
+    def __str__(self) -> str:
+        record = self.record
+        caution = (
+            "" if self.is_signer_known else " Anyone can use any name: compare the key with the custodian's."
+        )
+        lines = [
+            f"This is row {self.row + 1:,} of the {count_of(record.n_rows, 'row')} of {fenced(record.name)}:",
+            *(
+                f"  {quoted(name)} = {'null' if value is None else value_text(value)}"
+                for name, value in self.values.items()
+            ),
+            f"The table has the id {record.id}.",
+            f"It is signed by {listed(self.signers)}.{caution}",
+            *([f"It is the table behind {listed(map(fenced, self.results))}."] if self.results else []),
+            str(self.trust),
+        ]
+        return "\n".join(map(printable, lines))
+
+
+def check_slip(
+    slip: str | PathLike[str] | bytes,
+    *,
+    custodian: str | None = None,
+    receipts: AnyReceipt | Iterable[AnyReceipt] | None = None,
+    verifier: Verifier = "auto",
+) -> Slip:
+    """Checks offline that the row on a slip is in a signed table, and returns what the slip shows.
+
+    Args:
+        slip: a `.slip` file, or its bytes.
+        custodian: the public key that must have signed the table.
+        receipts: published receipts, folders or reports. Each of their results must be computed from that table.
+        verifier: as in `zkp_nb.verify`.
+
+    Raises:
+        ZkpError: a check failed; the message says which.
+
+    Examples:
+        >>> try:
+        ...     print(zkp.check_slip("10007.slip", receipts="out"))
+        ... except zkp.ZkpError as error:
+        ...     print(error.what)
+        The slip '10007.slip' cannot be read.
+    """
+    file = SlipFile.read(slip)
+    record, key = file.record, decode_base64(file.verification_key, "the verification key")
+    try:
+        statement, records = parse(file.entry.statement), {record.id: record}
+        if type(statement) is not Opening or len(statement.rows) != 1 or statement.inputs != (record.id,):
+            raise ReceiptError("The slip does not state one row of its table.")
+        for signature in file.signatures:
+            signature.check(records)
+        signers = check_signer(record, file.signatures, custodian)
+        trust = trust_in(key, verifier)
+        verify_entry(file.entry, records, key, CONTEXT, verifier)
+    except ProofRejected as error:
+        raise ProofRejected(
+            "The slip does not prove that its row is in the table.",
+            why=str(error),
+            todo="Ask the custodian for it again.",
+        ) from None
+    except UNFORESEEN:
+        raise ReceiptError("The slip is malformed.", todo="Ask the custodian for it again.") from None
+    results = () if receipts is None else _results_from(record, trace(receipts, verifier=verifier))
+    (row,) = statement.rows
+    values = dict(zip(statement.columns, row.values, strict=True))
+    return Slip(record, row.row, values, signers, custodian is not None, results, trust)
+
+
+def check_signer(
+    record: DatasetRecord, signatures: Sequence[TableSignature], custodian: str | None
+) -> tuple[str, ...]:
+    """The custodian's key if one is required, and otherwise all keys. The caller verifies the signatures.
+
+    Raises:
+        ReceiptError: there is no such signature.
+    """
+    keys = tuple(dict.fromkeys(signature.key for signature in signatures))
+    wanted = keys if custodian is None else (str(VerifierKey.parse(custodian.strip(), "signer")),)
+    if not wanted or wanted[0] not in keys:
+        raise ReceiptError(
+            f"{fenced(record.name)} is not signed by {wanted[0] if wanted else 'anybody'}.",
+            why=f"It names {listed(first_few(keys, 3))}." if keys else "",
+            todo="Ask the custodian for their key (`zkp key show`), and for the files of `zkp handover`.",
+        )
+    return wanted
+
+
+def _results_from(record: DatasetRecord, traced: Trace) -> tuple[str, ...]:
+    """The names of the final tables. Each must descend from the record, or one honest receipt could be a decoy."""
+    for receipt in traced.receipts:
+        if not receipt.verdict.ok:
+            raise ReceiptError(f"{receipt.name} does not verify.", why=receipt.verdict.failure)
+    names = {table.id: table.name for table in traced.tables}
+    changes, reached = traced.order.changes, {record.id}
+    proven = [edge for edge in changes if edge.proven and not edge.doubt]
+    while new := {table for edge in proven if reached & {*edge.inputs} for table in edge.outputs} - reached:
+        reached |= new
+    strangers = {
+        table for fact in traced.order.facts if reached.isdisjoint(fact.inputs) for table in fact.inputs
+    }
+    final = names.keys() - {table for edge in traced.order.origins.values() for table in edge.inputs}
+    strangers |= final - reached
+    if strangers or record.id not in names:
+        called = [fenced(name) for table, name in names.items() if table in strangers]
+        raise ReceiptError(
+            f"The slip's table is not shown to be behind {listed(first_few(called, 6) or ['these receipts'])}.",
+            why=f"No proven steps lead there from {fenced(record.name)} with the id {record.id[:12]}.",
+            todo="Name only the receipts that should use your row, or ask their publisher which table they used.",
+        )
+    return tuple(name for table, name in names.items() if table in final)
