@@ -171,6 +171,7 @@ scored.zkp.prove(zkp.accuracy("ill", "guess"))
     assert [risk.topic for risk in risks(written.audit) if risk.is_open] == [
         "Setup",
         "Data",
+        "Method",
         "Model",
         "Seed",
         "Sender",
@@ -187,7 +188,7 @@ scored.zkp.prove(zkp.accuracy("ill", "guess"))
         "models": {"model": {"id": model}},
         "splits": [{"source": "people", "test": "scored", "seed": 7}],
     }
-    assert [risk.topic for risk in risks(zkp.audit(written, policy)) if risk.is_open] == ["Sender"]
+    assert [risk.topic for risk in risks(zkp.audit(written, policy)) if risk.is_open] == ["Method", "Sender"]
 
 
 def test_a_report_is_about_the_final_state(notebook: Notebook, loans: pd.DataFrame) -> None:

@@ -323,6 +323,7 @@ class ZkpMagics(Magics):
     @argument("about", nargs="*", metavar="FRAME", help="frames or receipts; by default the whole project")
     @argument("--out", metavar="FILE", help="by default report.html")
     @argument("--policy", metavar="FILE", help="a TOML file, as for zkp audit")
+    @argument("--method", metavar="FILE", help="a method file, as for zkp audit")
     @argument("--title", help="the heading of the report")
     @argument("--history", action="store_true", help="also report the earlier versions of tables")
     @line_magic
@@ -339,13 +340,14 @@ class ZkpMagics(Magics):
         from zkp_nb.notebook.reporting import report
 
         given = _read(self.zkp_report, line)
-        out, policy, title = (each and unquoted(each) for each in (given.out, given.policy, given.title))
+        options = (given.out, given.policy, given.method, given.title)
+        out, policy, method, title = (option and unquoted(option) for option in options)
         names = [*given.about]
         if out is None and names and unquoted(names[-1]).lower().endswith(".html"):
             out = unquoted(names.pop())
         about = [self._variable(each) for each in read_frames(names)] if names else None
         return self._shown(
-            report(about, out or "report.html", policy=policy, title=title, history=given.history)
+            report(about, out or "report.html", policy=policy, method=method, title=title, history=given.history)
         )
 
     @property

@@ -14,7 +14,7 @@ from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.embedded import is_html
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.notebook.views.cards import card, quiet
-from zkp_nb.notebook.views.frontpage import headline, overview, proven_results, verdict_banner
+from zkp_nb.notebook.views.frontpage import audit_answer, headline, overview
 from zkp_nb.notebook.views.governance import check_notes
 from zkp_nb.notebook.views.report import write_report
 from zkp_nb.receipt import Dataset, Receipt
@@ -24,6 +24,7 @@ from zkp_nb.verification.provenance.reading import receipts_at
 from zkp_nb.verification.verdict import made_by
 
 if TYPE_CHECKING:
+    from zkp_nb.formats.methods.document import AnyMethod
     from zkp_nb.ledger import Ledger
     from zkp_nb.ledger.remote import RemoteLedger
     from zkp_nb.proving.project import Project
@@ -46,7 +47,7 @@ class Report:
     def _repr_html_(self) -> str:
         trace = self.audit.trace
         written = quiet([f"Wrote {self.path}: {overview(trace)}."])
-        return card(verdict_banner(self.audit), proven_results(trace), written)
+        return card(audit_answer(self.audit), written)
 
 
 def report(
@@ -54,6 +55,7 @@ def report(
     path: str | PathLike[str] | None = None,
     *,
     policy: AnyPolicy | None = None,
+    method: AnyMethod | None = None,
     title: str | None = None,
     notes: Mapping[str, str] | None = None,
     history: bool = False,
@@ -65,6 +67,7 @@ def report(
             the receipts about it and its ancestors. By default, the last version of each of the project's tables.
         path: by default "report.html". It may also be the only argument.
         policy: as in `zkp_nb.audit`.
+        method: as in `zkp_nb.audit`. The report names it, and lists its steps.
         title: the heading of the report.
         notes: your own statements for the data-governance section, by point of Article 10: {"2b": "Collected by ..."}.
         history: without `about`, also report the earlier versions of tables, such as those of a cell that was edited.
@@ -72,6 +75,7 @@ def report(
     Raises:
         ReceiptError: there are no receipts, a frame was never committed, or the file cannot be written.
         PolicyError: the policy is unreadable or invalid.
+        MethodError: so is the method.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -92,7 +96,7 @@ def report(
         else:
             found = [each] if isinstance(each, Receipt) else lineage_receipts(each, history=history)
             receipts |= {f"{it.ledger_id}/entry-{it.index}{SUFFIX}": it for it in found}
-    done = audit(receipts, policy)
+    done = audit(receipts, policy, method=method)
     return Report(write_report(done, path or "report.html", title=title, notes=notes), done)
 
 

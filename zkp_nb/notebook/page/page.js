@@ -89,7 +89,9 @@ async function check(receipt) {
     receiptCard(receipt.place, { kind: "unchecked", why, claim: "" });
     return;
   }
-  receiptCard(receipt.place, { kind: "checked", view }, receipts.size === 1);
+  receiptCard(receipt.place, { kind: "checked", view }, receipts.size === 1 && !view.publishes);
+  // Published values come before the lineage.
+  if (view.publishes) document.getElementById("receipts").after(document.getElementById("together"));
 }
 
 // Where the tables came from, by all receipts together.

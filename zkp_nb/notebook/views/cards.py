@@ -21,7 +21,8 @@ from typing import TYPE_CHECKING, Any, Final
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.notebook.views.markup import Content, Element, element, folded, minified, prose, table, to_html
-from zkp_nb.notebook.views.summary import Summary, summary_of
+from zkp_nb.notebook.views.published import receipt_summary
+from zkp_nb.notebook.views.summary import Summary
 from zkp_nb.notebook.views.words import (
     SHAPES,
     badge_words,
@@ -81,7 +82,7 @@ class LogView:
 
 def receipt_bundle(receipt: Receipt) -> Bundle:
     """A receipt's card."""
-    summary = summary_of(receipt.results, receipt.sentence)
+    summary = receipt_summary(receipt.results, receipt.sentence, receipt.published, receipt.file)
     html = card(
         head(grade_of(receipt), receipt.origin, summary.headline),
         warnings(receipt.notes.unproven),
@@ -156,7 +157,7 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
 def verdict_bundle(verdict: Verdict) -> Bundle:
     """A verdict's card, with each check."""
     sentence = verdict.sentence if verdict.ok else printable(verdict.failure)
-    summary = summary_of(verdict.results, sentence)
+    summary = receipt_summary(verdict.results, sentence, verdict.published)
     checks = [(each.name, "✓ holds" if each.ok else "✗ fails", prose(each.detail)) for each in verdict.checks]
     details = [
         _sentence(summary, sentence),

@@ -8,18 +8,30 @@ from textwrap import shorten
 from typing import Final
 
 from zkp_nb.circuits.naming import fenced
-from zkp_nb.circuits.wording import count_of
+from zkp_nb.circuits.wording import count_of, name_of
 from zkp_nb.notebook.views.cards import quiet
 from zkp_nb.notebook.views.markup import Content, Element, bullets, element, prose, table
+from zkp_nb.notebook.views.published import first_values, is_cut, key_line, source_lines
 from zkp_nb.notebook.views.summary import key_figures
-from zkp_nb.verification.auditing import Audit
-from zkp_nb.verification.auditing.conclusions import Outcome, gaps, outcomes, risks
+from zkp_nb.verification.auditing import Audit, Endorsement, Finding
+from zkp_nb.verification.auditing.conclusions import (
+    Outcome,
+    follows_method,
+    gaps,
+    origin_of,
+    outcomes,
+    risks,
+    source_signers,
+)
+from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.edges import ProvenanceEdge
-from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.provenance import Table, Trace
 
 # Limits that keep the page to one sheet. The later sections have the rest.
 _MAX_REASONS: Final = 3
 _MAX_RESULTS: Final = 12
+_MAX_PUBLISHED: Final = 4
+_MAX_SOURCES: Final = 6
 _MAX_GAPS: Final = 5
 _MAX_LENGTH: Final = 240
 
@@ -27,12 +39,12 @@ _MAX_LENGTH: Final = 240
 def verdict_banner(audit: Audit, *, has_reasons: bool = True) -> Element:
     """Returns the outcome of an audit, and why. Only a pass without exceptions is green."""
     reasons = [
-        f"{'Allowed by the policy: ' * finding.waived}{_short(finding.detail.partition(' Its id is ')[0])}"
+        finding
         for finding in audit.failures or audit.findings
         if (finding.waived or not finding.ok) and not (audit.advice and finding.rule == "setup")
     ]
     tone, shape = ("failed", "✗") if not audit.ok else ("waived", "!") if reasons else ("passed", "✓")
-    lines: list[Content] = [_limited(reasons, _MAX_REASONS, "Checks")] if has_reasons else []
+    lines: list[Content] = [_reasons(reasons)] if reasons and has_reasons else []
     if audit.advice and has_reasons:
         holds = "Every other check passed, but the" if audit.is_draft else "The"
         forgeable = (
@@ -45,6 +57,28 @@ def verdict_banner(audit: Audit, *, has_reasons: bool = True) -> Element:
         lines,
         class_=f"zkp-banner zkp-banner-{'draft' if audit.is_draft else tone}",
     )
+
+
+def _reasons(findings: Sequence[Finding]) -> Element:
+    # A departure from the method must not be cut off. Outputs often share it, so only the first is drawn.
+    departure = next(filter(agreed_and_actual, findings), None)
+    sentences = [
+        f"{'Allowed by the policy: ' * finding.waived}{_short(finding.detail.partition(' Its id is ')[0])}"
+        for finding in findings
+        if finding is not departure
+    ]
+    others = [sentence.removesuffix(" The first step that differs:") for sentence in sentences]
+    first = element("li", prose(departure.detail), agreed_and_actual(departure)) if departure else None
+    return element("ul", first, bullets(_cut(others, _MAX_REASONS, "Checks")).children)
+
+
+def agreed_and_actual(finding: Finding) -> Element | None:
+    """Returns the step of a method beside the step that was taken, if the finding has them."""
+    steps = [step.partition(": ") for step in finding.steps]
+    if finding.rule != "method" or [label for label, _, _ in steps] != ["agreed", "actual"]:
+        return None
+    sides = (element("p", element("strong", f"{label.title()} "), text) for label, _, text in steps)
+    return element("div", sides, class_="zkp-difference")
 
 
 def headline(audit: Audit) -> str:
@@ -74,11 +108,111 @@ def _grade(step: ProvenanceEdge) -> str:
     return "with unproven columns" if step.unproven else "exact" if step.exact else "weak"
 
 
+def published_tables(audit: Audit) -> list[Table]:
+    """The tables with published values, in the order of the method if there is one."""
+    order = {name: position for position, name in enumerate(audit.method.outputs if audit.method else ())}
+    tables = (output for output in audit.trace.tables if output.id in audit.trace.published)
+    return sorted(tables, key=lambda output: order.get(split_version(output.record.name)[0], len(order)))
+
+
+def has_more_values(trace: Trace) -> bool:
+    """Whether the first page leaves out some published values."""
+    return len(trace.published) > _MAX_PUBLISHED or any(map(is_cut, trace.published.values()))
+
+
+def published_values(audit: Audit) -> Content:
+    """Returns the published tables side by side. Each is marked if the audit failed, in case it is copied alone."""
+    trace, blocks = audit.trace, []
+    for output in published_tables(audit)[:_MAX_PUBLISHED]:
+        _, caveat = origin_of(trace, output)
+        mark = None if audit.ok else element("span", " ✗ audit failed", class_="zkp-mark-false")
+        blocks.append(
+            element(
+                "div",
+                element("p", element("b", output.name), mark),
+                first_values(trace.published[output.id]),
+                element("p", element("span", prose(caveat), class_="zkp-caveat")) if caveat else None,
+            )
+        )
+    return [
+        element("div", blocks, class_="zkp-published" + " zkp-unreliable" * (not audit.ok)),
+        quiet(["The report has the rest under All published values."] if has_more_values(trace) else []),
+    ]
+
+
+def data_and_method(audit: Audit) -> Element:
+    """Returns the sources with their signers, and the method with its approvals."""
+    trace = audit.trace
+    sources = [
+        source_lines(
+            name_of(trace.names, source.id),
+            source.rows,
+            source_signers(audit, source),
+            is_pinned=source.id in audit.policy.pinned,
+        )
+        for source in trace.sources[:_MAX_SOURCES]
+    ]
+    if (more := len(trace.sources) - _MAX_SOURCES) > 0:
+        sources.append(quiet([f"And {more:,} more, under Who and when."]))
+    return table(
+        "", (), [("Data", sources or "No source is shown."), ("Method", _method(audit))], "zkp-basis"
+    )
+
+
+def _method(audit: Audit) -> Content:
+    if (method := audit.method) is None:
+        return "None was agreed. The author chose the steps."
+    steps = count_of(sum(map(len, method.steps.values())), "step")
+    outcome = (
+        f"The results follow its {steps}, and no others."
+        if follows_method(audit)
+        else element("span", "✗ The receipts do not pass its checks.", class_="zkp-mark-false")
+    )
+    return [
+        element("p", element("b", method.name), ", id ", element("code", method.id), ". ", outcome),
+        [*map(_approval, audit.method_endorsements)] or element("p", "Nobody has signed or dated it."),
+    ]
+
+
+def _approval(endorsement: Endorsement) -> Element:
+    if endorsement.kind != "signature":
+        return element("p", prose(str(endorsement)))
+    name = element("b", endorsement.name)
+    caveat = element("span", "No policy confirms this key.", class_="zkp-caveat")
+    words: Content = (
+        ["Approved by ", name, ", as required."]
+        if endorsement.trusted
+        else ["Approved as ", name, ". ", caveat]
+    )
+    return element("p", words, key_line(endorsement.key))
+
+
+def has_basis(audit: Audit) -> bool:
+    """Whether `data_and_method` adds to what the results and the risks say."""
+    trace = audit.trace
+    return bool(trace.published or audit.method) or any(
+        source_signers(audit, source) for source in trace.sources
+    )
+
+
+def audit_answer(audit: Audit, *, has_reasons: bool = True) -> Content:
+    """Returns the first page in short, for a card."""
+    banner = verdict_banner(audit, has_reasons=has_reasons)
+    values = published_values(audit) if audit.trace.published else None
+    return [
+        [values, banner] if audit.ok else [banner, values],
+        proven_results(audit.trace),
+        data_and_method(audit) if has_basis(audit) else None,
+    ]
+
+
 def proven_results(trace: Trace) -> Content:
-    """Returns the key figures of each table, beside the data that it came from."""
+    """Returns the key figures of each table, beside the data that it came from. Published values are not repeated."""
     rows: list[Sequence[Content]] = []
     room, left_out = _MAX_RESULTS, 0
-    found = outcomes(trace)
+    found = [
+        outcome for outcome in outcomes(trace) if outcome.facts or outcome.table.id not in trace.published
+    ]
     for position, outcome in enumerate(found):
         claims = _claims(trace, outcome)
         # Later tables keep a line each, so that one table with many facts does not displace them.
@@ -89,7 +223,7 @@ def proven_results(trace: Trace) -> Content:
             origin = [prose(outcome.origin), caveat if outcome.caveat else None]
             rows.append((prose(fenced(outcome.table.name)), [element("p", it) for it in shown], origin))
     if not rows:
-        return element("p", "No fact and no result is proven.")
+        return None if trace.published else element("p", "No fact and no result is proven.")
     return [
         table("", ("Table", "Result", "From which data"), rows, "zkp-ruled zkp-results"),
         quiet([f"And {left_out:,} more, under Claims and results."] if left_out else []),
@@ -103,10 +237,14 @@ def _claims(trace: Trace, outcome: Outcome) -> list[Content]:
     return [prose(_short(" ".join(action for step in outcome.table.steps for action in step.actions)))]
 
 
-def not_proven(trace: Trace) -> Content:
+def not_proven(audit: Audit) -> Content:
     """Returns the gaps in the proofs."""
-    *others, last = [*map(_short, gaps(trace))] or [""]
-    selection = "That nothing was left out: the author chose which receipts to include."
+    *others, last = [*map(_short, gaps(audit))] or [""]
+    selection = (
+        "That the method answers your question: its steps are under Steps of the method."
+        if follows_method(audit)
+        else "That nothing was left out: the author chose which receipts to include."
+    )
     return bullets([*_cut(others, _MAX_GAPS, "Claims and results"), *filter(None, [last]), selection])
 
 
@@ -124,10 +262,6 @@ def who_could_cheat(audit: Audit) -> Content:
         for risk in risks(audit)
     ]
     return table("", (), rows, "zkp-findings zkp-risks") if rows else element("p", "No receipt verifies.")
-
-
-def _limited(sentences: Sequence[str], limit: int, section: str) -> Element | None:
-    return bullets(_cut(sentences, limit, section)) if sentences else None
 
 
 def _cut(sentences: Sequence[str], limit: int, section: str) -> list[str]:

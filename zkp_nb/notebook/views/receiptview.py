@@ -15,7 +15,7 @@ from zkp_nb.circuits.wording import quoted
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.notebook.views.cards import MAX_COLUMNS, caveats, receipt_facts
-from zkp_nb.notebook.views.summary import summary_of
+from zkp_nb.notebook.views.published import receipt_summary
 from zkp_nb.notebook.views.words import (
     SHAPES,
     badge_words,
@@ -50,7 +50,7 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
         JSON: `ok`; `status`, one of "proven", "asserted", "committed", "refused"; `exact`; `grade`, which is
         "weak" where it is proven and not exact, "unchecked" where its format is too new, else the status; its `shape`
         and `label`; `tone`, which is "untrusted" for a proof under such a setup, else the grade; `sentence`, or why
-        it is refused; `summary`, a `summary.Summary`;
+        it is refused; `summary`, a `summary.Summary`; `publishes`, whether that has published values;
         `checked_by`; `checks` as rows of name, result, detail; `warnings` and `trust`, sentences; and, unless
         it is refused, `facts`, `results` and `disclosed` as rows, and `datasets` with name, rows, id, columns, and how
         many `more` columns there are.
@@ -62,6 +62,7 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
     grade = grade_of_verdict(verdict)
     label, tone = badge_words(grade, verdict.origin)
     sentence = verdict.sentence if verdict.ok else printable(verdict.failure)
+    file = ReceiptFile.parse(data) if verdict.ok else None
     view: View = {
         "ok": verdict.ok,
         "status": status,
@@ -71,7 +72,8 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
         "label": label,
         "tone": tone,
         "sentence": sentence,
-        "summary": summary_of(verdict.results, sentence)._asdict(),
+        "summary": receipt_summary(verdict.results, sentence, verdict.published, file)._asdict(),
+        "publishes": verdict.published is not None,
         "checked_by": f"zkp-nb {package_version()} {where}, offline, in {seconds(spent)}",
         "checks": _rows(
             (each.name, "✓ holds" if each.ok else "✗ fails", each.detail) for each in verdict.checks
@@ -79,9 +81,8 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
         "warnings": [],
         "trust": [],
     }
-    if not verdict.ok:
+    if file is None:
         return view
-    file = ReceiptFile.parse(data)
     receipt = Receipt.of(file)
     view["warnings"] = [
         *map(printable, limits(verdict.weaknesses, verdict.assumptions) + privacy_notes(receipt.disclosed))

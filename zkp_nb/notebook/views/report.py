@@ -14,13 +14,21 @@ from typing import Final
 from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.notebook.views.cards import Bundle, card, head, quiet, style, warnings
 from zkp_nb.notebook.views.folding import opening_graph
 from zkp_nb.notebook.views.frontpage import (
+    agreed_and_actual,
+    audit_answer,
+    data_and_method,
+    has_basis,
+    has_more_values,
     not_proven,
     overview,
     proven_results,
+    published_tables,
+    published_values,
     verdict_banner,
     who_could_cheat,
 )
@@ -38,6 +46,7 @@ from zkp_nb.notebook.views.markup import (
     to_html,
 )
 from zkp_nb.notebook.views.picture import is_strip, legend, page_svg
+from zkp_nb.notebook.views.published import all_values
 from zkp_nb.notebook.views.summary import summarize
 from zkp_nb.notebook.views.traceview import trace_graph
 from zkp_nb.util.files import save
@@ -74,12 +83,15 @@ def write_report(
     picture, is_small = _picture(trace)
     front = {
         "Proven results" if audit.ok else "Results, not to be relied on": to_html(proven_results(trace)),
-        "What is not proven": to_html(not_proven(trace)),
+        "Which data, which method": to_html(data_and_method(audit)) if has_basis(audit) else "",
+        "What is not proven": to_html(not_proven(audit)),
         "Who could have cheated": to_html(who_could_cheat(audit)),
     }
     # A picture that needs a page of its own would push the answers off the first one.
     lineage = {"Lineage": picture} if picture else {}
     sections = {
+        "All published values": to_html(_all_published(audit)) if has_more_values(trace) else "",
+        "Steps of the method": to_html(_method_steps(audit.method)) if audit.method else "",
         "Checks": to_html(_checks(audit)),
         "Claims and results": to_html(_claims(trace, about) for about in trace.tables),
         "Who and when": to_html(_who_and_when(audit)),
@@ -87,13 +99,14 @@ def write_report(
         "Data governance": to_html(quiet([_NO_ASSESSMENT]), governance(trace, notes)),
         "Receipts": to_html(_receipts(trace)),
     }
-    front, sections = (front | lineage, sections) if is_small else (front, lineage | sections)
+    fits = is_small and not trace.published
+    front, sections = (front | lineage, sections) if fits else (front, lineage | sections)
     written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by zkp-nb {package_version()}"
-    header = to_html(element("h1", title), quiet([f"{written} · {overview(trace)}"]), verdict_banner(audit))
-    links = element("nav", (element("a", name, href=f"#{_anchor(name)}") for name in sections))
-    first_page = (
-        f'<div class="zkp-front">{header}{_sections(front)}{to_html(quiet([_CHECK_IT]), links)}</div>'
+    header = to_html(element("h1", title), quiet([f"{written} · {overview(trace)}"])) + _answer(audit)
+    links = element(
+        "nav", (element("a", name, href=f"#{_anchor(name)}") for name in sections if sections[name])
     )
+    first_page = f'<div class="zkp-front">{header}{_sections(front)}{to_html(quiet([_CHECK_IT.format(" --method METHOD" if audit.method else "")]), links)}</div>'
     css = style() + minified((files(__package__) / "report.css").read_text("utf-8"))
     html = (
         f'<!doctype html>\n<html lang="en"><head><meta charset="utf-8">'
@@ -105,19 +118,52 @@ def write_report(
     return save(path, ".html", html.encode(), "The report")
 
 
+def _answer(audit: Audit) -> str:
+    """The published values and the verdict. A failure comes first, so that nobody reads the values without it."""
+    banner = to_html(verdict_banner(audit))
+    values = to_html(published_values(audit)) if audit.trace.published else ""
+    if audit.ok:
+        return _sections({"Published values": values}) + banner
+    return banner + _sections({"Published values, not to be relied on": values})
+
+
+def _all_published(audit: Audit) -> Content:
+    tables = (
+        [element("h3", output.name), all_values(audit.trace.published[output.id])]
+        for output in published_tables(audit)
+    )
+    return [warnings([] if audit.ok else ["The audit failed: do not rely on these values."]), tables]
+
+
+def _method_steps(method: Method) -> Content:
+    sources = (
+        f"It reads {listed(map(quoted, source.columns)) if source.columns else 'the row count'} of {fenced(name)}."
+        for name, source in method.sources.items()
+    )
+    outputs = (
+        [element("h3", name), element("ol", (element("li", step.partition(". ")[2]) for step in steps))]
+        for name, steps in method.steps.items()
+    )
+    about = f"The method {fenced(method.name)} has the id {method.id}. {' '.join(sources)}"
+    return [element("p", prose(about)), outputs]
+
+
 def _sections(sections: Mapping[str, str]) -> str:
     return "".join(
-        f'<section id="{_anchor(name)}"><h2>{name}</h2>{html}</section>\n' for name, html in sections.items()
+        f'<section id="{_anchor(name)}"><h2>{name}</h2>{html}</section>\n'
+        for name, html in sections.items()
+        if html
     )
 
 
 def _anchor(heading: str) -> str:
-    return "results" if heading.startswith(("Proven", "Results")) else heading.lower().replace(" ", "-")
+    words = heading.removesuffix(", not to be relied on").removeprefix("Proven ")
+    return words.lower().replace(",", "").replace(" ", "-")
 
 
 _CHECK_IT: Final = (
     "Anyone can edit a report, and its verdict is that of the machine and the policy that wrote it. "
-    "To check its receipts yourself, run `zkp audit FILE --report mine.html` on the HTML file."
+    "To check its receipts yourself, run `zkp audit FILE{} --report mine.html` on the HTML file."
 )
 _NO_ASSESSMENT: Final = (
     "The points of Article 10 of the EU AI Act, Regulation (EU) 2024/1689, with the statements that bear on them. "
@@ -127,7 +173,7 @@ _NO_ASSESSMENT: Final = (
 
 def audit_bundle(audit: Audit) -> Bundle:
     """An audit's card: the verdict, the results and the checks."""
-    html = card(verdict_banner(audit, has_reasons=False), proven_results(audit.trace), _checks(audit))
+    html = card(audit_answer(audit, has_reasons=False), _checks(audit))
     return {"text/plain": str(audit), "text/html": html}
 
 
@@ -151,6 +197,8 @@ def _steps(finding: Finding, edges: Mapping[str, ProvenanceEdge]) -> Content:
     """The steps of a finding. Those of a failure are also given in words, which are printed."""
     if not finding.steps:
         return None
+    if difference := agreed_and_actual(finding):
+        return difference
     whole = folded(count_of(len(finding.steps), "step"), bullets(finding.steps))
     if finding.ok or finding.rule == "lineage":  # its sentence names the steps that are at fault
         return whole
@@ -260,6 +308,7 @@ def _disclosed(trace: Trace) -> Content:
     models = [f"{fenced(about.name)} ({NOUNS[about.model]})" for about in data if about.model]
     sizes = [f"{about.rows:,}" for about in disclosure.tables if about.intermediate]
     lines = {
+        "Every value of": [name_of(trace.names, output) for output in trace.published],
         "Row counts": [
             f"{fenced(about.name)} {about.rows:,}"
             + f" in {len(about.partitions):,} partitions" * bool(about.partitions)

@@ -18,6 +18,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.srs import MAX_ROWS, grids_for, most_rows
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Table, Trace
+from zkp_nb.verification.signers import TableSigner, table_signers
 from zkp_nb.verification.trust import Trust, trust_in
 
 if TYPE_CHECKING:
@@ -59,11 +60,12 @@ def outcomes(trace: Trace) -> list[Outcome]:
     for table in reversed(trace.tables):
         facts = tuple(fact for fact in table.facts if fact.proven and not fact.outputs)
         if facts or table.id in final:
-            found.append(Outcome(table, facts, *_origin(trace, table)))
+            found.append(Outcome(table, facts, *origin_of(trace, table)))
     return sorted(found, key=lambda outcome: not outcome.facts)
 
 
-def _origin(trace: Trace, table: Table) -> tuple[str, str]:
+def origin_of(trace: Trace, table: Table) -> tuple[str, str]:
+    """The `origin` and the `caveat` of a table, as in `Outcome`."""
     size = f"A {NOUNS[table.model]}" if table.model else count_of(table.rows, "row")
     if not table.steps:
         return f"{size}, as committed.", ""
@@ -101,9 +103,25 @@ def _is_trained(model: Table) -> bool:
     return any(step.kind == "trained" and step.proven for step in model.steps)
 
 
-def gaps(trace: Trace) -> list[str]:
+def source_signers(audit: Audit, source: Table) -> list[TableSigner]:
+    """Who signed a source. A key is required only if the rule for this very table names it."""
+    files = [receipt.file for receipt in audit.trace.receipts if receipt.file]
+    return table_signers(files, source.id, audit.required_signers.get(source.id, ()))
+
+
+def _custodians(audit: Audit, source: Table) -> list[str]:
+    return [fenced(signer.name) for signer in source_signers(audit, source) if signer.is_custodian]
+
+
+def follows_method(audit: Audit) -> bool:
+    """Whether a method was demanded, and all checks of it passed."""
+    checks = [finding.ok for finding in audit.findings if finding.rule == "method"]
+    return bool(checks) and all(checks)
+
+
+def gaps(audit: Audit) -> list[str]:
     """What the receipts do not prove, the gravest first."""
-    found = []
+    trace, found = audit.trace, []
     if invalid := [fenced(receipt.name) for receipt in trace.receipts if not receipt.verdict.ok]:
         found.append(f"Anything in {_some(invalid)}, which did not verify.")
     edges = (*trace.order.changes, *trace.order.facts)
@@ -114,7 +132,11 @@ def gaps(trace: Trace) -> list[str]:
     if assumed := {text for receipt in trace.receipts for text in receipt.verdict.assumptions}:
         found.append(f"{count_of(len(assumed), 'assumption')} about column types; `zkp verify` lists them.")
     if sources := [fenced(table.name) for table in trace.sources]:
-        found.append(f"Where {_some(sources)} came from, and whether the values are true.")
+        found.append(
+            f"That the values of {_some(sources)} are true and complete: that is the custodian's word."
+            if all(_custodians(audit, table) for table in trace.sources)
+            else f"Where {_some(sources)} came from, and whether the values are true."
+        )
     return [*dict.fromkeys(found)]
 
 
@@ -122,7 +144,10 @@ def risks(audit: Audit) -> list[Risk]:
     """Who could have cheated, and how. Those that are ruled out come last."""
     if not any(receipt.file for receipt in audit.trace.receipts):
         return []
-    found = (*_setups(audit), *_tables(audit), *_leakage(audit), *_splits(audit), _signatures(audit))
+    found = (
+        *_setups(audit), *_data(audit), _method(audit), *_models(audit), *_leakage(audit), *_splits(audit),
+        _signatures(audit),
+    )  # fmt: skip
     return sorted(dict.fromkeys(found), key=lambda risk: not risk.is_open)
 
 
@@ -162,17 +187,45 @@ def _setups(audit: Audit) -> Iterator[Risk]:
             yield Risk("Setup", True, sentence)
 
 
-def _tables(audit: Audit) -> Iterator[Risk]:
-    trace, pinned = audit.trace, audit.policy.pinned
-    if chosen := [fenced(table.name) for table in trace.sources if table.id not in pinned]:
-        yield Risk(
-            "Data", True, f"The author could have made up or edited {_some(chosen)}: no policy pins the id."
+def _data(audit: Audit) -> Iterator[Risk]:
+    pinned, signed, chosen, custodians = [], [], [], []
+    for table in audit.trace.sources:
+        if table.id in audit.policy.pinned:
+            pinned.append(fenced(table.name))
+        elif names := _custodians(audit, table):
+            signed.append(fenced(table.name))
+            custodians += names
+        else:
+            chosen.append(fenced(table.name))
+    if chosen:
+        sentence = (
+            f"The author could have made up or edited {_some(chosen)}: "
+            "no policy pins the id, and no required custodian has signed."
         )
-    elif trace.sources:
-        fixed = _some([fenced(table.name) for table in trace.sources])
-        yield Risk(
-            "Data", False, f"The policy pins {fixed}, so only whoever supplied the id could choose the data."
+        yield Risk("Data", True, sentence)
+    elif pinned:
+        sentence = f"The policy pins {_some(pinned)}, so only whoever supplied the id could choose the data."
+        yield Risk("Data", False, sentence)
+    if signed:
+        sentence = (
+            f"{_some([*dict.fromkeys(custodians)])} signed {_some(signed)}. "
+            "The author could only have used another table that they signed under the same name."
         )
+        yield Risk("Data", False, sentence)
+
+
+def _method(audit: Audit) -> Risk:
+    if audit.method is None:
+        sentence = "No method was agreed: the author could have chosen the steps, such as a filter, to suit the result."
+        return Risk("Method", True, sentence)
+    name = fenced(audit.method.name)
+    if not follows_method(audit):
+        return Risk("Method", True, f"The receipts do not pass the checks of the method {name}.")
+    return Risk("Method", False, f"The author could not add, drop or change a step of {name}.")
+
+
+def _models(audit: Audit) -> Iterator[Risk]:
+    trace = audit.trace
     untrained = [model for model in trace.models if not _is_trained(model)]
     if chosen := [fenced(model.name) for model in untrained if model.id not in audit.fixed]:
         sentence = f"The author could have fitted {_some(chosen)} to the test labels: no policy pins the id."
