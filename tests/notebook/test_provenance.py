@@ -131,3 +131,30 @@ def test_headers_in_a_plain_script(tmp_path, monkeypatch):
     assert read == path == "('shop', 'zone', 'Floor 2')"
     assert not re.search("Okafor|Moreau", spread)
     assert steps == "('plan',)"
+
+
+@pytest.mark.parametrize(
+    "bands",
+    [
+        "pd.qcut(src.pay, 4, labels=['low', 'mid', 'high', 'best'])",
+        "pd.cut(src.pay, [0, 5000, 6000, 8000, 90000], labels=['low', 'mid', 'high', 'best'])",
+        "pd.cut(src.pay, [0, 5000, 6000, 10000, 90000])",
+        "pd.Categorical(src.note, ['x', 'total', 'Monday', '2'], ordered=True)",
+    ],
+)
+def test_written_labels_stay_public_in_later_steps(stays, bands):
+    stays.run(f"banded = src[['pay']].assign(band={bands})")
+    stays.run("banded.zkp.prove()")
+    stays.run("out = banded.groupby('band', observed=True).pay.sum().reset_index()")
+    receipt = stays.run("out.zkp.prove()")
+    assert receipt.exact
+    assert "constants" not in receipt.sentence
+
+
+def test_an_order_of_written_labels_that_the_data_gave_is_private(stays):
+    stays.run("banded = src[['pay']].assign(band=pd.qcut(src.pay, 4, labels=['low', 'mid', 'high', 'best']))")
+    stays.run("banded.zkp.prove()")
+    stays.run("mixed = eval('banded.assign(band=banded.band.cat.reorder_categories([*banded.band]), k=1)')")
+    stays.run("%zkp_commit mixed")
+    stays.run("out = mixed.groupby('band', observed=True).pay.sum().reset_index()")
+    assert "THEN 3" not in stays.run("out.zkp.prove()").sentence

@@ -30,9 +30,18 @@ class Mask:
         is_public: whether a scalar stays as it is.
         words: the words that the user wrote.
         second: the other of two masks, whose placeholders and lengths of lists all differ from those of the first.
+        label_lists: the lists of labels that are public, in their order. Such ordered categories stay.
     """
 
-    def __init__(self, is_public: Callable[[object], bool], words: Container[str], *, second: bool) -> None:
+    def __init__(
+        self,
+        is_public: Callable[[object], bool],
+        words: Container[str],
+        *,
+        second: bool,
+        label_lists: Container[tuple[str, ...]] = (),
+    ) -> None:
+        self._label_lists = label_lists
         self._is_public, self._words, self._second = is_public, words, second
         self._places: dict[object, int] = {}
 
@@ -67,14 +76,19 @@ class Mask:
         return text if text in self._words else self(text)
 
     def source(self, source: Source) -> Source:
-        """A table without its values, its categories and the real names of its hidden columns.
+        """A table without its values, its private categories and the real names of its hidden columns.
 
         `first` stays real, since it decides the type of a column and the format of its dates.
         """
-        header = _without_categories(source.header)
+        header = _without_categories(source.header, self._has_public_categories)
         if any(map(is_hidden, source.names)):
             header = self._renamed(header)
         return replace(source, header=header, distinct=lambda name: self(source.distinct(name)))
+
+    def _has_public_categories(self, dtype: object) -> bool:
+        # Unordered categories are usually inferred, and then show which values occur.
+        labels = tuple(map(str, getattr(dtype, "categories", ())))
+        return getattr(dtype, "ordered", True) and labels in self._label_lists
 
     def _renamed(self, header: Any) -> Any:
         if is_of(header, "pandas", "DataFrame"):
@@ -114,20 +128,26 @@ def _is_scalar(value: object) -> bool:
     return isinstance(value, int | float | str | Decimal | date | timedelta | np.number)
 
 
-def _without_categories(header: Any) -> Any:
-    """A frame or series without rows, whose categorical columns have the type of their values."""
+def _without_categories(header: Any, keep: Callable[[object], bool]) -> Any:
+    """A frame or series without rows, whose categorical columns have the type of their values unless kept."""
     if is_of(header, "polars", "DataFrame"):
         return header.cast(
-            {name: str for name, dtype in header.schema.items() if is_of(dtype, "polars", "Enum")}
+            {
+                name: str
+                for name, dtype in header.schema.items()
+                if is_of(dtype, "polars", "Enum") and not keep(dtype)
+            }
         )
     if is_of(header, "polars", "Series"):
-        return _without_categories(header.to_frame()).to_series()
+        return _without_categories(header.to_frame(), keep).to_series()
     if not is_of(header, "pandas", "DataFrame", "Series"):
         return header
     import pandas as pd
 
     def plain(column: Any) -> Any:
-        return column.astype(getattr(column.dtype, "categories", column).dtype)
+        return (
+            column if keep(column.dtype) else column.astype(getattr(column.dtype, "categories", column).dtype)
+        )
 
     levels = [plain(header.index.get_level_values(level)) for level in range(header.index.nlevels)]
     header = header.set_axis(pd.MultiIndex.from_arrays(levels) if levels[1:] else levels[0])

@@ -53,10 +53,12 @@ class Gate:
 
     Attributes:
         policy: the user's settings.
+        label_lists: those in the plans that were let through, such as the names of bins. Later steps may repeat them.
     """
 
     def __init__(self, vault: Vault, policy: Policy, at_hand: Callable[[], Sequence[BoundTable]]) -> None:
         self.policy = policy
+        self.label_lists: set[tuple[str, ...]] = set()
         self._vault, self._at_hand = vault, at_hand
         self._claimed: set[str] = set()
         self._cleared: dict[str, Notes] = {}
@@ -65,7 +67,7 @@ class Gate:
     def copy(self, vault: Vault, at_hand: Callable[[], Sequence[BoundTable]]) -> Gate:
         """A gate that decides the same, and keeps what it learns in another vault."""
         other = Gate(vault, self.policy, at_hand)
-        other._claimed = {*self._claimed}
+        other._claimed, other.label_lists = {*self._claimed}, {*self.label_lists}
         return other
 
     def screen(self, written: Written, parents: Sequence[BoundTable], *others: str) -> Screen:
@@ -216,6 +218,7 @@ class Gate:
         """The statement of a plan without private constants or names. Raises as `Planned.statement`."""
         statement = planned.statement(subject)
         constants = PlanConstants(planned, self.screen(written, [*planned.tables.values()]))
+        self.label_lists.update(constants.label_lists())
         uses = constants_of(statement)
         self._clear(statement, [(use, constants.basis_of(use)) for use in uses], withheld)
         return statement

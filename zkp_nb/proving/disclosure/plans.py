@@ -91,6 +91,24 @@ class PlanConstants:
             return "label"
         return "setting" if "values" in self._screen.policy.publish else "literal"
 
+    def label_lists(self) -> Iterator[tuple[str, ...]]:
+        """The constants that each CASE can give, and those of each IN, in their order."""
+        from zkp_nb.formats.plan.expressions import NULL, Call, Literal
+
+        for part in self._planned.expressions:
+            match part:
+                case (
+                    Call(function="case", args=(*branches, default))
+                    | Call(function="map", args=(_, *branches, default))
+                ):
+                    items = [*branches[1::2], default]
+                case Call(function="in"):
+                    items = [*part.args[1:]]
+                case _:
+                    continue
+            if labels := [item.value for item in items if isinstance(item, Literal) and item != NULL]:
+                yield tuple(dict.fromkeys(labels))
+
     def _is_written(self, text: str) -> bool:
         return text in self._screen.written or text.lstrip("-") in self._screen.written
 

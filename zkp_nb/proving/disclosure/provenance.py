@@ -32,11 +32,18 @@ class Provenance:
     Args:
         masked: None if the translation cannot be repeated; then nothing is known to be independent.
         public: the names of the committed tables and their columns.
+        label_lists: see `Gate.label_lists`.
     """
 
     def __init__(
-        self, result: Result | Plan, masked: Masked | None, written: Written, public: Collection[str]
+        self,
+        result: Result | Plan,
+        masked: Masked | None,
+        written: Written,
+        public: Collection[str],
+        label_lists: Collection[tuple[str, ...]] = (),
     ) -> None:
+        self._label_lists = label_lists
         self._result, self._masked, self._written, self._public = result, masked, written, public
 
     def __contains__(self, item: object) -> bool:
@@ -52,7 +59,10 @@ class Provenance:
 
         if self._masked is None:
             return []
-        masks = (Mask(is_public, self._written.words, second=second) for second in (False, True))
+        masks = (
+            Mask(is_public, self._written.words, second=second, label_lists=self._label_lists)
+            for second in (False, True)
+        )
         try:
             return [_plan(self._masked(mask)) for mask in masks]
         except Exception:  # noqa: BLE001 - code may fail on a placeholder in any way

@@ -227,7 +227,10 @@ class Planning:
         """By the `id` of each reading."""
         readings, tables = self.readings, self.inputs.tables
         public = {*tables, *(name for bound in tables.values() for name in bound.table.names)}
-        return {id(it): Provenance(it.result, it.masked, self.written, public) for it in readings}
+        return {
+            id(it): Provenance(it.result, it.masked, self.written, public, self._gate.label_lists)
+            for it in readings
+        }
 
     def __contains__(self, name: object) -> bool:
         """Whether the code makes a column of this name, whatever the data."""
