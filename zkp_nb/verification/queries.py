@@ -1,22 +1,25 @@
 """Confirms that a verified receipt proves a given SQL query.
 
 The query's plan must have the form of the statement's. Equivalent queries may have different forms, so a refusal
-means "cannot confirm", not "false". The plan must also mean what the query means in DuckDB; see `differences`.
+means "cannot confirm", not "false". The text that the statement itself prints always has its form. The plan must also
+mean what the query means in DuckDB; see `differences`.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 
 from zkp_nb.circuits.exactness import weaknesses
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import parse
 from zkp_nb.circuits.wording import count_of, listed, name_of, names_of, quoted
-from zkp_nb.errors import ReceiptError
+from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.plan import operators
 from zkp_nb.formats.plan.equivalence import Forms
 from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of
 from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.formats.plan.text import describe
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetRecord, ProofEntry
 from zkp_nb.frontends.sql import plan_of
@@ -54,18 +57,15 @@ def confirm_query(
         renames[table] = table if called is None else called[dataset]
         kinds[renames[table]] = {each.name: str(each.type["kind"]) for each in records[dataset].columns}
     schemas = {table: [*columns] for table, columns in kinds.items()}
+    proven = operators.with_tables(statement.plan, renames)
     try:
         plan = plan_of(query, schemas, kinds)
-    except Unsupported as error:
-        raise _unconfirmed(str(error)) from None
-    forms = Forms(schemas)
-    asked, proven = forms.of(plan), forms.of(operators.with_tables(statement.plan, renames))
-    # One order may go on where the other ends.
-    same_order = all(a == b for a, b in zip(asked.order, proven.order, strict=False))
-    if (asked.rows, asked.columns) != (proven.rows, proven.columns) or not same_order:
-        raise _unconfirmed(
-            "The query differs from the one that it proves, which it shows when verified alone."
-        )
+        _check_same_form(plan, proven, schemas)
+    except ZkpError as error:
+        if not _is_printed_query(query, statement, records, renames):
+            raise (_unconfirmed(str(error)) if isinstance(error, Unsupported) else error) from None
+        plan = proven
+    asked = Forms(schemas).of(plan)
     output = records[statement.outputs[0]]
     if held not in (None, output.id):
         raise _unconfirmed("Your table is not the result of the query.")
@@ -106,6 +106,30 @@ def bound_tables(query: str, document: ReceiptFile) -> dict[str, str]:
     tables = dict(zip(operators.tables_of(statement.plan), statement.inputs, strict=True))
     scanned = {*map(folded, tables)}
     return {name: "" for name in cte_names(query) if folded(name) not in scanned} | tables
+
+
+def _check_same_form(plan: operators.Plan, other: operators.Plan, schemas: operators.Schemas) -> None:
+    forms = Forms(schemas)
+    asked, proven = forms.of(plan), forms.of(other)
+    # One order may go on where the other ends.
+    same_order = all(a == b for a, b in zip(asked.order, proven.order, strict=False))
+    if (asked.rows, asked.columns) != (proven.rows, proven.columns) or not same_order:
+        raise _unconfirmed(
+            "The query differs from the one that it proves, which it shows when verified alone."
+        )
+
+
+def _is_printed_query(
+    query: str, statement: PlanStatement, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> bool:
+    """Whether the statement's sentence has this query, with or without a final order that picks no rows."""
+    tables = (*statement.inputs, *statement.outputs)
+    columns = {column.name for table in tables for column in records[table].columns}
+    texts = [describe(statement.plan, names, has_rowid=statement.has_rowid, columns=columns)]
+    if (sort := top_sort(statement.plan)) and sort.limit is None and not sort.offset:
+        # Without quotes and parentheses, the match cannot begin inside a string or a subquery.
+        texts.append(re.sub(r" ORDER BY [\w., ]+$", "", texts[0]))
+    return not statement.unproven and query.strip().removesuffix(";") in texts
 
 
 def _statement_of(document: ReceiptFile) -> PlanStatement:
