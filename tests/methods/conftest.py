@@ -57,12 +57,12 @@ def analyst(notebook):  # noqa: F811
 def prove_plan(tmp_path):
     """Proves any plan, as an owner with a modified prover could."""
 
-    def prove(plan, out, **frames):
+    def prove(plan, out, options=(), **frames):
         workspace = project.workspace
         tables = {
             name: workspace.tables.bound(project.commit(frame, name).id) for name, frame in frames.items()
         }
-        subject = workspace.subject(project.commit(out, "out").id, [], out)
+        subject = workspace.subject(project.commit(out, "out", **dict(options)).id, [], out)
         return workspace.recorder.prove(
             workspace.gate.state_plan(Planned(plan, tables), subject, Written()), None
         )

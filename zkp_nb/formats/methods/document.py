@@ -21,8 +21,7 @@ from zkp_nb.formats.methods.steps import template_steps
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.note import Signer, VerifierKey, decode_base64
 from zkp_nb.formats.plan.expression_text import identifier
-from zkp_nb.formats.plan.expressions import Opaque, walk
-from zkp_nb.formats.plan.operators import expressions_of, operators_of
+from zkp_nb.formats.published import output_name as output_name
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning, save
 from zkp_nb.util.text import printable
@@ -41,11 +40,6 @@ _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 def family_of(kind: object) -> str:
     """The type that a method gives a committed kind of column. It leaves out what is inferred from the values."""
     return _FAMILIES.get(str(kind), str(kind))
-
-
-def output_name(file: str | PathLike[str]) -> str:
-    """The name of the output that a file holds: its own, without the suffixes of its format."""
-    return re.sub(r"(?<=.)\.[A-Za-z]+(\.(gz|bz2|xz|zst|zip))?$", "", Path(file).name)
 
 
 class MethodSource(Frozen):
@@ -98,12 +92,8 @@ class Method(Document):
         read = {table for template in templates for table in template.sources}
         if read != self.sources.keys() or read & self.outputs.keys():
             raise MethodError("The sources of the method are not the tables that its outputs read.")
-        if any(len(rule.rows.columns) != 1 or rule.values == () for rule in rules):
-            raise MethodError("A rule for categories must have one column, and no empty list of values.")
-        operators = (step for template in templates for plan in template.plans for step in operators_of(plan))
-        exprs = (expr for operator in operators for expr in expressions_of(operator))
-        if any(isinstance(part, Opaque) for expr in exprs for part in walk(expr)):
-            raise MethodError("The method leaves a column open.")
+        for template in templates:
+            template.check()
         for key in (key for source in self.sources.values() for key in source.signed_by):
             VerifierKey.parse(key, "signer")
         for approval in self.approvals:

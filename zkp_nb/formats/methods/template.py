@@ -12,10 +12,25 @@ from pydantic import Field
 
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Column, Expr, Literal, Node, call, sum_of
+from zkp_nb.formats.plan.expressions import (
+    NULL,
+    TRUE,
+    Call,
+    Column,
+    Expr,
+    Literal,
+    Node,
+    Opaque,
+    call,
+    nodes_of,
+    sum_of,
+)
 
 MAX_CATEGORIES: Final = 128
 """Of one rule."""
+
+MAX_NODES: Final = 20_000
+"""Operators and expressions of a template, and of an instance. No statement has room for so many."""
 
 CATEGORY: Final = "category"
 """`category(rule)` is the current category of a rule."""
@@ -99,6 +114,28 @@ class Template(Node):
         plans = (self.plan, *(rule.rows for rule in self.categories))
         return tuple(dict.fromkeys(table for plan in plans for table in op.tables_of(plan)))
 
+    def check(self) -> None:
+        """Refuses a template that is too large, or whose steps would not say what its instances do.
+
+        Raises:
+            MethodError: with the reason.
+        """
+        rules = self.categories
+        if any(len(rule.rows.columns) != 1 or rule.values == () for rule in rules):
+            raise MethodError("A rule for categories must have one column, and no empty list of values.")
+        if len({rule.name for rule in rules}) < len(rules):
+            raise MethodError("Two rules for categories have the same name.")
+        _check_size(sum(1 for _ in nodes_of(self)))
+        # One category is enough to show whether each `category` and `for_each` has a meaning.
+        labels = {
+            rule.token: [_Label(rule.token, rule.variable, NULL, "")] for rule in rules if rule.values is None
+        }
+        for node in nodes_of((rules, _Expansion(labels, sum_of).expand(self.plan, None))):
+            if isinstance(node, Opaque):
+                raise MethodError("The method leaves a column open.")
+            if isinstance(node, Call) and node.function in (CATEGORY, FOR_EACH):
+                raise MethodError("The method uses a category outside a repetition over its rule.")
+
     def with_sources(self, names: Mapping[str, str]) -> Template:
         """The template with other names for some of its sources."""
         rules = (
@@ -113,7 +150,7 @@ class Template(Node):
             columns: those of the result. If they are the plan's, they give its order of columns.
 
         Raises:
-            MethodError: as `CategoryRule.literals`.
+            MethodError: as `CategoryRule.literals`, or the plan is too large.
         """
         plan = self.expand(categories, columns)
         sort = plan.input if isinstance(plan.input, op.Sort) else None
@@ -156,6 +193,14 @@ def stated_categories(plan: op.Plan) -> dict[str, list[str]]:
     return categories
 
 
+def _check_size(nodes: int) -> None:
+    if nodes > MAX_NODES:
+        raise MethodError(
+            f"The plan of an output has more than {MAX_NODES:,} operators and expressions.",
+            todo="Split the output, or use a group-by, which gives a row for each category.",
+        )
+
+
 def _guard(rule: CategoryRule, literals: Sequence[Literal]) -> op.Plan:
     """One row without columns. It has a proof only if the rule has n distinct values, all among the n literals."""
     value, count = Column(name=rule.rows.columns[0].name), Literal(type="number", value=str(len(literals)))
@@ -188,6 +233,7 @@ class _Label(typing.NamedTuple):
 class _Expansion:
     def __init__(self, labels: Mapping[str, Sequence[_Label]], add: Callable[[Sequence[Expr]], Expr]) -> None:
         self._labels, self._add = labels, add
+        self._nodes = 0
 
     def expand(self, part: Part, label: _Label | None) -> Part:
         """A part of a plan, in which `label` is the current category."""
@@ -195,13 +241,20 @@ class _Expansion:
             return cast(Part, tuple(copy for item in part for copy in self._copies(item, label)))
         if not isinstance(part, Node):
             return part
+        self._nodes += 1
+        _check_size(self._nodes)  # Nested repetitions grow exponentially.
         if label and part == label.variable:
             return cast(Part, label.literal)
         node: Node = part
+        repeats = any(
+            _repeated_token(item) for _, value in node if isinstance(value, tuple) for item in value
+        )
+        if repeats and not (isinstance(node, Call) and node.function in FOLDS):
+            raise MethodError(f"Only these functions can be taken over all categories: {', '.join(FOLDS)}.")
         fields = {field: self.expand(value, label) for field, value in node}
         if label and "name" in fields:
             fields["name"] = fields["name"].replace(label.token, label.spelling)
-        if isinstance(part, Call) and any(map(_repeated_token, part.args)):
+        if isinstance(part, Call) and repeats:
             args = fields["args"]
             if args and (part.function == "+" or len(args) == 1):
                 return cast(Part, self._add(args))
@@ -216,7 +269,7 @@ class _Expansion:
         return (self.expand(item, current) for current in labels)
 
 
-def _repeated_token(expr: Expr) -> str:
+def _repeated_token(expr: object) -> str:
     """The token of the rule that a `for_each` repeats over; "" for any other expression."""
     match expr:
         case Call(function="for_each", args=(Call(function="category", args=(Literal(value=name),)), _)):

@@ -97,6 +97,15 @@ def walk(expr: Expr) -> Iterator[Expr]:
         yield from walk(arg)
 
 
+def nodes_of(value: object) -> Iterator[Node]:
+    """All nodes in a part of a plan, the inputs first."""
+    parts = vars(value).values() if isinstance(value, Node) else value if isinstance(value, tuple) else ()
+    for part in parts:
+        yield from nodes_of(part)
+    if isinstance(value, Node):
+        yield value
+
+
 def columns_of(*exprs: Expr | None) -> set[str]:
     """The names of the columns that the expressions read."""
     return {each.name for expr in exprs if expr for each in walk(expr) if isinstance(each, Column)}

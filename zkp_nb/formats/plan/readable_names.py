@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection
 from itertools import count
 from typing import Final
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, Node, columns_of
+from zkp_nb.formats.plan.expressions import Column, columns_of, nodes_of
 
 _NUMBERED: Final = re.compile(r"(.*?)(?:#[0-9]+)+(?:_[0-9]+)*", re.DOTALL)
 _STEMS: Final = {"": "value", "row": "row_position", "row_number": "row_rank"}
@@ -23,7 +23,7 @@ def with_readable_names(plan: op.Plan, columns: Collection[str]) -> op.Plan:
     """
     scanned: set[str] = set()
     outputs = _visible(plan, scanned)
-    nodes = [node for node in _nodes(plan) if isinstance(node, _NAMING)]
+    nodes = [node for node in nodes_of(plan) if isinstance(node, _NAMING)]
     positions = [
         node.position for node in op.operators_of(plan) if isinstance(node, op.Scan) and node.position
     ]
@@ -62,12 +62,3 @@ def _visible(plan: op.Plan, scanned: set[str]) -> set[str]:
         case op.Union() | op.Join(how="semi" | "anti"):
             return inputs[0]
     return known
-
-
-def _nodes(value: object) -> Iterator[Node]:
-    """All nodes in a part of a plan, the inputs first."""
-    parts = vars(value).values() if isinstance(value, Node) else value if isinstance(value, tuple) else ()
-    for part in parts:
-        yield from _nodes(part)
-    if isinstance(value, Node):
-        yield value
