@@ -156,7 +156,7 @@ class Endorser:
         if saved.verification_key is not None:
             fresh = fresh.with_key(base64.b64decode(saved.verification_key))
         fresh.verify_inclusion()
-        return fresh
+        return fresh.with_values(saved.published)
 
     def _proof(self, old: int, new: int) -> Sequence[bytes]:
         return self._log.consistency(old, new) if 0 < old < new else ()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from zkp_nb.notebook.scripts.outputs import Input, saved
+from zkp_nb.notebook.scripts.outputs import Input, published_receipt, saved
 from zkp_nb.notebook.scripts.recording import Followed as Followed
 from zkp_nb.notebook.scripts.recording import follow, merged_disclosure, receipt_place
 from zkp_nb.notebook.scripts.running import INTERRUPTED, is_query
@@ -59,10 +59,13 @@ def run(
     made = {each.dataset.id: each for each in tracking.versions() if each.dataset is not None}
     committed = ((file, each.dataset) for file, each in ran.read.items() if isinstance(each, Version))
     inputs = (Input(file, each.name, each.id) for file, each in committed if each is not None)
+    published = {file: receipt for file in ran.written if (receipt := published_receipt(file))}
     outputs = (
-        saved(file, found, made, receipt_place(file, here, out)) for file, found in ran.written.items()
+        saved(file, published.get(file, found), made, receipt_place(file, here, out))
+        for file, found in ran.written.items()
     )
-    disclosed = merged_disclosure([each.receipt.disclosed for each in tracking.versions() if each.receipt])
+    receipts = [*(version.receipt for version in tracking.versions()), *published.values()]
+    disclosed = merged_disclosure([receipt.disclosed for receipt in receipts if receipt])
     done = Followed(code, tuple(inputs), tuple(outputs), tracking.status(), ran.trouble, disclosed)
     tracking.stop()
     return done

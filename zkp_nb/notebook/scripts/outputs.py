@@ -20,7 +20,7 @@ from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.provenance import trace
 from zkp_nb.verification.table_files import check_file
-from zkp_nb.verification.verdict import made_by
+from zkp_nb.verification.verdict import made_by, read_receipt
 
 
 @dataclass(frozen=True)
@@ -60,19 +60,37 @@ class Output:
     exact: bool = False
 
 
-def saved(file: Path, found: Version | str, made: Mapping[str, Version], place: Path) -> Output:
+def saved(file: Path, found: Version | Receipt | str, made: Mapping[str, Version], place: Path) -> Output:
     """Saves the receipts of a table, and its opening.
 
     Args:
         file: where the table was written.
-        found: its content, or why it was not followed.
+        found: its content, the receipt that publishes it, or why it was not followed.
         made: the contents that were followed, by the ids of their datasets.
         place: the path prefix of its receipts; the file itself if they are saved next to it.
     """
+    if isinstance(found, Receipt):
+        return saved_steps(file, made_by(found.file.entry)[0], [found], place)
     if isinstance(found, str) or found.dataset is None or found.receipt is None:
         why = found if isinstance(found, str) else found.trouble
         return Output(file, "failed", reasons=(why.removeprefix("not tracked. "),))
     return saved_steps(file, found.dataset.id, _steps(found.dataset.id, found.receipt, made), place)
+
+
+def published_receipt(file: Path) -> Receipt | None:
+    """The receipt that the script itself saved with `df.zkp.publish`, after it last wrote the file."""
+    place = Path(f"{file}{SUFFIX}")
+    try:
+        if place.stat().st_mtime_ns < file.stat().st_mtime_ns:
+            return None
+        receipt = Receipt.of(read_receipt(place))
+        if not (receipt.published and receipt.file.published):
+            return None
+        key = base64.b64decode(receipt.file.verification_key or "")
+        check_file(file, receipt.file.records()[receipt.published.id], receipt.file.published, key, "auto")
+    except (ZkpError, OSError):
+        return None
+    return receipt
 
 
 def saved_steps(file: Path, table: str, steps: list[Receipt], place: Path) -> Output:

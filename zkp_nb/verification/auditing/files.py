@@ -22,6 +22,7 @@ from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.table_files import check_file
 from zkp_nb.verification.verdict import Verifier, made_by
+from zkp_nb.verification.wording import rounding_note
 
 _TABLE: Final = re.compile(
     r"\.([ctp]sv|tab|parquet|pq|arrows?|feather|ipc|orc|avro|dta|sav|xls[xmb]?|ods|jsonl|ndjson)"
@@ -148,7 +149,7 @@ class FileCheck:
             _SKIPPED_CONTENT.search(note) or (note == READ_AS_BEFORE and max(versions) >= _STRICT_VERSION)
         ):
             return Finding("file", False, f"{file} holds more than {called}. {note}")
-        return Finding("file", True, f"{file} holds {called}. {note}".strip())
+        return Finding("file", True, f"{file} holds {called}.{rounding_note(record)} {note}".strip())
 
     def _mistaken_identity(self, file: Path, table: str, receipt: ReceiptFile | None) -> str:
         """Why a file of this name may not be that table, even if it holds it; or ""."""
