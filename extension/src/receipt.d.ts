@@ -18,6 +18,7 @@ declare module '*/static/receipt.js' {
     readonly tone: IReceiptView['grade'] | 'untrusted';
     readonly sentence: string;
     readonly summary: { readonly headline: Markup; readonly body: Markup; readonly complete: boolean };
+    readonly publishes?: boolean;
     readonly checked_by: string;
     readonly checks: readonly Row[];
     readonly warnings: readonly string[];

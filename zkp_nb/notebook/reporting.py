@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from os import PathLike
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -20,7 +20,6 @@ from zkp_nb.notebook.views.report import write_report
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.auditing import Audit, audit
 from zkp_nb.verification.auditing.versions import split_version
-from zkp_nb.verification.provenance.reading import receipts_at
 from zkp_nb.verification.verdict import made_by
 
 if TYPE_CHECKING:
@@ -88,16 +87,30 @@ def report(
     if path is None and isinstance(about, str | PathLike) and is_html(about):
         about, path = None, about
     receipts: dict[str, Any] = {}
+    paths: list[Path] = []
     for each in about if isinstance(about, list | tuple) else [about]:
         if isinstance(each, str | PathLike):
-            receipts |= receipts_at(Path(each))
+            paths.append(Path(each))
         elif isinstance(each, bytes | ReceiptFile):
             receipts[f"receipt-{len(receipts) + 1}{SUFFIX}"] = each
         else:
-            found = [each] if isinstance(each, Receipt) else lineage_receipts(each, history=history)
+            found = [each] if isinstance(each, Receipt) else _session_receipts(each, history=history)
             receipts |= {f"{it.ledger_id}/entry-{it.index}{SUFFIX}": it for it in found}
-    done = audit(receipts, policy, method=method)
+    # The audit needs the paths themselves, to check the tables that lie beside the receipts.
+    done = audit([*paths, *receipts.values()] if paths else receipts, policy, method=method)
     return Report(write_report(done, path or "report.html", title=title, notes=notes), done)
+
+
+def _session_receipts(frame: object | None, *, history: bool) -> list[Receipt]:
+    """As `lineage_receipts`, with the values that this session published."""
+    from zkp_nb.notebook import session
+
+    return [
+        replace(receipt, file=receipt.file.with_values(original.file.published))
+        if (original := session.published.get((receipt.ledger_id, receipt.index)))
+        else receipt
+        for receipt in lineage_receipts(frame, history=history)
+    ]
 
 
 def lineage_receipts(frame: object | None, *, history: bool = False) -> list[Receipt]:

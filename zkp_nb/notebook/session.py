@@ -75,6 +75,9 @@ _MAKES_VARIABLES: Final = re.compile(r"\b(globals|locals|vars|exec|setattr)\(")
 tracking: Tracker | None = None
 """The tracker of this session, set by `tracking.tracker`; None until tracking is first used."""
 
+published: dict[tuple[str, int], Receipt] = {}
+"""The receipts that this session published, by log and index. Reports need them, since the log lacks their values."""
+
 _opening = threading.Lock()
 
 _dry: ContextVar[Project | None] = ContextVar("dry run", default=None)
@@ -209,6 +212,7 @@ def close() -> None:
     """Closes every project that this session opened. The next call that needs one reopens it."""
     with lock:
         forget_layouts()
+        published.clear()
         while _projects:
             _projects.popitem()[1].close()
 

@@ -55,4 +55,5 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
             f"{file} cannot be written.", why=f"{error.strerror}.", todo="Choose another place."
         ) from None
     receipt.save(f"{file}{SUFFIX}")
+    session.published[receipt.ledger_id, receipt.index] = receipt
     return receipt

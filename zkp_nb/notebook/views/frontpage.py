@@ -41,9 +41,11 @@ def verdict_banner(audit: Audit, *, has_reasons: bool = True) -> Element:
     reasons = [
         finding
         for finding in audit.failures or audit.findings
-        if (finding.waived or not finding.ok) and not (audit.advice and finding.rule == "setup")
+        if (finding.waived or not finding.ok or finding.rule == "unchecked")
+        and not (audit.advice and finding.rule == "setup")
     ]
-    tone, shape = ("failed", "✗") if not audit.ok else ("waived", "!") if reasons else ("passed", "✓")
+    is_waived = any(finding.waived for finding in reasons)
+    tone, shape = ("failed", "✗") if not audit.ok else ("waived", "!") if is_waived else ("passed", "✓")
     lines: list[Content] = [_reasons(reasons)] if reasons and has_reasons else []
     if audit.advice and has_reasons:
         holds = "Every other check passed, but the" if audit.is_draft else "The"
@@ -88,6 +90,8 @@ def headline(audit: Audit) -> str:
 
 def overview(trace: Trace) -> str:
     """The numbers of tables, steps and facts. A step counts as exact only if all of it is."""
+    if trace.published:  # A count of steps would not match those of the method.
+        return f"{count_of(len(trace.published), 'published table')} · {count_of(len(trace.receipts), 'receipt')}"
     grades = Counter(map(_grade, trace.order.changes))
     steps = count_of(grades.total(), "step")
     if grades:
@@ -241,7 +245,7 @@ def not_proven(audit: Audit) -> Content:
     """Returns the gaps in the proofs."""
     *others, last = [*map(_short, gaps(audit))] or [""]
     selection = (
-        "That the method answers your question: its steps are under Steps of the method."
+        "That the method answers your question: see Steps of the method."
         if follows_method(audit)
         else "That nothing was left out: the author chose which receipts to include."
     )

@@ -106,7 +106,8 @@ def write_report(
     links = element(
         "nav", (element("a", name, href=f"#{_anchor(name)}") for name in sections if sections[name])
     )
-    first_page = f'<div class="zkp-front">{header}{_sections(front)}{to_html(quiet([_CHECK_IT.format(" --method METHOD" if audit.method else "")]), links)}</div>'
+    advice = quiet([_CHECK_IT.format(" --method METHOD" if audit.method else "")])
+    first_page = f'<div class="zkp-front">{header}{_sections(front)}{to_html(advice, links)}</div>'
     css = style() + minified((files(__package__) / "report.css").read_text("utf-8"))
     html = (
         f'<!doctype html>\n<html lang="en"><head><meta charset="utf-8">'
@@ -181,9 +182,7 @@ def _checks(audit: Audit) -> Element:
     edges = {edge.description: edge for edge in (*audit.trace.order.changes, *audit.trace.order.facts)}
     rows = [
         (
-            element("span", "! allowed", class_="zkp-mark-waived")
-            if each.waived
-            else element("span", "✓ passed" if each.ok else "✗ failed", class_=f"zkp-mark-{each.ok}".lower()),
+            _mark(each),
             each.rule,
             [prose(each.detail), _steps(each, edges)],
         )
@@ -191,6 +190,12 @@ def _checks(audit: Audit) -> Element:
     ]
     caption = f"Policy: {audit.policy_name}" if audit.policy_name else ""
     return table(caption, ("Result", "Rule", "Finding"), rows, "zkp-ruled zkp-findings")
+
+
+def _mark(finding: Finding) -> Element:
+    if finding.waived or finding.rule == "unchecked":
+        return element("span", "! allowed" if finding.waived else "? not checked", class_="zkp-mark-waived")
+    return element("span", "✓ passed" if finding.ok else "✗ failed", class_=f"zkp-mark-{finding.ok}".lower())
 
 
 def _steps(finding: Finding, edges: Mapping[str, ProvenanceEdge]) -> Content:

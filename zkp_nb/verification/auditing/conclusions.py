@@ -209,7 +209,7 @@ def _data(audit: Audit) -> Iterator[Risk]:
     if signed:
         sentence = (
             f"{_some([*dict.fromkeys(custodians)])} signed {_some(signed)}. "
-            "The author could only have used another table that they signed under the same name."
+            "The author could only choose among tables so signed."
         )
         yield Risk("Data", False, sentence)
 
