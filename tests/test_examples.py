@@ -21,6 +21,7 @@ from IPython.core.interactiveshell import InteractiveShell
 from traitlets.config import Config
 
 import zkp_nb as zkp
+from zkp_nb.ledger.keys import create_key
 from zkp_nb.notebook import session, shell
 from zkp_nb.notebook.accessors import ZkpAccessor
 from zkp_nb.notebook.magics import ZkpMagics
@@ -116,6 +117,9 @@ def test_example(name: str, request: pytest.FixtureRequest) -> None:
     else:
         test.globs = request.getfixturevalue("python")
     test.globs.update(pd=pd, zkp=zkp)
+    if any("zkp.handover" in example.source for example in test.examples):
+        request.getfixturevalue("monkeypatch").setenv("ZKP_NB_SIGNING_KEY", "signing.key")
+        create_key("payroll@example.org")
     if name.endswith("connect"):
         test.globs.update(request.getfixturevalue("server"))
 

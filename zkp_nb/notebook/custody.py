@@ -30,7 +30,8 @@ def handover(
         TableError, MethodError: the file cannot be read, or does not fit the method.
 
     Examples:
-        >>> zkp.handover("payroll.csv").receipt.name  # doctest: +SKIP
+        >>> pd.DataFrame({"id": [7, 8], "pay": [3100, 2900]}).to_csv("payroll.csv", index=False)
+        >>> zkp.handover("payroll.csv").receipt.name
         'payroll.signed.zkp'
     """
     with session.watched(quiet) as progress:
@@ -49,8 +50,10 @@ def adopt(path: str | PathLike[str], *, custodian: str | None = None) -> Dataset
         SetupError: the custodian used another trusted setup.
 
     Examples:
-        >>> zkp.adopt("payroll.csv").name  # doctest: +SKIP
-        'payroll'
+        >>> pd.DataFrame({"id": [7, 8], "pay": [3100, 2900]}).to_csv("payroll.csv", index=False)
+        >>> signed = zkp.handover("payroll.csv")
+        >>> zkp.adopt("payroll.csv").id == signed.dataset.id
+        True
     """
     with session.lock:
         return session.project().adopt(*read_handover(path, custodian))

@@ -82,11 +82,11 @@ def check_slip(
         ZkpError: a check failed; the message says which.
 
     Examples:
-        >>> try:
-        ...     print(zkp.check_slip("10007.slip", receipts="out"))
-        ... except zkp.ZkpError as error:
-        ...     print(error.what)
-        The slip '10007.slip' cannot be read.
+        >>> pd.DataFrame({"id": [7, 8], "pay": [3100, 2900]}).to_csv("payroll.csv", index=False)
+        >>> signed = zkp.handover("payroll.csv")
+        >>> slips = zkp.make_slips("payroll.csv", by="id")
+        >>> zkp.check_slip("slips/7.slip").values
+        {'id': 7, 'pay': 3100}
     """
     file = SlipFile.read(slip)
     record, key = file.record, decode_base64(file.verification_key, "the verification key")

@@ -125,7 +125,7 @@ class CommittedTables:
         self._named: dict[str, bytes] = {}
         self._variables: dict[str, set[VariableAt]] = {}
         self._unlogged: dict[str, DatasetRecord] = {}
-        self._warned: set[bytes] = set()
+        self._warned: set[str] = set()
 
     def __getitem__(self, dataset_id: str) -> CommittedTable:
         return self._held[dataset_id]
@@ -246,11 +246,15 @@ class CommittedTables:
 
     def _warn_of_copy(self, content: Content, record: DatasetRecord) -> None:
         is_adopted = any(known.is_adopted and known.record == record for known in content.known)
-        if content.lookalike and not is_adopted and content.digest not in self._warned:
-            self._warned.add(content.digest)
+        if content.lookalike and not is_adopted:
             adopted, table = content.lookalike
-            warning = f"Warning about {fenced(record.name)}: {adopted.difference(table, self._srs_id())}"
-            print(printable(warning), file=sys.stderr)
+            self.warn(record, adopted.difference(table, self._srs_id()))
+
+    def warn(self, record: DatasetRecord, warning: str) -> None:
+        """Prints the first warning about a table on stderr."""
+        if record.id not in self._warned:
+            self._warned.add(record.id)
+            print(printable(f"Warning about {fenced(record.name)}: {warning}"), file=sys.stderr)
 
     def _on_workers(self, frame: object) -> Natural | None:
         """A Dask DataFrame as the prover's workers read it; None for other frames and provers."""

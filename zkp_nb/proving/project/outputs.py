@@ -161,7 +161,22 @@ class OutputStep:
             check(record, self._content(planned.tables).table)
         subject = workspace.subject(record.id, parents, self._frame)
         statement = workspace.gate.state_plan(planned, subject, self._computation.written)
-        return workspace.recorder.prove(statement, self._progress)
+        receipt = workspace.recorder.prove(statement, self._progress)
+        self._warn_of_unsigned(receipt, planned.tables)
+        return receipt
+
+    def _warn_of_unsigned(self, receipt: Receipt, sources: Mapping[str, BoundTable]) -> None:
+        """It is no error: the custodian can sign later, and a policy can name another."""
+        for name, table in sources.items():
+            required = {*self._method.sources[name].signed_by} if self._method else set()
+            if required and required.isdisjoint(
+                signed.key for signed in receipt.file.signatures_on(table.dataset_id)
+            ):
+                self._workspace.tables.warn(
+                    table.record,
+                    "The method's custodian has not signed it, so the audit will fail. "
+                    f"Run `zkp adopt FILE --custodian {min(required)}`, then run this again.",
+                )
 
     def _check_sources(self, method: Method, template: Template) -> None:
         """Refuses a source that the audit would refuse although its table was adopted."""

@@ -74,8 +74,10 @@ def make_slips(
         ReceiptError: the file is not the signed table, or the folder holds other slips.
 
     Examples:
-        >>> zkp.make_slips("payroll.csv", by="employee_id").files["10007"].name  # doctest: +SKIP
-        '10007.slip'
+        >>> pd.DataFrame({"id": [7, 8], "pay": [3100, 2900]}).to_csv("payroll.csv", index=False)
+        >>> signed = zkp.handover("payroll.csv")
+        >>> zkp.make_slips("payroll.csv", by="id").files["7"].name
+        '7.slip'
     """
     rows, receipt, opening = read_handover(path)
     prover = LocalProver()
