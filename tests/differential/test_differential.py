@@ -29,6 +29,7 @@ def test_random_plans_have_one_result():
     "query",
     [
         "SELECT CAST(median(k * 2.5) AS INT) FROM t",
+        "SELECT pow(-0.1, -0.1) FROM t WHERE FALSE",
         "SELECT pow(f, CASE WHEN k < 0 THEN 3 ELSE -1 END) FROM t",
         "SELECT count(*) FROM t WHERE f = (SELECT min(0.3e0) FROM t AS r WHERE r.f = t.f)",
     ],

@@ -128,7 +128,7 @@ def _log_of_significand(rows: Rows, significand: Term, bits: int) -> Term:
 
 def _log_of_integer(rows: Rows, number: Term) -> Term:
     """The base-2 logarithm of a positive integer in units of 2^-52."""
-    bits = -(-number.high.bit_length() // 8) * 8
+    bits = -(-number.high.bit_length() // 8) * 8 or 8  # Without a live row, it can be the constant 0.
 
     def shifts() -> Integers:
         return np.array([bits - max(each, 1).bit_length() for each in rows.values(number).tolist()])
