@@ -35,6 +35,7 @@ class Verdict(StrEnum):
     # A plan uses real numbers where DuckDB rounds (docs/sql.md). The choices must still agree with each other.
     MARGIN = "one exact result; DuckDB's rounds at a boundary, and is proven as weak"
     ROUNDING = "one exact result; DuckDB's differs, but not with numbers that floats hold exactly"
+    OPTIMIZER = "one exact result, and DuckDB's only without its optimizer"
     DUCKDB_ERROR = "one exact result; DuckDB raises an error"
     INVALID = "not compared: DuckDB refuses the query"
     NO_PLAN = "not compared: no plan"
@@ -85,9 +86,11 @@ class Comparison:
 
 
 @cache
-def _database():
+def _database(optimizes):
     database = duckdb.connect(config={"threads": 1})
     database.execute("CREATE MACRO nan_as_null(x) AS CASE WHEN CAST(x AS VARCHAR) NOT LIKE '%nan' THEN x END")
+    if not optimizes:
+        database.execute("PRAGMA disable_optimizer")
     return database
 
 
@@ -101,9 +104,9 @@ def _with_null_for_undefined(query):
     return tree.sql("duckdb")
 
 
-def duckdb_result(case):
+def duckdb_result(case, *, optimizes=True):
     """DuckDB's result, and True. After an error such as an overflow, an empty table with its columns, and False."""
-    database = _database()
+    database = _database(optimizes)
     for name, table in case.tables.items():
         database.register("frame", table)
         database.execute(f"CREATE OR REPLACE TABLE {name} AS FROM frame")
@@ -194,9 +197,10 @@ def compare(case, runs=None, *, version=LATEST, checks_witness=True):
             prover = PartitionProver(plan, tables, partitioned, checks_witness)
         else:
             prover = SingleTableProver(plan, tables, version, checks_witness)
+        proven = [outcome.result for outcome in outcomes.values() if outcome.result is not None]
         try:
             with choice.in_effect():
-                outcome = _outcome(prover, choice, expected, results)
+                outcome = _outcome(prover, choice, expected, proven)
         except Exception as error:  # noqa: BLE001 (reported with its case)
             outcome = Outcome("crashed", reason=repr(error))
         outcomes[choice] = outcome
@@ -204,6 +208,10 @@ def compare(case, runs=None, *, version=LATEST, checks_witness=True):
             results.append(outcome.result)
     expected = expected if is_answered else None
     verdict = _verdict(expected, results, outcomes.values())
+    if verdict is Verdict.WRONG:
+        # DuckDB's optimizer has faults too, such as two rows for a LIMIT 1 above a left join.
+        plain, is_answered = duckdb_result(case, optimizes=False)
+        verdict = Verdict.OPTIMIZER if is_answered and have_same_rows(results[0], plain) else verdict
     if verdict is Verdict.WRONG and (binary := case.with_binary_numbers()) != case:
         unrounded = compare(binary, outcomes, version=version, checks_witness=False)
         verdict = Verdict.ROUNDING if unrounded.verdict is Verdict.AGREES else verdict
