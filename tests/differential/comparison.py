@@ -191,7 +191,9 @@ def compare(case, runs=None, *, version=LATEST, checks_witness=True):
     outcomes, results, subjects = {}, [], _subjects(case, plan)
     # The prover of partitions has only the latest version.
     splittable = [name for name in tables_of(plan) if len(case.tables[name]) and version == LATEST]
-    for choice in runs or covering_choices(case.query, subjects, splittable):
+    pending = [*(runs or covering_choices(case.query, subjects, splittable))]
+    while pending:
+        choice = pending.pop(0)
         tables = {name: choice.input_table(name, case.tables[name]) for name in tables_of(plan)}
         if partitioned := {*choice.partitioned} & {*splittable}:
             prover = PartitionProver(plan, tables, partitioned, checks_witness)
@@ -203,6 +205,10 @@ def compare(case, runs=None, *, version=LATEST, checks_witness=True):
                 outcome = _outcome(prover, choice, expected, proven)
         except Exception as error:  # noqa: BLE001 (reported with its case)
             outcome = Outcome("crashed", reason=repr(error))
+        if outcome.grade == "false" and choice.arithmetic == "floating":
+            # Floats can be off by more than any margin, as in (2^53 + 1) % 2. The other options must still work.
+            outcome = outcome._replace(grade="refused")
+            pending.append(choice._replace(arithmetic="real"))
         outcomes[choice] = outcome
         if outcome.grade == "exact" and not any(have_same_rows(outcome.result, known) for known in results):
             results.append(outcome.result)
