@@ -19,6 +19,7 @@ from tests.methods.running import LENIENT, zkp_in
 from zkp_nb.cli import run
 from zkp_nb.errors import TableError
 from zkp_nb.formats.published import MAX_CELLS, PublishedValues
+from zkp_nb.integrations import ci
 from zkp_nb.ledger.keys import create_key
 from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.code import WholeCode
@@ -127,7 +128,10 @@ def test_renamed_files_and_stripped_values_fail(sent, method):
 def test_a_stray_table_fails_under_a_method_and_is_named_otherwise(sent):
     Path("sent/final.CSV").write_text(TOTALS)
     assert "final.CSV" in failures("job.method")
-    assert zkp.audit("sent", LENIENT).summary.endswith("Some files were NOT checked.")
+    audit = zkp.audit("sent", LENIENT)
+    assert audit.summary.endswith("Some files were NOT checked.")
+    assert "### Not checked" in ci.markdown(audit)
+    assert b'<skipped message="NOT checked' in ci.junit_xml(audit)
     assert zkp.audit("sent", {"allow": LENIENT["allow"] | {"unchecked_files": True}}, method="job.method")
 
 

@@ -13,12 +13,12 @@ from zkp_nb.verification.auditing.conclusions import outcomes
 
 
 def junit_xml(audit: Audit) -> bytes:
-    """One test case for each check. A failure that the policy allows is a skipped test."""
+    """One test case for each check. A failure that the policy allows, or an unchecked file, is a skipped test."""
     counts = {
         "tests": str(len(audit.findings)),
         "failures": str(len(audit.failures)),
         "errors": "0",
-        "skipped": str(sum(finding.waived for finding in audit.findings)),
+        "skipped": str(sum(map(_is_skipped, audit.findings))),
     }
     root = Element("testsuites")
     suite = SubElement(root, "testsuite", counts, name=printable(f"zkp audit {audit.policy_name}".strip()))
@@ -28,10 +28,8 @@ def junit_xml(audit: Audit) -> bytes:
         case = SubElement(
             suite, "testcase", classname="zkp.audit", name=f"{finding.rule} {seen[finding.rule]}"
         )
-        if finding.waived or not finding.ok:
-            body = SubElement(
-                case, "skipped" if finding.waived else "failure", message=printable(finding.detail)
-            )
+        if _is_skipped(finding) or not finding.ok:
+            body = SubElement(case, "skipped" if finding.ok else "failure", message=printable(finding.detail))
         else:
             body = SubElement(case, "system-out")
         # XML cannot hold control characters.
@@ -42,13 +40,21 @@ def junit_xml(audit: Audit) -> bytes:
     return bytes(tostring(root, encoding="utf-8", xml_declaration=True))
 
 
+def _is_skipped(finding: Finding) -> bool:
+    return finding.waived or finding.rule == "unchecked"
+
+
 def markdown(audit: Audit) -> str:
     """The verdict and the results, then the checks that failed, that the policy excepts, and that passed."""
-    groups: dict[str, list[Finding]] = {"Failed": [], "Allowed by the policy": [], "Passed": []}
+    groups: dict[str, list[Finding]] = {
+        "Failed": [],
+        "Allowed by the policy": [],
+        "Not checked": [],
+        "Passed": [],
+    }
     for finding in audit.findings:
-        groups["Allowed by the policy" if finding.waived else "Passed" if finding.ok else "Failed"].append(
-            finding
-        )
+        title = "Not checked" if finding.rule == "unchecked" else "Passed" if finding.ok else "Failed"
+        groups["Allowed by the policy" if finding.waived else title].append(finding)
     lines = [f"## {'✓' if audit.ok else '✗'} {escaped(audit.summary)}"]
     if results := outcomes(audit.trace):
         lines += ["", "### Proven results" if audit.ok else "### Results, not to be relied on", ""]
