@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from os import PathLike
+from typing import Final
 
 from zkp_nb.circuits.facts.opening import Opening
 from zkp_nb.circuits.naming import fenced
@@ -20,6 +21,8 @@ from zkp_nb.verification.entries import verify_entry
 from zkp_nb.verification.provenance import Trace, trace
 from zkp_nb.verification.trust import Trust, trust_in
 from zkp_nb.verification.verdict import UNFORESEEN, AnyReceipt, Verifier
+
+_ASK_AGAIN: Final = "Ask the custodian for it again."
 
 
 @dataclass(frozen=True)
@@ -93,7 +96,9 @@ def check_slip(
     try:
         statement, records = parse(file.entry.statement), {record.id: record}
         if type(statement) is not Opening or len(statement.rows) != 1 or statement.inputs != (record.id,):
-            raise ReceiptError("The slip does not state one row of its table.")
+            raise ReceiptError(
+                "The slip was changed: it does not state one row of its table.", todo=_ASK_AGAIN
+            )
         for signature in file.signatures:
             signature.check(records)
         signers = check_signer(record, file.signatures, custodian)
@@ -103,10 +108,10 @@ def check_slip(
         raise ProofRejected(
             "The slip does not prove that its row is in the table.",
             why=str(error),
-            todo="Ask the custodian for it again.",
+            todo=_ASK_AGAIN,
         ) from None
     except UNFORESEEN:
-        raise ReceiptError("The slip is malformed.", todo="Ask the custodian for it again.") from None
+        raise ReceiptError("The slip is malformed.", todo=_ASK_AGAIN) from None
     results = () if receipts is None else _results_from(record, trace(receipts, verifier=verifier))
     (row,) = statement.rows
     values = dict(zip(statement.columns, row.values, strict=True))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import suppress
-from typing import Final
+from typing import Any, Final
 
 import pyarrow as pa
 import pyarrow.compute as pc
@@ -122,7 +122,7 @@ def _digests(table: Table) -> dict[str, str]:
 def _date_forms(frame: object, name: str) -> Iterator[Table]:
     """One column as timestamps, dates and ISO 8601 strings, as far as that loses nothing."""
     with suppress(pa.ArrowException, TableError, KeyError, TypeError):
-        values = pa.table({name: column_of(frame, name)})[name]
+        values = pa.table({name: column_of(frame, name)})[name].combine_chunks()
         if getattr(values.type, "tz", None):
             return
         times = values.cast(pa.timestamp("us"))
@@ -131,6 +131,7 @@ def _date_forms(frame: object, name: str) -> Iterator[Table]:
         if days.cast(times.type).equals(times):
             yield from_frame(pa.table({name: days}))
             yield from_frame(pa.table({name: days.cast(pa.string())}))
-        for unit in ("us", "ms", "s"):  # a cast that would round raises
+        for unit in ("us", "ms", "s"):
+            coarse: pa.Array[Any] = times.cast(pa.timestamp(unit))  # raises if it would round
             for pattern in ("%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S"):
-                yield from_frame(pa.table({name: pc.strftime(times.cast(pa.timestamp(unit)), pattern)}))
+                yield from_frame(pa.table({name: pc.strftime(coarse, pattern)}))
