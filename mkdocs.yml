@@ -61,6 +61,11 @@ nav:
       - tutorials/07-the-catalogue.md
       - tutorials/08-a-failover.md
       - tutorials/09-from-data-to-audit.md
+      - tutorials/10-a-pay-gap.md
+  - Publishing a number:
+      - Methods: methods.md
+      - Published values: publishing.md
+      - Custodians: custodians.md
   - Guides:
       - Notebooks: notebook.md
       - Tracking: tracking.md
@@ -74,7 +79,6 @@ nav:
       - Trusted setup: ceremony.md
   - What a receipt discloses: disclosure.md
   - For auditors:
-      - Methods: methods.md
       - Auditing receipts: audit.md
       - report.md
       - Receipts: receipt.md
@@ -107,6 +111,7 @@ nav:
       - specification/statements.md
       - specification/plans.md
       - specification/methods.md
+      - specification/custody.md
       - specification/operations.md
       - specification/meaning.md
       - specification/floats.md

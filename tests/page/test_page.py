@@ -12,6 +12,8 @@ import pytest
 from playwright.sync_api import expect
 
 import zkp_nb as zkp
+from tests.methods.conftest import Analyst, staff_table
+from tests.notebook.conftest import notebook as notebook
 from zkp_nb.notebook.page.writing import write_page
 
 if TYPE_CHECKING:
@@ -79,6 +81,16 @@ def test_receipts_are_checked_and_linked(page: Page, receipts: Path) -> None:
     expect(together.get_by_text("adults came from loans")).to_be_visible(timeout=PATIENCE)
     together.locator(".zkp-node", has_text="adults").click()
     expect(together.get_by_role("region")).to_contain_text("with age >= 18")
+
+
+def test_published_values_are_shown_as_text(browser: Browser, page_file: Path, notebook) -> None:
+    staff = staff_table(40, ["<b>F", "M"])
+    receipt = Analyst(notebook).publish("out = staff.groupby('sex').pay.agg(['count'])", staff=staff)
+    with browser.new_page() as opened:
+        opened.goto(receipt.save("out.html").resolve().as_uri(), timeout=PATIENCE)
+        cells = opened.locator("table").first.locator("th, td")
+        expect(cells).to_have_text(["sex", "count", "<b>F", "20", "M", "20"], timeout=PATIENCE)
+        expect(opened.get_by_text("No custodian's signature")).to_be_visible()
 
 
 def test_whoever_knows_the_log_is_told_of_others(page: Page, receipts: Path) -> None:
