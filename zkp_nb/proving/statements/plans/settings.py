@@ -3,9 +3,30 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import Final
 
 from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF, MAX_PROOF
 from zkp_nb.errors import ZkpError
+
+_WITHHOLDS: Final = ContextVar("withholds_choices", default=False)
+
+
+@contextmanager
+def withholding_choices() -> Iterator[None]:
+    """Inside it, each public choice of a plan's prover takes its default wherever the data allow that."""
+    token = _WITHHOLDS.set(True)
+    try:
+        yield
+    finally:
+        _WITHHOLDS.reset(token)
+
+
+def withholds_choices() -> bool:
+    """Whether the caller is inside `withholding_choices`."""
+    return _WITHHOLDS.get()
 
 
 def hides_magnitudes() -> bool:
@@ -13,7 +34,7 @@ def hides_magnitudes() -> bool:
     setting = os.environ.get("ZKP_NB_WINDOWS") or "on"
     if setting not in ("on", "off"):
         raise ZkpError("The environment variable ZKP_NB_WINDOWS cannot be used.", todo="Set it to on or off.")
-    return setting == "off"
+    return setting == "off" or withholds_choices()
 
 
 def max_proof() -> int:

@@ -106,7 +106,8 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
     """Like `evaluated`, cached for these table objects."""
     ids = [each.dataset_id for each in (*tables.values(), output)]
     inputs = {name: ref(each.table) for name, each in tables.items()}
-    asked = plan, inputs, [*map(ids.index, ids)], settings.hides_magnitudes(), settings.max_proof()
+    options = settings.hides_magnitudes(), settings.withholds_choices(), settings.max_proof()
+    asked = plan, inputs, [*map(ids.index, ids)], options
     known = _EVALUATED.get(output.table)
     if known is None or known[0] != asked:
         circuit, ordered_by = evaluated(plan, tables, output)
