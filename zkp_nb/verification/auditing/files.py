@@ -29,6 +29,7 @@ _TABLE: Final = re.compile(
     r"(\.(gz|bz2|xz|zst|zip))?[\s.]*$",
     re.IGNORECASE,
 )
+_TYPED: Final = re.compile(r"\.(parquet|pq|arrows?|feather|ipc)$", re.IGNORECASE)
 _MAYBE_TABLE: Final = (".txt", ".json", ".dat")
 _OWN_SUFFIXES: Final = (SUFFIX, OPENING, ".method", ".toml")
 _SKIPPED_CONTENT: Final = re.compile(r"Left out: (?!the first column, which has no name)")
@@ -43,7 +44,7 @@ class FileCheck:
 
     Args:
         agreed: under a method, the ids of its sources and outputs by name; otherwise None.
-        allows_unchecked: the policy accepts a file that cannot be checked. One that differs always fails.
+        allows_unchecked: the policy accepts a file that cannot be checked. An output that differs always fails.
     """
 
     def __init__(
@@ -133,6 +134,7 @@ class FileCheck:
         if record.srs_id not in self._keys:
             reason = "No receipt has the verification key of its setup."
             return self._unchecked([file], reason, "Ask for one that does.", self._agreed is not None)
+        versions = [other.version for other in self._receipts.values() if table in made_by(other.entry)]
         try:
             if not (file.is_file() or file.is_dir()):
                 raise ProofRejected("It is not a regular file.")
@@ -142,9 +144,16 @@ class FileCheck:
             return self._unchecked([file], reason, "Install that, or ask for CSV.", self._agreed is not None)
         except ZkpError as error:
             why = error.why if isinstance(error, ProofRejected) and error.why else error.what
+            if not versions and not _TYPED.search(
+                file.name
+            ):  # An opening does not say how a source was read.
+                reason = f"With the default reading options, it DIFFERS from the source {called}. {why}"
+                advice = "Check it with `zkp verify --table` and the sender's options."
+                return self._unchecked(
+                    [file], f"{reason} {advice}", "Then remove it.", self._agreed is not None
+                )
             return Finding("file", False, f"{file} does not hold {called}. {why}")
         # A source may have been committed from a file with a title. No program writes an output that way.
-        versions = [other.version for other in self._receipts.values() if table in made_by(other.entry)]
         if versions and (
             _SKIPPED_CONTENT.search(note) or (note == READ_AS_BEFORE and max(versions) >= _STRICT_VERSION)
         ):
