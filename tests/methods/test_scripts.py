@@ -10,7 +10,7 @@ SCRIPT = """
 import pandas as pd
 
 def share(part, whole, digits=3):
-    return round(part / whole, digits)
+    return round(part / whole * 100, digits)
 
 def main():
     df = pd.read_csv("payroll.csv")

@@ -17,6 +17,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, Unsupported
 from zkp_nb.frontends.categories import Spread, Spreads
 from zkp_nb.frontends.masking import Mask
+from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, Translation, translate
 from zkp_nb.frontends.symbolic import Source
@@ -27,6 +28,7 @@ from zkp_nb.notebook.origins import Origin
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import Version, is_followed
+from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template, whole_plan
 from zkp_nb.proving.project.committed_tables import Content, Known, VariableAt
 from zkp_nb.proving.project.outputs import Input, OutputStep
@@ -126,15 +128,19 @@ class WholeCode:
         """Refuses a reading that changes when the values that the user did not write are replaced by placeholders."""
         public = {name for names in step.schemas.values() for name in names}
 
-        def is_public(value: object, labels: Container[object] = ()) -> bool:
-            return value in self.written or value in public or value in labels
+        def is_public(value: object, literals: Container[object] = ()) -> bool:
+            return value in self.written or value in public or value in literals
 
         for second in (False, True):
             mask = Mask(is_public, self.written.words, second=second)
             masked = replace(code, cells=[_mask_cell(cell, mask) for cell in code.cells])
-            # The literals that a frame is built from count as data, but the output shows its own labels anyway.
-            labels = {text for text in step.strings if any(text in cell for cell in masked.cells)}
-            mask = Mask(partial(is_public, labels=labels), self.written.words, second=second)
+            # `written` leaves out the arguments of `DataFrame`, but those of a source are never evaluated.
+            literals = _literals_in(masked.cells)
+            if (
+                self.written.outside
+            ):  # A list may hold a source's cells. The output shows its own labels anyway.
+                literals = Written.of(text for text in step.strings if text in literals)
+            mask = Mask(partial(is_public, literals=literals), self.written.words, second=second)
             try:
                 reading = self._translate(
                     masked, lambda: Spreads(lambda at, _: spreads[at].values, None), mask
@@ -152,6 +158,11 @@ class WholeCode:
 
 def _plan(reading: Translation, step: OutputStep) -> op.Project:
     return whole_plan(reading.result, step.schemas, () if reading.spreads else step.columns)
+
+
+def _literals_in(code: Sequence[str]) -> Written:
+    nodes = (node for cell in code for statement in statements_of(cell) for node in ast.walk(statement))
+    return Written.of(node.value for node in nodes if isinstance(node, ast.Constant))
 
 
 def _with_arguments(cell: str) -> str:
