@@ -70,7 +70,11 @@ RULES: dict[str, dict[str, int]] = {
         "verifiers/test_pairing.py::test_products_are_those_of_py_ecc": NONE,
         "verifiers/test_agreement.py::test_native_refuses_thousands": NONE,
     },
-    "methods": {"methods/test_jobs.py::*pay_gap.py-small": ALL, "methods/test_jobs.py": NONE},
+    "methods": {
+        "methods/test_dishonest.py": NONE,
+        "methods/test_jobs.py::*pay_gap.py-small": ALL,
+        "methods/test_jobs.py": NONE,
+    },
     "workflows": {
         "cli/test_run.py::test_functions_and_arguments": ALL,
         "cli/test_run.py": NONE,
