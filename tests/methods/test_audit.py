@@ -81,6 +81,14 @@ def test_a_pivot_without_the_proof_of_its_categories_fails(analyst, prove_plan):
     assert "categories are not proven" in failures(receipt, method)
 
 
+def test_unnamed_numbers_in_a_file_are_reported_as_unchecked(analyst):
+    code = AGREED + ".reset_index()"
+    method = analyst.method(code)
+    analyst.publish(code, method)
+    pd.read_csv("sent/out.csv").set_axis([3600, 3611]).to_csv("sent/out.csv")
+    assert "NOT checked" in zkp.audit("sent", LENIENT, method=method).summary
+
+
 def test_a_source_must_be_bound(analyst):
     method = analyst.method(AGREED)
     honest, other = analyst.publish(AGREED), analyst.publish(AGREED, staff=staff_table(89))

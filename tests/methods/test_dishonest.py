@@ -215,7 +215,7 @@ REASONS = {
     drop_row: "actual: Keep the rows where coalesce(id != ",
     change_constant: "actual: Keep the rows where hours >= 30.",
     swap_column: "actual: For each sex, compute avg_base = avg(base).",
-    add_join: "The method does not have `chosen`.",
+    add_join: "Take the rows of chosen.",
     edit_output: EDITED,
     replace_source: NOT_SIGNED,
     sign_under_custodians_name: "Other keys have signed: `payroll@example.org",

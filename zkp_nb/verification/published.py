@@ -123,7 +123,8 @@ def check_values(values: PublishedValues, record: DatasetRecord, key: bytes, ver
         check_table(key, table, bytes.fromhex(values.proof), verifier=verifier)
     except ProofRejected as error:
         raise ProofRejected(
-            f"The published values are not those of {fenced(record.name)}.", why=error.what
+            f"The published values are not those of {fenced(record.name)}.",
+            why=f"The check says: {error.what.rstrip('.')}.",
         ) from None
 
 

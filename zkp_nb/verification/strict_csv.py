@@ -23,6 +23,9 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning
 
+ROW_NUMBERS: Final = "the row numbers in its first column"
+"""In a note, if they do not simply count the rows."""
+
 _MAX_FILE_BYTES: Final = 4 * MAX_BYTES
 _MAX_HEADER_ROWS: Final = 8
 _MAX_INDEX_LEVELS: Final = 32
@@ -66,7 +69,7 @@ def read_rows(file: Path, record: DatasetRecord) -> tuple[Rows, str]:
         rows.append(tuple(row))
     uncovered = [f"the heading {quoted(name)}" for name in layout.level_names if name]
     if layout.numbers and any(line[0] != str(at) for at, line in enumerate(body)):
-        uncovered.append("the row numbers in its first column")
+        uncovered.append(ROW_NUMBERS)
     return tuple(rows), f"No proof covers {listed(uncovered)}." if uncovered else ""
 
 
@@ -95,7 +98,9 @@ def _split(file: Path, names: Sequence[str]) -> tuple[list[list[str]], _Layout]:
             if lines and (layout := _layout(lines, names)):
                 return lines, layout
     expected = listed(first_few([*map(quoted, names)], 8))
-    raise TableError(f"It is not well-formed CSV that begins with the columns {expected}.")
+    raise TableError(
+        f"Its header does not have {expected} in this order, with any index first, or it is not CSV."
+    )
 
 
 def _layout(lines: Sequence[Sequence[str]], names: Sequence[str]) -> _Layout | None:

@@ -20,6 +20,9 @@ _JOINS: Final = {
     "anti": "Keep the rows of {left} that have no row of {right} with {on}",
 }
 
+_PREPARATIONS: Final = ("Take ", "Select ")
+"""Steps that say little without the one that follows, such as a join."""
+
 
 def template_steps(template: Template) -> list[str]:
     """One sentence for each distinct operator and each rule. They refer to each other by their numbers, from 1."""
@@ -41,7 +44,12 @@ def first_difference(agreed: op.Plan, actual: op.Plan) -> tuple[str, str]:
     causes = [
         pair for pair in pairs if len({text.partition(", numbered ")[0].rstrip(".") for text in pair}) > 1
     ]
-    return (causes or pairs or [("", "")])[0]
+    first = (causes or pairs or [("", "")])[0]
+    if first[1].startswith(_PREPARATIONS) and not first[0].startswith(_PREPARATIONS):
+        later = theirs[theirs.index(first[1]) :]
+        end = next(place for place, text in enumerate(later) if not text.startswith(_PREPARATIONS))
+        return first[0], " ".join(later[: end + 1])
+    return first
 
 
 class _Writer:

@@ -20,6 +20,7 @@ from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.openings import READ_AS_BEFORE, Opening
 from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.strict_csv import ROW_NUMBERS
 from zkp_nb.verification.table_files import check_file
 from zkp_nb.verification.verdict import Verifier, made_by
 from zkp_nb.verification.wording import rounding_note
@@ -80,7 +81,7 @@ class FileCheck:
             yield self._unchecked(
                 strays,
                 "No receipt accounts for that.",
-                "Remove it from the folder.",
+                "Ask for a valid receipt, or remove it.",
                 self._agreed is not None,
             )
         if others and self._agreed is not None:
@@ -158,7 +159,13 @@ class FileCheck:
             _SKIPPED_CONTENT.search(note) or (note == READ_AS_BEFORE and max(versions) >= _STRICT_VERSION)
         ):
             return Finding("file", False, f"{file} holds more than {called}. {note}")
-        return Finding("file", True, f"{file} holds {called}.{rounding_note(record)} {note}".strip())
+        # Unnamed numbers could be read as results.
+        is_open = ROW_NUMBERS in note and isinstance(evidence, PublishedValues)
+        return Finding(
+            "unchecked" if is_open else "file",
+            True,
+            f"{file} holds {called}.{rounding_note(record)} {note}".strip(),
+        )
 
     def _mistaken_identity(self, file: Path, table: str, receipt: ReceiptFile | None) -> str:
         """Why a file of this name may not be that table, even if it holds it; or ""."""
@@ -203,7 +210,9 @@ class FileCheck:
     def _unchecked(self, files: Sequence[Path], reason: str, advice: str, is_required: bool) -> Finding:
         detail = f"NOT checked: {listed(first_few([*map(str, files)], 6))}. {reason}"
         if is_required and not self._allows_unchecked:
-            return Finding("file", False, f"{detail} {advice} To accept it, set allow.unchecked_files.")
+            return Finding(
+                "file", False, f"{detail} {advice} If you will not rely on it, set allow.unchecked_files."
+            )
         return Finding("unchecked", True, detail, waived=is_required)
 
 

@@ -72,7 +72,7 @@ class MethodCheck:
                 tables[name] = self._table_called(name)
             except ZkpError as error:
                 role = "source" if name in method.sources else "output"
-                yield Finding("method", False, f"The method has the {role} {fenced(name)}. {error}")
+                yield Finding("method", False, f"The method has the {role} {fenced(name)}. {error.what}")
         sources = {name: table for name, table in tables.items() if name in method.sources}
         for name, table in sources.items():
             yield from self._check_source(name, method.sources[name], table)
