@@ -20,6 +20,7 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.values import published_rows
 from zkp_nb.progress import Progress
+from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
 from zkp_nb.proving.project.outputs import Computation, OutputStep
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table import Table
@@ -59,9 +60,14 @@ class WrittenTable:
             receipt = self.prove(method, progress, read_values)
             ((record, rows),) = outputs
             opening = session.project().opening(Dataset(record, receipt), progress)
+            warnings = small_cell_warnings(
+                receipt.results.statements[-1], session.project().workspace.tables.bound
+            )
         labels = len(index_columns(as_frame(self.frame)))
         values = PublishedValues(rows=rows, labels=labels, seed=opening.seed, proof=opening.proof)
-        return replace(receipt, file=receipt.file.with_values(values))
+        return replace(
+            receipt, file=receipt.file.with_values(values), notes=replace(receipt.notes, small_cells=warnings)
+        )
 
     def _check_file(self, record: DatasetRecord, rows: Rows) -> None:
         """The receipt must not disclose columns or digits that the owner left out of the file."""

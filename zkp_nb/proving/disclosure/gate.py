@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from zkp_nb.circuits.exactness import parts_of
 from zkp_nb.circuits.lineage import strings_in
 from zkp_nb.circuits.naming import fenced
-from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.statement import Records, Statement, parse
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, TableError, VaultError, ZkpError
 from zkp_nb.formats.receipt import ReceiptFile
@@ -39,6 +39,7 @@ from zkp_nb.proving.vault import Vault
 from zkp_nb.table import Table
 from zkp_nb.verification.disclosure.constants import constants_of
 from zkp_nb.verification.disclosure.report import Basis, Notes, constant_key
+from zkp_nb.verification.disclosure.small_groups import aggregate_tables
 
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.expressions import Literal
@@ -343,6 +344,16 @@ class Gate:
                     todo="Report it, and state the step as an explicit claim meanwhile.",
                 )
 
+    def note_aggregates(self, entry: ProofEntry | AssertedEntry, records: Records) -> None:
+        """Remembers which outputs of a step are aggregates, which the receipt of a later step does not show."""
+        steps = parse(entry.statement).parts if isinstance(entry, ProofEntry) else [entry]
+        aggregates = aggregate_tables(steps, records, self._aggregates_among(records))
+        for table in aggregates.intersection(entry.named()["outputs"]):
+            self._vault.put_note(f"aggregate {table}", table, "true")
+
+    def _aggregates_among(self, tables: Iterable[str]) -> tuple[str, ...]:
+        return tuple(table for table in tables if self._vault.note(f"aggregate {table}"))
+
     def notes(self, file: ReceiptFile) -> Notes:
         """What the vault knows about a receipt."""
         bases: dict[str, Basis] = {}
@@ -357,7 +368,7 @@ class Gate:
                     f"The names of {count_of(hidden, 'column')} of {fenced(record.name)} are private cell values. "
                     "The record calls them `hidden 1` and so on."
                 )
-        return Notes(bases, tuple(dict.fromkeys(withheld)))
+        return Notes(bases, tuple(dict.fromkeys(withheld)), aggregates=self._aggregates_among(file.records()))
 
 
 def _keys(entry: object) -> list[str]:

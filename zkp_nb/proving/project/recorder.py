@@ -134,9 +134,14 @@ class Recorder:
         extend = partial(self._ledger.extend, entries, verifier=self.verify)
         *_, index = extend() if self.is_dry else self._endorser.signing(entries, extend)
         self._tables.mark_logged(entries)
+        if not isinstance(last, DatasetEntry) and last.named()["outputs"]:
+            self._gate.note_aggregates(last, {table: self._record(table) for table in named})
         if not self.is_dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself
             self._logs.observe(self._ledger)
         return index
+
+    def _record(self, table: str) -> DatasetRecord:
+        return self._tables[table].record if table in self._tables else self._ledger.dataset(table)
 
     def verify(self, entry: ProofEntry, records: Mapping[str, DatasetRecord]) -> None:
         """Checks an entry before the ledger takes it."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from itertools import groupby
@@ -16,15 +15,8 @@ from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry, without_witness_tables
 from zkp_nb.verification.disclosure.constants import NOUNS, constants_of
 from zkp_nb.verification.disclosure.properties import Properties
+from zkp_nb.verification.disclosure.small_groups import aggregate_tables, are_parameters, small_group_warnings
 from zkp_nb.verification.published import PublishedTable
-
-FEW_ROWS: Final = 10
-"""Below this number of rows, a table gets a warning."""
-
-_PARAMETER: Final = re.compile(
-    r"(step\d+ )?(coef|intercept|mean|scale|center|data_min|data_range|components|categories|statistics)_\d+"
-)
-"""The columns of a fitted estimator, by which its commitment is recognized before any step uses it."""
 
 Basis = Literal["claim", "literal", "label", "aggregate", "setting", ""]
 """Why a constant may be public; empty where that is not known, as for the reader of a receipt."""
@@ -46,11 +38,15 @@ class Notes:
         bases: why each constant may be public, by `constant_key`.
         withheld: what was kept out of the log and what was logged instead, one sentence each.
         unproven: which columns of a new claim have no proven origin. It is not stored.
+        aggregates: the ids of the tables whose rows earlier steps show to be no individuals.
+        small_cells: warnings about its published values. Like those, they are not stored.
     """
 
     bases: Mapping[str, Basis] = field(default_factory=dict)
     withheld: tuple[str, ...] = ()
     unproven: tuple[str, ...] = ()
+    aggregates: tuple[str, ...] = ()
+    small_cells: tuple[str, ...] = ()
 
 
 def constant_key(kind: str, columns: Iterable[str], value: object) -> str:
@@ -81,8 +77,7 @@ class DisclosedTable:
     @property
     def holds_parameters(self) -> bool:
         """Whether it is a model, what a transformer learned, or the hidden constants of a step."""
-        is_learned = all(_PARAMETER.fullmatch(name) for name, _ in self.columns)
-        return bool(self.model) or (self.rows == 1 and (is_learned or ": constants" in self.name))
+        return bool(self.model) or are_parameters(self.name, self.rows, dict(self.columns))
 
     def __str__(self) -> str:
         columns = ", ".join(f"{quoted(name)} ({type_})" for name, type_ in self.columns)
@@ -130,6 +125,7 @@ class Disclosure:
         withheld: what was kept private, and what was logged instead. Only the owner sees this.
         properties: what the prover's choices and tolerances reveal about the data. Computed on first use.
         published: the tables whose values the receipt holds. The log does not hold them.
+        warnings: where it tells of fewer than ten source rows. Only the owner sees those about published cells.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -147,6 +143,7 @@ class Disclosure:
     withheld: tuple[str, ...] = ()
     properties: Sequence[str] = ()
     published: tuple[PublishedTable, ...] = ()
+    warnings: tuple[str, ...] = ()
 
     @classmethod
     def of(
@@ -166,6 +163,7 @@ class Disclosure:
             for key in [constant_key(part.kind, use.columns, use.value)]
         }
         models = model_kinds(parts, records)
+        aggregates = aggregate_tables([*parts, *asserted], records, notes.aggregates)
         return cls(
             tables=tuple(
                 _table(names[each], record, models.get(each, ""))
@@ -181,16 +179,7 @@ class Disclosure:
             reasons=tuple(each.reason for each in asserted if each.reason),
             withheld=notes.withheld,
             properties=Properties(proven, records),
-        )
-
-    @property
-    def warnings(self) -> tuple[str, ...]:
-        """One sentence for each table of data with very few rows."""
-        return tuple(
-            f"{fenced(each.name)} has only {count_of(each.rows, 'row')}: its row count, and any result about it, "
-            "can identify individuals."
-            for each in self.tables
-            if each.rows < FEW_ROWS and not each.intermediate and not each.holds_parameters
+            warnings=(*small_group_warnings(parts, records, aggregates), *notes.small_cells),
         )
 
     def rows(self) -> list[tuple[str, str]]:
@@ -208,8 +197,8 @@ class Disclosure:
         ]
 
     def to_json(self) -> dict[str, Any]:
-        """The fields and the warnings, as values that `json.dumps` takes."""
-        return asdict(replace(self, properties=tuple(self.properties))) | {"warnings": self.warnings}
+        """The fields, as values that `json.dumps` takes."""
+        return asdict(replace(self, properties=tuple(self.properties)))
 
     def __str__(self) -> str:
         rows = [*self.rows(), *(("warning", each) for each in self.warnings)]

@@ -1,0 +1,193 @@
+"""Finds the cells of a published table that rest on few source rows. Only the owner can, since it needs the data.
+
+The plan is evaluated again with the *support* of each cell: the number of source rows behind it, or null for a
+label or a constant. Nothing of this is proven or logged.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from functools import cache
+from itertools import count
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
+from zkp_nb.circuits.plans.lowering import Lowering
+from zkp_nb.circuits.plans.relation import Relation
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.wording import count_of, listed, quoted
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, call, columns_of
+from zkp_nb.proving.bound_table import BoundTable, records_of
+from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
+
+_ZERO: Final = Literal(type="number", value="0")
+_ONE: Final = Literal(type="number", value="1")
+_MOST_NAMED: Final = 5
+
+
+def small_cell_warnings(statement: Statement, bound: Callable[[str], BoundTable]) -> tuple[str, ...]:
+    """A warning if the output of a plan has cells that rest on few source rows, and are not suppressed."""
+    if not isinstance(statement, PlanStatement):
+        return ()
+    tables = dict(zip(op.tables_of(statement.plan), map(bound, statement.inputs), strict=True))
+    output = bound(statement.outputs[0])
+    try:
+        cells = count_small_cells(statement.plan, tables, output)
+    except (StatementError, RecursionError):
+        return (f"The groups behind {fenced(output.name)} could not be counted. Check that none is small.",)
+    if not cells:
+        return ()
+    names = [*map(quoted, cells)]
+    if len(names) > _MOST_NAMED:
+        names[_MOST_NAMED:] = [f"{len(names) - _MOST_NAMED:,} more"]
+    warning = (
+        f"{fenced(output.name)} publishes {count_of(sum(cells.values()), 'cell')} from fewer than {FEW_ROWS} source "
+        f"rows, in {listed(names)}, which can identify individuals. Suppress or merge small groups before you send it."
+    )
+    return (warning,)
+
+
+def count_small_cells(plan: op.Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> dict[str, int]:
+    """The number of such cells in each column of the output that has any."""
+    counted = _Counting({name: bound.table.names for name, bound in tables.items()}).rewrite(plan)
+    flags = tuple(
+        op.Named(name=shown, expr=_unless(call("is_null", Column(name=name)), support))
+        for shown, (name, support) in zip(output.table.names, counted.cells.items(), strict=True)
+        if support != NULL
+    )
+    if not flags:
+        return {}
+    relation = _evaluate(op.Project(input=counted.plan, columns=flags), tables, output)
+    limit = Literal(type="number", value=str(FEW_ROWS))
+    small = {flag.name: relation.holds([call("<", Column(name=flag.name), limit)]) for flag in flags}
+    counts = {name: int(np.count_nonzero(relation.rows.where(bit).mask)) for name, bit in small.items()}
+    return {name: cells for name, cells in counts.items() if cells}
+
+
+def _evaluate(plan: op.Project, tables: Mapping[str, BoundTable], output: BoundTable) -> Relation:
+    builder = Builder(records_of(*tables.values(), output))
+    sources = {name: builder.table(bound.dataset_id, may_be_empty=True) for name, bound in tables.items()}
+    data = {bound.dataset_id: bound.table for bound in (*tables.values(), output)}
+    lowering = Lowering(Circuit(WIDTHS[-1], tables=data, version=LATEST), plan, sources, output.source)
+    return lowering.relation_for([Column(name=column.name) for column in plan.columns])
+
+
+class _Counted(NamedTuple):
+    """A plan with further columns, the support of each of its original columns, and that of a whole row."""
+
+    plan: op.Plan
+    cells: Mapping[str, Expr]
+    row: Expr
+
+    def support(self, expr: Expr) -> Expr:
+        """That of an expression over its columns."""
+        read = {self.cells[name] for name in columns_of(expr)} - {NULL}
+        if not isinstance(expr, Call) or read <= {_ONE}:
+            return next(iter(read), NULL)
+        supports = [*map(self.support, expr.args)]
+        # Only the chosen branch counts, so that a constant can suppress a cell.
+        if expr.function == "case":
+            if all(support == NULL for support in (*supports[1::2], supports[-1])):
+                return _combine("least", supports)
+            supports[:-1:2] = expr.args[:-1:2]
+            return call("case", *supports)
+        if expr.function == "coalesce":
+            return _unless(
+                call("is_null", expr.args[0]), supports[0], self.support(call("coalesce", *expr.args[1:]))
+            )
+        # A total hides its small parts; a difference or a ratio does not.
+        return _combine("greatest" if expr.function == "+" else "least", supports)
+
+    def contribution(self, measure: op.Measure) -> Expr:
+        """The source rows that one of its rows adds to an aggregate."""
+        if measure.arg is None:
+            return self.row
+        support = self.support(measure.arg)
+        is_absent: Expr = call("is_null", measure.arg)
+        if measure.function == "sum":  # A sum of flags is a count.
+            is_absent = call("or", is_absent, call("=", measure.arg, _ZERO))
+        return _unless(is_absent, self.row if support == NULL else support)
+
+
+class _Counting:
+    """Adds supports to the operators of one plan. Equal parts stay equal, so that they are evaluated once."""
+
+    def __init__(self, schemas: op.Schemas) -> None:
+        self._schemas = schemas
+        self._names = (f"\0support {number}" for number in count())
+        self.rewrite = cache(self._rewrite)
+
+    def _rewrite(self, plan: op.Plan) -> _Counted:
+        if isinstance(plan, op.Scan):
+            return _Counted(plan, dict.fromkeys(op.names_of(plan, self._schemas), _ONE), _ONE)
+        inputs = [*map(self.rewrite, op.inputs_of(plan))]
+        first, plan = inputs[0], op.with_inputs(plan, [source.plan for source in inputs])
+        match plan:
+            case op.Project():
+                return self._project(plan, first)
+            case op.Aggregate() | op.Window():
+                return self._aggregate(plan, first)
+            case op.Union():
+                return self._union(inputs)
+            case op.Join() if plan.how not in ("semi", "anti"):
+                second = inputs[1]
+                return _Counted(
+                    plan, {**first.cells, **second.cells}, _combine("least", [first.row, second.row])
+                )
+            case op.Predict():
+                return _Counted(
+                    plan, {**first.cells, **{out.name: first.row for out in plan.outputs}}, first.row
+                )
+        return first._replace(plan=plan)
+
+    def _columns_for(self, exprs: Iterable[Expr]) -> dict[Expr, Column]:
+        return {expr: Column(name=next(self._names)) for expr in dict.fromkeys(exprs)}
+
+    def _project(self, plan: op.Project, source: _Counted) -> _Counted:
+        cells = {column.name: source.support(column.expr) for column in plan.columns}
+        added = self._columns_for(filter(columns_of, (*cells.values(), source.row)))
+        columns = (*plan.columns, *(op.Named(name=column.name, expr=expr) for expr, column in added.items()))
+        cells = {name: added.get(support, support) for name, support in cells.items()}
+        return _Counted(
+            op.Project(input=source.plan, columns=columns), cells, added.get(source.row, source.row)
+        )
+
+    def _aggregate(self, plan: op.Aggregate | op.Window, source: _Counted) -> _Counted:
+        parts = {measure.name: source.contribution(measure) for measure in plan.measures}
+        sums = self._columns_for([*parts.values(), source.row])
+        added = (op.Measure(name=column.name, function="sum", arg=part) for part, column in sums.items())
+        wider = plan.model_copy(update={"measures": (*plan.measures, *added)})
+        cells: dict[str, Expr] = {name: sums[part] for name, part in parts.items()}
+        if isinstance(plan, op.Aggregate):
+            keys = {key.name: NULL if plan.measures else sums[source.row] for key in plan.keys}
+            return _Counted(wider, {**keys, **cells}, sums[source.row])
+        # Ranks, shifts and running totals tell single rows apart.
+        cells |= {measure.name: source.row for measure in plan.measures if measure.order}
+        return _Counted(wider, {**source.cells, **cells}, source.row)
+
+    def _union(self, inputs: list[_Counted]) -> _Counted:
+        supports = zip(*([*source.cells.values(), source.row] for source in inputs), strict=True)
+        added = {next(self._names): exprs for exprs in supports}
+        *cells, row = (NULL if {*exprs} == {NULL} else Column(name=name) for name, exprs in added.items())
+        parts = []
+        for number, source in enumerate(inputs):
+            own = (op.Named(name=name, expr=Column(name=name)) for name in source.cells)
+            more = (op.Named(name=name, expr=exprs[number]) for name, exprs in added.items())
+            parts.append(op.Project(input=source.plan, columns=(*own, *more)))
+        return _Counted(op.Union(inputs=tuple(parts)), dict(zip(inputs[0].cells, cells, strict=True)), row)
+
+
+def _unless(condition: Expr, support: Expr, otherwise: Expr = NULL) -> Expr:
+    return support if support == otherwise else call("case", condition, otherwise, support)
+
+
+def _combine(function: str, supports: Iterable[Expr]) -> Expr:
+    distinct = [support for support in dict.fromkeys(supports) if support != NULL]
+    return call(function, *distinct) if len(distinct) > 1 else next(iter(distinct), NULL)
