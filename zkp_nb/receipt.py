@@ -255,13 +255,13 @@ class Dataset:
 
     @property
     def n_rows(self) -> int:
-        """The number of rows."""
+        """The number of rows; an upper bound if `record.is_padded`."""
         return self.record.n_rows
 
     @property
     def columns(self) -> tuple[str, ...]:
         """The public column names."""
-        return tuple(column.name for column in self.record.columns)
+        return tuple(column.name for column in self.record.data_columns)
 
     @property
     def index(self) -> int:

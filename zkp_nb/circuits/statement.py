@@ -422,8 +422,19 @@ class Statement(DocumentModel):
         """Adds the statement's constraints to the builder. Statements with several tasks override `tasks` instead."""
         raise NotImplementedError
 
+    @property
+    def accepts_padding(self) -> bool:
+        """Whether it keeps its meaning if an input is padded."""
+        return False
+
     def _source(self, records: Records) -> Source:
         named = (*self.inputs, *self.outputs, *self.witnesses)
+        for table in (*self.outputs, *self.witnesses) if self.accepts_padding else named:
+            if table in records and records[table].is_padded:
+                raise StatementError(
+                    f"`{records[table].name}` is padded, and this statement would take the padding for rows.",
+                    todo="Compute the result as a table, and publish that with df.zkp.publish(PATH).",
+                )
         return Source(self, {each: records[each] for each in named if each in records})
 
     def _compiled(self, records: Records, layouts: Sequence[Layout] = ()) -> Compiled:

@@ -63,6 +63,11 @@ def first_few(words: Sequence[str], limit: int) -> list[str]:
     return [*words[:limit], f"{len(words) - limit:,} more"] if len(words) > limit else [*words]
 
 
+def rows_text(record: DatasetRecord) -> str:
+    """`300 rows`, or `at most 512 rows` for a padded table."""
+    return "at most " * record.is_padded + count_of(record.n_rows, "row")
+
+
 def count_of(number: int, noun: str) -> str:
     """`1 row`, `1,200 rows`."""
     return f"{number:,} {noun}{'' if number == 1 else 's'}"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import click
@@ -20,11 +21,18 @@ _custodian_option = click.option(
 @click.argument("file", type=table_source)
 @click.option("--name", help="The table's public name. Default: the file's name.")
 @click.option("--method", type=data_file, help="Give the columns the types that this method needs.")
+@click.option("--outputs-only", is_flag=True, help="Pad the table, so that its row count stays private.")
 @file_options
 @project_option
 @quiet_option
 def handover(
-    file: Source, name: str | None, method: Path | None, reading: FileOptions, folder: Path, quiet: bool
+    file: Source,
+    name: str | None,
+    method: Path | None,
+    outputs_only: bool,
+    reading: FileOptions,
+    folder: Path,
+    quiet: bool,
 ) -> None:
     """Commit and sign the table in FILE, for an analyst.
 
@@ -35,8 +43,11 @@ def handover(
     from zkp_nb.proving.project.handover import hand_over
 
     key, source = required_signer().key, reading.file(file)
+    project = open_project(folder)
+    if outputs_only:
+        project.policy = replace(project.policy, outputs_only=True)
     with progress_bar(quiet) as progress:
-        signed = hand_over(open_project(folder), source, name, method, progress)
+        signed = hand_over(project, source, name, method, progress)
     tell("✓", signed.dataset.receipt.sentence)
     say(f"  id          {signed.dataset.id}")
     say(f"  signed by   {key}")

@@ -83,6 +83,7 @@ def prove(
     first, *others = map(read, children)
     opened = open_project(folder)
     with opened.dry_run() if dry_run else nullcontext(opened) as project, progress_bar(quiet) as progress:
+        project.workspace.gate.check_scope()
         # A partitioned parent is left to the proof, which finds it again without reading it.
         sources = [
             table if is_streamed(table) else project.commit(table, table_name(path), progress=progress)

@@ -35,6 +35,7 @@ _MOST_TABLES: Final = 10
     "--publish", multiple=True, metavar="PATH",
     help="Prove only this output, and put its values in its receipt. A file, a folder or a pattern; repeatable.",
 )  # fmt: skip
+@click.option("--outputs-only", is_flag=True, help="Log only padded sources and the tables that are written.")
 @click.option("--json", "as_json", is_flag=True, help="Print the summary as JSON on the last line of stdout.")
 @project_option
 @click.option("-q", "--quiet", is_flag=True, help="Show no progress bar and no summary.")
@@ -45,6 +46,7 @@ def run(
     out: Path | None,
     method: Path | None,
     publish: Sequence[str],
+    outputs_only: bool,
     as_json: bool,
     folder: Path,
     quiet: bool,
@@ -58,10 +60,12 @@ def run(
 
     # Where a script goes to another folder, its project stays.
     os.environ["ZKP_NB_PROJECT"] = str(folder.absolute())
+    if outputs_only:
+        os.environ["ZKP_NB_OUTPUTS_ONLY"] = "1"
     done = run_script(script, arguments, module=module, out=out, quiet=quiet, method=method, publish=publish)
     if as_json:
         click.echo(json.dumps(_run_document(done)))
-    elif not quiet or (done.code and (method or publish)):
+    elif not quiet or (done.code and done.tracking is None):
         _print_run(done)
     return done.code
 

@@ -315,7 +315,7 @@ def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[st
         {
             "id": table.id,
             "name": table.record.name,
-            "rows": table.rows,
+            **({"rows": None, "max_rows": table.rows} if table.record.is_padded else {"rows": table.rows}),
             "model": table.model,
             "parents": table.parents,
             "steps": [*map(written, table.steps)],

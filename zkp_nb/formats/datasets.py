@@ -18,6 +18,9 @@ MAX_NAME: Final = 200
 MADE_FOR_A_PROOF: Final = {"made for": "a proof"}
 """Labels of a dataset that only a proof has a use for: a table between two steps, or one that a statement hides."""
 
+PRESENT: Final = "(present)"
+"""The last column of a padded table: true on its rows, and false on the padding."""
+
 
 class TableVersion(Frozen):
     """The version of a Delta table, or the snapshot of an Iceberg table, that the owner says a dataset was read from.
@@ -39,9 +42,10 @@ class DatasetRecord(Document):
     """A committed table, as everybody may see it.
 
     Attributes:
-        version: 4 if it is partitioned, 5 if its columns are in the compact form of a witness table, otherwise 1.
+        version: 4 if it is partitioned, 5 if its columns are in the compact form of a witness table, 6 if it is
+            padded, otherwise 1.
         name: what the owner calls it, 1 to 200 characters.
-        n_rows: number of rows.
+        n_rows: number of rows, including any padding.
         depth: depth A of its grid, a power of two from 4.
         srs_id: the trusted setup under which it is committed, 32 bytes in hexadecimal.
         columns: in frame order.
@@ -51,7 +55,7 @@ class DatasetRecord(Document):
         source: where it was read from. No proof covers it; a receipt that holds it has version 5.
     """
 
-    version: Literal[1, 4, 5] = 1
+    version: Literal[1, 4, 5, 6] = 1
     name: str
     n_rows: Annotated[int, Field(ge=0, le=2**53 - 1)]
     depth: Annotated[int, Field(ge=4, le=2**32)]
@@ -90,7 +94,7 @@ class DatasetRecord(Document):
         if not self.partitions:
             if self.version == 4 or not all(each.commitments for each in self.columns):
                 raise LedgerError(
-                    "A dataset without partitions has version 1 or 5, and commitments for each column."
+                    "A dataset without partitions has version 1, 5 or 6, and commitments for each column."
                 )
         elif (
             (self.version, self.depth) != (4, self.partitions[0].depth)
@@ -106,6 +110,26 @@ class DatasetRecord(Document):
         ):
             raise LedgerError("The partitions of a dataset do not have its rows, its columns and its setup.")
         return self
+
+    @model_validator(mode="after")
+    def _check_padding(self) -> Self:
+        if self.is_padded:
+            last = [(column.name, column.type, column.nullable) for column in self.columns[1:][-1:]]
+            if last != [(PRESENT, {"kind": "bool"}, False)] or self.n_rows < 2 or self.labels:
+                raise LedgerError(
+                    f"A padded dataset has two rows or more, no labels, and a last column {PRESENT} of booleans."
+                )
+        return self
+
+    @property
+    def is_padded(self) -> bool:
+        """Whether `n_rows` is only an upper bound; see docs/specification/padding.md."""
+        return self.version == 6
+
+    @property
+    def data_columns(self) -> Sequence[ColumnRecord]:
+        """The columns without the one that marks padding."""
+        return self.columns[:-1] if self.is_padded else self.columns
 
     @field_validator("name", mode="before")
     @classmethod
@@ -151,8 +175,10 @@ class DatasetRecord(Document):
         return self.model_copy(update={"version": 5, "columns": CompactColumns(self.columns)})
 
     @property
-    def receipt_version(self) -> Literal[1, 4, 5]:
+    def receipt_version(self) -> Literal[1, 4, 5, 6]:
         """The lowest version of a receipt that can hold it: 4 also if it has packed strings."""
+        if self.is_padded:
+            return 6
         if self.source or (self.partitions and self.labels):  # the latter is an exchange
             return 5
         return 4 if any("word0" in each.commitments for each in self.columns) else self.version

@@ -70,7 +70,11 @@ def log_mlflow(*sources: object, contexts: Mapping[str, str] | None = None, run_
                 Path(work, "README.md").write_text(section(evidence, trace.tables, "receipts"), "utf-8")
                 mlflow.log_artifacts(work, "zkp")
             for table in trace.tables:
-                tags = {"zkp.dataset_id": table.id, "zkp.rows": str(table.rows), "zkp.origin": table.grade}
+                tags = {
+                    "zkp.dataset_id": table.id,
+                    "zkp.rows": "at most " * table.record.is_padded + str(table.rows),
+                    "zkp.origin": table.grade,
+                }
                 schema = Schema([ColSpec(_type(type_of(it)), it.name) for it in table.record.columns])
                 dataset = MetaDataset(CodeDatasetSource(tags), table.name, table.id[:_DIGEST], schema)
                 mlflow.log_input(dataset, context_of.get(table.id), dict(tags))

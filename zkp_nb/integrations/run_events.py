@@ -107,7 +107,7 @@ class RunEvents:
                 producer=self._producer,
             )
         size = output_statistics_output_dataset.OutputStatisticsOutputDatasetFacet(
-            rowCount=table.rows, producer=self._producer
+            rowCount=None if table.record.is_padded else table.rows, producer=self._producer
         )
         return OutputDataset(*self._places[table.id], facets=facets, outputFacets={"outputStatistics": size})
 

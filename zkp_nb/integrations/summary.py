@@ -45,7 +45,7 @@ def table_document(table: Table) -> dict[str, Any]:
     return {
         "id": table.id,
         "name": table.name,
-        "rows": table.rows,
+        **({"rows": None, "max_rows": table.rows} if table.record.is_padded else {"rows": table.rows}),
         "setup": table.record.srs_id,
         "parents": [*table.parents],
         "steps": [*map(written, table.steps)],

@@ -151,21 +151,30 @@ def _switched_to(opened: Project) -> Project:
     return opened
 
 
-def set_disclosure(*, label_rows: int = Policy.label_rows, publish: Collection[str] = ()) -> Policy:
-    """Sets what this session may publish from now on, and returns the policy. No arguments restore the defaults.
+def is_outputs_only() -> bool:
+    """Whether this session logs only sources and outputs. It opens no project."""
+    opened = _projects.get(project_folder())
+    return (opened.policy if opened else Policy.from_environment()).outputs_only
 
-    See docs/disclosure.md.
+
+def set_disclosure(
+    *, label_rows: int = Policy.label_rows, publish: Collection[str] = (), outputs_only: bool | None = None
+) -> Policy:
+    """Sets what this session may publish from now on, and returns the policy.
+
+    `label_rows` and `publish` return to their defaults if they are left out. See docs/disclosure.md.
 
     Args:
         label_rows: a value that occurs in at least this many rows counts as a label and may be published.
         publish: "code" logs the full source of asserted steps; "values" allows private cell values in statements and
-            names.
+            names; "rows" leaves sources unpadded under `outputs_only`.
+        outputs_only: log only padded sources and whole outputs; see docs/safe-outputs.md. By default it stays as it is.
 
     Examples:
         >>> zkp.set_disclosure(label_rows=50).label_rows
         50
     """
-    policy = Policy(label_rows, publish)
+    policy = Policy(label_rows, publish, is_outputs_only() if outputs_only is None else outputs_only)
     # Steps that tracking has found but not yet logged were run under the old settings.
     if tracking is not None:
         tracking.wait()
@@ -204,6 +213,7 @@ def _read_by_code(opened: Project) -> Project:
     opened.written_of = lambda variable: written_for(variable.name, project().parentage.variables())
     opened.parentage.made_from = _made_from
     opened.parentage.chosen_from = partial(_made_from, chosen=True)
+    opened.parentage.is_derived = _is_derived
     opened.parentage.tracked = _tracked
     return opened
 
@@ -254,6 +264,7 @@ def prove(
         parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}
         return prove_split(parts, parents=parents, quiet=quiet)
     with watched(quiet) as progress:
+        project().workspace.gate.check_scope()
         written = None
         asked: Derivation | None = None
         named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
@@ -469,6 +480,12 @@ def _made_from(
 def _ancestry(code: tuple[str, ...], variables: int) -> Ancestry:
     """Cached across the lookups of one call. The number of variables is in the key: a new one may be a function."""
     return Ancestry(code, partial(globals_read, current_shell().user_ns))
+
+
+def _is_derived(variable: VariableAt) -> bool:
+    frames = {at_this_moment(name) for name, value in [*variables().items()] if is_followed(value)}
+    others = {other for other in frames | project().parentage.variables() if other.name != variable.name}
+    return bool(_made_from([variable], others).get(variable))
 
 
 def _tracked(dataset_id: str) -> Tracked:

@@ -54,6 +54,7 @@ class TrackingStatus:
     troubles: tuple[str, ...]
     weak: int = 0
     """How many of the proven steps are not exact."""
+    logs_steps: bool = True
 
     def __repr__(self) -> str:
         done = ", ".join(
@@ -61,6 +62,8 @@ class TrackingStatus:
             for state, number in self.counts.items()
             if number
         )
+        if self.on and not self.logs_steps:
+            done = "no step is logged. Prove an output with df.zkp.publish(PATH)"
         lines = [f"Tracking is {'on' if self.on else 'off'}: {done or 'no frame seen yet'}."]
         return "\n".join([*lines, *map(printable, self.troubles)])
 
@@ -129,12 +132,13 @@ class Tracker:
 
         Args:
             displayed: results that cells only display are proven too. It applies even if tracking is on already.
-            logs_steps: if false, nothing is committed or proven, and only `origins` are noted.
+            logs_steps: if false, nothing is committed or proven, and only `origins` are noted. The setting
+                `outputs_only` has the same effect, until tracking is started again without it.
         """
         self._displayed = displayed
         if self.on:
             return
-        self.on, self._logs_steps = True, logs_steps
+        self.on, self._logs_steps = True, logs_steps and not session.is_outputs_only()
         self._worker.isolation.resume()
         self._bare = any(map(writes_past, cells()))
         for event, hook in self._hooks():
@@ -166,6 +170,12 @@ class Tracker:
         Ctrl-C stops the wait, but not the proofs.
         """
         self._worker.wait(progress)
+
+    @property
+    def logs_steps(self) -> bool:
+        """Whether steps are logged. Once false it stays so: the frames made meanwhile would pass for sources."""
+        self._logs_steps = self._logs_steps and not session.is_outputs_only()
+        return self._logs_steps
 
     def versions(self) -> list[Version]:
         """All versions seen, oldest first."""
@@ -208,6 +218,7 @@ class Tracker:
             counts,
             (*failed, *again, *reasons[-_MAX_REASONS:], *skipped, *self._worker.unlogged, *notes),
             weak,
+            self._logs_steps,
         )
 
     def _hooks(self) -> tuple[tuple[str, Callable[..., None]], ...]:
@@ -470,7 +481,7 @@ class Tracker:
 
     def _digests(self) -> dict[str, bytes | None]:
         """Digest of each frame's content; None where it cannot be committed."""
-        if not self._logs_steps:
+        if not self.logs_steps:
             return {}
         # A cell may have written to an array and then dropped it.
         before, self._exposed = self._exposed, exposed_arrays(self._shell.user_ns)

@@ -260,7 +260,7 @@ class Opening(Document):
 
 
 def typed(frame: object, record: DatasetRecord) -> Table:
-    """The cells of a frame or a file, converted to the columns and types of a record.
+    """The cells of a frame or a file, converted to the columns, types and padding of a record.
 
     Raises:
         ProofRejected: it has other columns, another number of rows, or values that these types do not hold.
@@ -270,27 +270,30 @@ def typed(frame: object, record: DatasetRecord) -> Table:
     from zkp_nb.table import from_frame
     from zkp_nb.table.files import read
     from zkp_nb.table.hidden_names import as_recorded
+    from zkp_nb.table.padding import pad
     from zkp_nb.table.table import Table
 
     if isinstance(frame, (str, os.PathLike)):
         frame = read(_readings(frame, record)[0])
-    names = [column.name for column in record.columns]
+    names = [column.name for column in record.data_columns]
     different = f"Your table is not {_called(record)}."
     try:
         found = as_recorded(frame if isinstance(frame, Table) else from_frame(frame), names)
         _check_size(found.n_rows, record)
         if sorted(found.names) != sorted(names):
             raise ProofRejected(different, why=f"Its columns are not {listed(map(quoted, names))}.")
-        columns = (_as_recorded(found.column(column.name), column) for column in record.columns)
-        return Table(found.n_rows, tuple(columns))
+        columns = (_as_recorded(found.column(column.name), column) for column in record.data_columns)
+        table = Table(found.n_rows, tuple(columns))
+        return pad(table, record.n_rows) if record.is_padded else table
     except TableError as error:
         raise ProofRejected(different, why=error.what) from None
 
 
 def _check_size(rows: int, record: DatasetRecord) -> None:
-    if rows != record.n_rows:
+    if rows > record.n_rows or (rows < record.n_rows and not record.is_padded):
+        expected = "at most " * record.is_padded + f"{record.n_rows:,}"
         raise ProofRejected(
-            f"Your table is not {_called(record)}.", why=f"It has {rows:,} rows, and not {record.n_rows:,}."
+            f"Your table is not {_called(record)}.", why=f"It has {rows:,} rows, and not {expected}."
         )
 
 
@@ -305,7 +308,7 @@ def _readings(path: str | os.PathLike[str], record: DatasetRecord) -> list[Readi
     from zkp_nb.table.readers.options import Expected, Reading
 
     file = data_file(path)
-    types = {each.name: ColumnType.from_json(each.type) for each in record.columns}
+    types = {each.name: ColumnType.from_json(each.type) for each in record.data_columns}
     texts = frozenset(name for name, type_ in types.items() if type_.kind == "text")
     dense = texts - {each.name for each in record.columns if each.nullable}
     literal = [dense] if dense == texts or has_types(file) else [dense, texts]

@@ -10,8 +10,9 @@ from typing import Final
 from zkp_nb.circuits.facts.opening import Opening
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.statement import parse
-from zkp_nb.circuits.wording import count_of, first_few, listed, quoted, value_text
+from zkp_nb.circuits.wording import first_few, listed, quoted, rows_text, value_text
 from zkp_nb.errors import ProofRejected, ReceiptError
+from zkp_nb.formats.datasets import PRESENT
 from zkp_nb.formats.endorsements import TableSignature
 from zkp_nb.formats.note import VerifierKey, decode_base64
 from zkp_nb.formats.records import DatasetRecord
@@ -53,7 +54,7 @@ class Slip:
             "" if self.is_signer_known else " Anyone can use any name: compare the key with the custodian's."
         )
         lines = [
-            f"This is row {self.row + 1:,} of the {count_of(record.n_rows, 'row')} of {fenced(record.name)}:",
+            f"This is row {self.row + 1:,} of the {rows_text(record)} of {fenced(record.name)}:",
             *(
                 f"  {quoted(name)} = {'null' if value is None else value_text(value)}"
                 for name, value in self.values.items()
@@ -115,6 +116,8 @@ def check_slip(
     results = () if receipts is None else _results_from(record, trace(receipts, verifier=verifier))
     (row,) = statement.rows
     values = dict(zip(statement.columns, row.values, strict=True))
+    if record.is_padded:
+        del values[PRESENT]
     return Slip(record, row.row, values, signers, custodian is not None, results, trust)
 
 

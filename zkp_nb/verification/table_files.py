@@ -49,7 +49,9 @@ def check_file(
             return check_rows(file, record, evidence.rows)
         evidence = Opening(dataset=record.id, seed=evidence.seed, proof=evidence.proof)
     mismatch = None
-    is_small = not record.partitions and 0 < record.n_rows * len(record.columns) <= MAX_CELLS
+    is_small = (
+        not (record.partitions or record.is_padded) and 0 < record.n_rows * len(record.columns) <= MAX_CELLS
+    )
     if is_small and evidence.version == 2 and is_plain_text(file):
         with suppress(TableError):  # The full reader knows more dialects.
             rows, note = read_rows(file, record)

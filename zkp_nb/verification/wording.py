@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.circuits.statement import parse
-from zkp_nb.circuits.wording import count_of, listed, name_of, names_of, quoted
+from zkp_nb.circuits.wording import count_of, listed, name_of, names_of, quoted, rows_text
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
@@ -41,7 +41,7 @@ def sentence_of(entry: AnyEntry, records: Mapping[str, DatasetRecord]) -> str:
 def shape_of(record: DatasetRecord) -> str:
     """How large a table is: `300 rows, 1 column`."""
     partitions = f" in {count_of(len(record.partitions), 'partition')}" if record.partitions else ""
-    return f"{count_of(record.n_rows, 'row')}{partitions}, {count_of(len(record.columns), 'column')}"
+    return f"{rows_text(record)}{partitions}, {count_of(len(record.data_columns), 'column')}"
 
 
 def committed_sentence(record: DatasetRecord) -> str:

@@ -18,6 +18,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import name_of, quoted, value_text
 from zkp_nb.errors import StatementError
+from zkp_nb.formats.datasets import PRESENT
 from zkp_nb.util.arrays import np
 
 
@@ -42,6 +43,10 @@ class Opening(Fact):
 
     columns: Names
     rows: Annotated[tuple[Opened, ...], Field(min_length=1, max_length=MAX_LISTED)]
+
+    @property
+    def accepts_padding(self) -> bool:
+        return self.columns[-1:] == (PRESENT,) and all(row.values[-1:] == (True,) for row in self.rows)
 
     def sentence(self, names: Mapping[str, str]) -> str:
         shown = [f"row {each.row:,} has {self._values(each)}" for each in self.rows[:MAX_SHOWN]]

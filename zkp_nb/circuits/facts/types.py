@@ -51,6 +51,10 @@ class ColumnTypes(Statement):
             raise StatementError(f"A type proof must cover 1 to {MAX_COLUMNS} columns of one table.")
         return self
 
+    @property
+    def accepts_padding(self) -> bool:
+        return True
+
     def sentence(self, names: Mapping[str, str]) -> str:
         parts = [f"{quoted(name)} holds values of its type" for name in self.columns]
         parts += [f"the null flags of {quoted(name)} are 0 or 1" for name in self.null_flags]

@@ -19,6 +19,7 @@ from zkp_nb.circuits.plans.joins import inner_join, outer_join
 from zkp_nb.circuits.plans.meaning.resolution import resolve
 from zkp_nb.circuits.plans.ordering import Order, sliced
 from zkp_nb.circuits.plans.output import about_column, require_output
+from zkp_nb.circuits.plans.padding import present_rows
 from zkp_nb.circuits.plans.placement import Placement
 from zkp_nb.circuits.plans.quantizing import quantized, require_quantized
 from zkp_nb.circuits.plans.relation import Relation, union
@@ -224,6 +225,8 @@ class Lowering:
         """The table of a model. Its cells are untyped, so nothing else may read them."""
         model, operators = self._sources[plan.model], op.operators_of(self._plan)
         scanned = [self._sources[scan.table] for scan in operators if isinstance(scan, op.Scan)]
+        if model.record.is_padded:
+            raise Unsupported("The table of a model cannot be padded.")
         if any(table.dataset == model.dataset for table in (*scanned, self._output)):
             raise Unsupported("The table of a model cannot also be data of the same plan.")
         return model
@@ -237,6 +240,8 @@ class Lowering:
             columns[plan.position] = Value("number", space.index)
         if source.extent.rows:
             self._scanned += [(columns[each.name], each) for each in source.columns if each.name in needed]
+            if source.record.is_padded:
+                return Relation(present_rows(Rows(space), read(source.columns[-1]).number), columns)
             return Relation(Rows(space), columns)
         # An empty table is one dead row, whose cells are a witness column of zeros.
         dead = space.bit(lambda: np.zeros(1, np.bool_), proven=False)

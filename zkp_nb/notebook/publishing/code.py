@@ -30,7 +30,7 @@ from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import Version, is_followed
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template, whole_plan
-from zkp_nb.proving.project.committed_tables import Content, Known, VariableAt
+from zkp_nb.proving.project.committed_tables import Content, VariableAt
 from zkp_nb.proving.project.outputs import Input, OutputStep
 from zkp_nb.proving.project.workspace import Workspace
 
@@ -230,7 +230,4 @@ def _content(origin: Origin, workspace: Workspace) -> Content | None:
             return workspace.screened(workspace.tables.read(table), [], origin.written)
         except TableError:
             return None
-    if table not in workspace.tables:
-        return None
-    held = workspace.tables[table]
-    return Content(held.table, [Known(held.record, held.seed)], held.table.digest)
+    return workspace.tables.content(table) if table in workspace.tables else None

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -22,6 +22,7 @@ from zkp_nb.notebook.publishing.values import published_rows
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
 from zkp_nb.proving.project.outputs import Computation, OutputStep
+from zkp_nb.proving.statements.plans.settings import withholding_choices
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table import Table
 from zkp_nb.table.frames import as_frame
@@ -102,7 +103,11 @@ class WrittenTable:
         """Its step in the session's project."""
         with session.lock:
             workspace = session.project().workspace
-            with workspace.tables.step():
+            # The prover's choices could tell what a custodian's padding hides.
+            withholds = workspace.gate.policy.outputs_only or any(
+                adopted.record.is_padded for adopted in workspace.tables.adopted()
+            )
+            with workspace.tables.step(), withholding_choices() if withholds else nullcontext():
                 yield OutputStep(workspace, self.frame, self.name, self.computation, method, progress)
 
 

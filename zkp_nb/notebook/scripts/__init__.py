@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts.outputs import Input, published_receipt, saved
 from zkp_nb.notebook.scripts.recording import Followed as Followed
 from zkp_nb.notebook.scripts.recording import follow, merged_disclosure, receipt_place
 from zkp_nb.notebook.scripts.running import INTERRUPTED, is_query
+from zkp_nb.notebook.tracking import Tracker
 from zkp_nb.notebook.versions import Version
 from zkp_nb.progress import progress_bar
 
@@ -36,21 +38,19 @@ def run(
         ZkpError: there is no such script.
     """
     here, out = Path.cwd(), out and out.absolute()
-    if method or publish or is_query(script, module):
+    if method or publish or is_query(script, module) or session.is_outputs_only():
         # Imported on first use: the front ends and the SQL parser take a second to load.
         from zkp_nb.formats.methods.document import Method
         from zkp_nb.notebook.scripts.publishing import Job, run_outputs
 
         agreed = Method.read(method) if method else None
         return run_outputs(Job(script, arguments, module, here), agreed, publish, out, quiet)
-    ran = follow(
-        script,
-        arguments,
-        lambda tracking, frame, _: tracking.version_of(frame),
-        module=module,
-        logs_steps=True,
-    )
+    ran = follow(script, arguments, _note_file, module=module, logs_steps=True)
     code, tracking = ran.code, ran.tracking
+    if not tracking.logs_steps:  # the script has set outputs_only itself
+        from zkp_nb.notebook.scripts.publishing import Job, run_outputs
+
+        return run_outputs(Job(script, arguments, module, here), None, (), out, quiet, ran=ran)
     if code == INTERRUPTED:
         tracking.stop()
         return Followed(code)
@@ -63,9 +63,18 @@ def run(
     outputs = (
         saved(file, published.get(file, found), made, receipt_place(file, here, out))
         for file, found in ran.written.items()
+        if isinstance(found, Version | str)
     )
     receipts = [*(version.receipt for version in tracking.versions()), *published.values()]
     disclosed = merged_disclosure([receipt.disclosed for receipt in receipts if receipt])
     done = Followed(code, tuple(inputs), tuple(outputs), tracking.status(), ran.trouble, disclosed)
     tracking.stop()
     return done
+
+
+def _note_file(tracking: Tracker, frame: object, is_read: bool) -> object:
+    if tracking.logs_steps:
+        return tracking.version_of(frame)
+    from zkp_nb.notebook.scripts.publishing import snapshot
+
+    return snapshot(tracking, frame, is_read)

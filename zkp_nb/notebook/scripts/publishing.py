@@ -16,8 +16,8 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.code import WholeCode
 from zkp_nb.notebook.publishing.query import QueryFile
 from zkp_nb.notebook.publishing.tables import WrittenTable
-from zkp_nb.notebook.scripts.outputs import Input, Output, saved_steps
-from zkp_nb.notebook.scripts.recording import Followed, follow, merged_disclosure, receipt_place
+from zkp_nb.notebook.scripts.outputs import Input, Output, published_receipt, saved_steps
+from zkp_nb.notebook.scripts.recording import Followed, Note, Ran, follow, merged_disclosure, receipt_place
 from zkp_nb.notebook.scripts.running import INTERRUPTED, is_query
 from zkp_nb.notebook.versions import copy_of
 from zkp_nb.progress import progress_bar
@@ -60,10 +60,12 @@ class Job:
             frame.write_csv(file)
             self.read.update(query.digests())
             return 0, [WrittenTable(file, frame, query)], ""
-        ran = follow(
-            self.script, self.arguments, _snapshot,
-            module=self.module, logs_steps=False,
-        )  # fmt: skip
+        return self.finish(
+            follow(self.script, self.arguments, snapshot, module=self.module, logs_steps=False)
+        )
+
+    def finish(self, ran: Ran[Note]) -> tuple[int, list[WrittenTable], str]:
+        """As `run`, for a script that has run with `snapshot`."""
         ran.tracking.stop()
         self.read.update({file: note for file, note in ran.read.items() if isinstance(note, bytes)})
         tables = [WrittenTable(file, *note) for file, note in ran.written.items() if isinstance(note, tuple)]
@@ -77,7 +79,7 @@ class Job:
         )
         for file, digest in self.read.items():
             for source in sources:
-                if source in tables and tables[source].table.digest == digest:
+                if source in tables and tables.content(source).digest == digest:
                     yield Input(file, tables[source].record.name, source)
 
     def matches(self, file: Path, pattern: str) -> bool:
@@ -94,7 +96,7 @@ class Job:
         ]
 
 
-def _snapshot(_: object, frame: object, is_read: bool) -> tuple[object, WholeCode] | bytes | None:
+def snapshot(_: object, frame: object, is_read: bool) -> tuple[object, WholeCode] | bytes | None:
     """A written frame with its code, or the digest of one that was read."""
     if not is_read:
         return copy_of(frame), WholeCode(frame)
@@ -105,12 +107,20 @@ def _snapshot(_: object, frame: object, is_read: bool) -> tuple[object, WholeCod
 
 
 def run_outputs(
-    job: Job, method: Method | None, publish: Sequence[str], out: Path | None, quiet: bool
+    job: Job,
+    method: Method | None,
+    publish: Sequence[str],
+    out: Path | None,
+    quiet: bool,
+    ran: Ran[Note] | None = None,
 ) -> Followed:
     """Runs a job, and proves each of these in one step from the sources: the outputs of the method, and the tables
     that are to be published. Without either, all that it wrote. The exit code is 1 if one is missing or unproven.
+
+    Args:
+        ran: the job, if it has run already.
     """
-    code, tables, trouble = job.run(out)
+    code, tables, trouble = job.finish(ran) if ran else job.run(out)
     if code == INTERRUPTED:
         return Followed(code)
     agreed = method.outputs if method else {}
@@ -120,8 +130,9 @@ def run_outputs(
     receipts: list[Receipt] = []
     with progress_bar(quiet) as progress:
         for table in chosen:
+            own = None if table in public else published_receipt(table.file)
             try:
-                receipts.append((table.publish if table in public else table.prove)(method, progress))
+                receipts.append(own or (table.publish if table in public else table.prove)(method, progress))
             except ZkpError as error:
                 outputs.append(Output(table.file, "failed", reasons=(str(error),)))
                 continue

@@ -129,15 +129,15 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
     """The card of a committed frame: its receipt's, with the columns."""
     record, receipt = dataset.record, dataset.receipt
     rows = [
-        ("Rows", f"{record.n_rows:,}"),
-        ("Columns", f"{len(record.columns):,}"),
+        ("Rows", "at most " * record.is_padded + f"{record.n_rows:,}"),
+        ("Columns", f"{len(record.data_columns):,}"),
         *_timing_rows(receipt.timings),
         *_log_rows(receipt),
         ("Dataset id", f"{record.id[:16]}…"),
     ]
-    shown = record.columns[:MAX_COLUMNS]
+    shown = record.data_columns[:MAX_COLUMNS]
     columns = [(column.name, type_words(column.type, column.nullable)) for column in shown]
-    more = len(record.columns) - len(shown)
+    more = len(record.data_columns) - len(shown)
     if more:
         columns.append(("…", f"and {more:,} more"))
     html = card(

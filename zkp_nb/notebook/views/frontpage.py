@@ -150,7 +150,7 @@ def data_and_method(audit: Audit) -> Element:
     sources = [
         source_lines(
             name_of(trace.names, source.id),
-            source.rows,
+            source.record,
             source_signers(audit, source),
             is_pinned=source.id in audit.policy.pinned,
         )

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
+from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, rows_text
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.views.markup import Content, Element, element, prose, table
 from zkp_nb.notebook.views.summary import summarize
@@ -126,9 +126,7 @@ def _evidence(trace: Trace, key: str) -> list[Content]:
         return [f"{count_of(len(steps), 'step')} under Claims and results, {exact}"] if steps else []
     if key == "2e":
         sizes = [
-            f"{name_of(trace.names, it.id)}: {count_of(it.rows, 'row')}"
-            for it in trace.tables
-            if not it.model
+            f"{name_of(trace.names, it.id)}: {rows_text(it.record)}" for it in trace.tables if not it.model
         ]
         return [prose("; ".join(first_few(sizes, 3 * _SHOWN)))] if sizes else []
     kinds = POINTS[key].kinds.split()

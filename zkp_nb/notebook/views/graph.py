@@ -80,6 +80,7 @@ class Node:
     unlinked: tuple[str, ...] = ()
     model: str = ""
     outline: tuple[str, ...] = ()
+    is_padded: bool = False
 
     @property
     def short_text(self) -> str:
@@ -287,6 +288,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
                 id=each,
                 name=printable(record.name),
                 rows=record.n_rows,
+                is_padded=record.is_padded,
                 columns=columns_of(record),
                 state=state,
                 sentence=sentence,
@@ -325,7 +327,8 @@ def _entries(project: Project, about: str | None) -> tuple[list[LoggedEntry | Un
 def columns_of(record: DatasetRecord) -> tuple[tuple[str, str], ...]:
     """The name and the type of each column, for display."""
     return tuple(
-        (printable(each.name), printable(type_words(each.type, each.nullable))) for each in record.columns
+        (printable(each.name), printable(type_words(each.type, each.nullable)))
+        for each in record.data_columns
     )
 
 

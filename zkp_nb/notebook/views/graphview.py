@@ -157,7 +157,7 @@ def _details(node: Node, graph: Graph) -> dict[str, Any]:
         "id": node.id,
         "name": node.name,
         "state": node.standing,
-        "rows": None if node.rows is None else f"{node.rows:,}",
+        "rows": None if node.rows is None else "at most " * node.is_padded + f"{node.rows:,}",
         "operations": node.kind,
         "parents": list(node.parents),
         "absorbed": list(node.absorbed),

@@ -195,12 +195,24 @@ def _operation(node: Node, corner: str, down: bool) -> str:
 
 
 def _node(node: Node, corner: str, chain: Lineage | None) -> str:
-    rows = f"{NOUNS[node.model]}, " if node.model else "" if node.rows is None else f"{node.rows:,} rows, "
+    rows = (
+        f"{NOUNS[node.model]}, "
+        if node.model
+        else ""
+        if node.rows is None
+        else f"{'at most ' * node.is_padded}{node.rows:,} rows, "
+    )
     words = [f"{node.name}, {rows}{node.standing_words}.", without_fences(node.short_text)]
     words += [without_fences(chain_words(node, chain))] if chain else []
     words += [f"{len(node.facts)} more said about it."] if node.facts else []
     label = escape(" ".join(words))
-    foot = [NOUNS[node.model]] if node.model else [] if node.rows is None else [f"{_short(node.rows)} rows"]
+    foot = (
+        [NOUNS[node.model]]
+        if node.model
+        else []
+        if node.rows is None
+        else [f"{'≤ ' * node.is_padded}{_short(node.rows)} rows"]
+    )
     if chain == "broken":
         foot.append("~ upstream")
     elif chain == "partial":

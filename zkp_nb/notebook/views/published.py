@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from typing import Final
 
 from zkp_nb.circuits.naming import fenced
-from zkp_nb.circuits.wording import count_of, name_of, names_of
+from zkp_nb.circuits.wording import count_of, name_of, names_of, rows_text
 from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.notebook.views.markup import Content, Element, element, folded, prose, table
 from zkp_nb.notebook.views.summary import Summary, summary_of
 from zkp_nb.util.text import printable
@@ -86,9 +87,11 @@ def key_line(key: str) -> Element:
     return element("span", f" Key {key}", class_="zkp-public-key")
 
 
-def source_lines(name: str, rows: int, signers: Sequence[TableSigner], *, is_pinned: bool = False) -> Content:
+def source_lines(
+    name: str, record: DatasetRecord, signers: Sequence[TableSigner], *, is_pinned: bool = False
+) -> Content:
     """Returns a source, given by its fenced name, with its signers and what each signature is worth."""
-    about = prose(f"{name}, {count_of(rows, 'row')}{', with the id that the policy gives' * is_pinned}. ")
+    about = prose(f"{name}, {rows_text(record)}{', with the id that the policy gives' * is_pinned}. ")
     custodians = [signer for signer in signers if signer.is_custodian]
     shown = custodians or [signer for signer in signers if not signer.is_author] or signers
     more = len(shown) - _MAX_SIGNERS
@@ -151,6 +154,5 @@ def _sources(file: ReceiptFile, *, has_values: bool) -> list[Content]:
         return []
     names = names_of(file.records())
     return [
-        source_lines(name_of(names, source), record.n_rows, signers[source])
-        for source, record in records.items()
+        source_lines(name_of(names, source), record, signers[source]) for source, record in records.items()
     ]

@@ -112,7 +112,7 @@ def _dataset(record: DatasetRecord) -> dict[str, Any]:
     shown = record.columns[:MAX_COLUMNS]
     return {
         "name": quoted(record.name),  # it appears inside a sentence
-        "rows": f"{record.n_rows:,}",
+        "rows": "at most " * record.is_padded + f"{record.n_rows:,}",
         "id": record.id,
         "columns": _rows((column.name, type_words(column.type, column.nullable)) for column in shown),
         "more": len(record.columns) - len(shown),

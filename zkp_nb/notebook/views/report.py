@@ -315,7 +315,7 @@ def _disclosed(trace: Trace) -> Content:
     lines = {
         "Every value of": [name_of(trace.names, output) for output in trace.published],
         "Row counts": [
-            f"{fenced(about.name)} {about.rows:,}"
+            f"{fenced(about.name)} {'at most ' * about.padded}{about.rows:,}"
             + f" in {len(about.partitions):,} partitions" * bool(about.partitions)
             for about in data
             if not about.model

@@ -58,6 +58,7 @@ def _node(trace: Trace, table: Table, forgeable: bool) -> Node:
         id=table.id,
         name=printable(table.name),
         rows=table.rows,
+        is_padded=table.record.is_padded,
         columns=columns_of(table.record),
         state=table.grade,
         sentence="\n".join(map(told, table.steps)) or origin_words(table.model),

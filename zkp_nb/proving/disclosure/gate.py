@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 import secrets
 from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
-from dataclasses import asdict
+from contextlib import contextmanager, suppress
+from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb.circuits.exactness import parts_of
@@ -16,14 +16,21 @@ from zkp_nb.circuits.statement import Records, Statement, parse
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, TableError, VaultError, ZkpError
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.formats.records import AssertedEntry, DatasetEntry, ProofEntry, canonical_json, sha256_hex
+from zkp_nb.formats.records import (
+    AssertedEntry,
+    DatasetEntry,
+    DatasetRecord,
+    ProofEntry,
+    canonical_json,
+    sha256_hex,
+)
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.disclosure import counting
 from zkp_nb.proving.disclosure.names import Naming, is_spread_from, may_be_spread_from, naming
 from zkp_nb.proving.disclosure.plans import PlanConstants, private_argument, unnumbered
-from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.disclosure.policy import ACCEPT_STEPS, STEPS_DISCLOSE, Policy
 from zkp_nb.proving.disclosure.screen import Judged, Screen, claim_key
 from zkp_nb.proving.disclosure.search import HIDDEN_COLUMNS, Found, public_origin
 from zkp_nb.proving.disclosure.source import (
@@ -64,10 +71,11 @@ class Gate:
         self._claimed: set[str] = set()
         self._cleared: dict[str, Notes] = {}
         self._namings: dict[tuple[str, ...], Naming] = {}
+        self._is_releasing = False
 
     def copy(self, vault: Vault, at_hand: Callable[[], Sequence[BoundTable]]) -> Gate:
-        """A gate that decides the same, and keeps what it learns in another vault."""
-        other = Gate(vault, self.policy, at_hand)
+        """The gate of a dry run. It decides the same, but allows single steps, to show what they would disclose."""
+        other = Gate(vault, replace(self.policy, outputs_only=False), at_hand)
         other._claimed, other.label_lists = {*self._claimed}, {*self.label_lists}
         return other
 
@@ -312,6 +320,38 @@ class Gate:
         return RevealedSource(salt=kept[0].hex(), code=kept[1])
 
     # -- the log ------------------------------------------------------------------------------
+
+    @contextmanager
+    def releasing(self) -> Iterator[None]:
+        """Marks what is appended inside it as a source, or as an output with its proof from the sources."""
+        before, self._is_releasing = self._is_releasing, True
+        try:
+            yield
+        finally:
+            self._is_releasing = before
+
+    def check_scope(self, tables: Iterable[DatasetRecord] = ()) -> None:
+        """Refuses all but sources and outputs, if the policy says so or one of the step's tables is padded.
+
+        Every append calls it. A route may call it earlier, so that it fails before it commits anything.
+        """
+        if self._is_releasing:
+            return
+        publish = (
+            "Write the final table in a script under `zkp run --outputs-only`, or use df.zkp.publish(PATH)."
+        )
+        if self.policy.outputs_only:
+            raise ZkpError(
+                "Only sources and outputs may be logged, and this is neither.",
+                why=STEPS_DISCLOSE,
+                todo=f"{ACCEPT_STEPS} A dry run shows the details. Otherwise: {publish}",
+            )
+        if padded := [record.name for record in tables if record.is_padded]:
+            raise ZkpError(
+                f"{fenced(padded[0])} is padded, so only whole outputs can be proven from it.",
+                why=STEPS_DISCLOSE,
+                todo=publish,
+            )
 
     def admit(self, entries: Iterable[AnyEntry]) -> None:
         """The last check before an append. What was decided about the entries goes to the vault.

@@ -27,15 +27,24 @@ class AdoptedTable(Frozen):
 
     Attributes:
         digests: of each column's values, in hexadecimal.
+        present_rows: the row count of a padded table.
     """
 
     record: DatasetRecord
     digests: dict[str, str]
+    present_rows: int | None = None
+
+    @property
+    def n_rows(self) -> int:
+        """The number of rows, without padding."""
+        return self.record.n_rows if self.present_rows is None else self.present_rows
 
     @classmethod
     def keep(cls, vault: Vault, record: DatasetRecord, table: Table) -> None:
         """Notes that a table is adopted."""
-        note = cls(record=record, digests=_digests(table))
+        note = cls(
+            record=record, digests=_digests(table), present_rows=table.n_rows if record.is_padded else None
+        )
         vault.put_note(_NOTE + record.id, record.id, note.model_dump_json())
 
     @classmethod
@@ -45,7 +54,7 @@ class AdoptedTable(Frozen):
 
     def restore_dates(self, table: Table, frame: object) -> Table:
         """The frame's table, with the adopted column in place of each that has the same dates in another type."""
-        if table.n_rows != self.record.n_rows or {*table.names} != self.digests.keys():
+        if table.n_rows != self.n_rows or {*table.names} != self.digests.keys():
             return table
         columns = {column.name: column for column in table.columns}
         for name in self._changed(table):
@@ -57,9 +66,7 @@ class AdoptedTable(Frozen):
 
     def matches(self, table: Table) -> bool:
         """Whether a table has exactly the adopted columns and values."""
-        return (table.n_rows, table.names) == (self.record.n_rows, (*self.digests,)) and not self._changed(
-            table
-        )
+        return (table.n_rows, table.names) == (self.n_rows, (*self.digests,)) and not self._changed(table)
 
     def resembles(self, table: Table) -> bool:
         """Whether a table has the same column names, or most of its columns are adopted ones."""
@@ -75,8 +82,8 @@ class AdoptedTable(Frozen):
     def _cause(self, table: Table, srs_id: str) -> str:
         if srs_id != self.record.srs_id:
             return "Another trusted setup is in use now. Go back to the one under which you adopted it."
-        if table.n_rows != self.record.n_rows:
-            return f"It has {table.n_rows:,} rows, and not {self.record.n_rows:,}. {_UNCHANGED}"
+        if table.n_rows != self.n_rows:
+            return f"It has {table.n_rows:,} rows, and not {self.n_rows:,}. {_UNCHANGED}"
         if odd := sorted(self.digests.keys() ^ {*table.names}):
             return f"Only one of the two has {listed(first_few([*map(quoted, odd)], 6))}. {_UNCHANGED}"
         if table.names != (*self.digests,):

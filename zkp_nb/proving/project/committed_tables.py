@@ -33,17 +33,19 @@ from zkp_nb.ledger.sizes import check_receipt_size
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.disclosure.policy import Policy, unpadded_error
 from zkp_nb.proving.project.adopted import AdoptedTable
 from zkp_nb.proving.project.committing import committed
 from zkp_nb.proving.project.setup_change import note_recommit
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.proving.vault import Vault
-from zkp_nb.srs import srs_id_of, table_depth
+from zkp_nb.srs import MAX_ROWS, srs_id_of, table_depth
 from zkp_nb.table import ColumnType, Table, from_frame
 from zkp_nb.table.frames import at_hand, is_dask, may_be_mixed
 from zkp_nb.table.hidden_names import as_recorded
 from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
+from zkp_nb.table.padding import bucket_of, coarsen_scales, pad, unpad
 from zkp_nb.table.repacking import can_pack
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.util.text import printable
@@ -92,6 +94,7 @@ class Content:
         digest: the digest of the frame as it is; if columns are rounded, the table has another one.
         source: the version of the Delta or Iceberg table that it was read from.
         lookalike: an adopted table that this source was probably meant to be, and the source with its dates.
+        needs_padding: its row count must not become public.
     """
 
     table: Table
@@ -99,6 +102,7 @@ class Content:
     digest: bytes
     source: TableVersion | None = None
     lookalike: tuple[AdoptedTable, Table] | None = None
+    needs_padding: bool = False
 
 
 class CommittedTables:
@@ -106,6 +110,7 @@ class CommittedTables:
 
     Args:
         append: logs an entry.
+        policy: returns the current disclosure settings.
 
     Attributes:
         packs_sources: whether strings of tables without parents are packed by default. They are not beside
@@ -113,8 +118,14 @@ class CommittedTables:
     """
 
     def __init__(
-        self, vault: Vault, ledger: Ledger | RemoteLedger, prover: Prover, append: Callable[[AnyEntry], int]
+        self,
+        vault: Vault,
+        ledger: Ledger | RemoteLedger,
+        prover: Prover,
+        append: Callable[[AnyEntry], int],
+        policy: Callable[[], Policy] = Policy,
     ) -> None:
+        self._policy = policy
         self._vault = vault
         self._ledger = ledger
         self._prover = prover
@@ -132,7 +143,36 @@ class CommittedTables:
 
     def __iter__(self) -> Iterator[str]:
         """Ids of the user's own loaded tables, newest first."""
-        return (name for name in reversed(self._held) if not self._held[name].record.made_for_a_proof)
+        records = (held.record for held in reversed(self._held.values()))
+        return (record.id for record in records if not record.made_for_a_proof and self._is_usable(record))
+
+    def _is_usable(self, record: DatasetRecord) -> bool:
+        """Single steps cannot read padding, so an own table is committed again once they are allowed."""
+        return not record.is_padded or self._policy().outputs_only or self._is_adopted(record)
+
+    def _is_adopted(self, record: DatasetRecord) -> bool:
+        return any(adopted.record.id == record.id for adopted in self.adopted())
+
+    def content(self, dataset_id: str) -> Content:
+        """The cells of a loaded table, without padding."""
+        held = self._held[dataset_id]
+        table = unpad(held.table) if held.record.is_padded else held.table
+        return Content(table, [Known(held.record, held.seed, self._is_adopted(held.record))], table.digest)
+
+    def as_source(self, content: Content, scales: Collection[str] = ()) -> Content:
+        """The content as the settings let a source be committed. `scales` are the columns with a declared one.
+
+        Raises:
+            TableError: its custodian signed its row count, which has to stay private.
+        """
+        if not self._policy().pads_sources:
+            return content
+        padded = [known for known in content.known if known.record.is_padded]
+        signed = [known.record for known in content.known if known.is_adopted]
+        if signed and not any(record.is_padded for record in signed):
+            raise unpadded_error(signed[0].name)
+        table = content.table if padded else coarsen_scales(content.table, scales)
+        return replace(content, table=table, known=padded, needs_padding=True)
 
     def __contains__(self, dataset_id: object) -> bool:
         return dataset_id in self._held
@@ -390,7 +430,10 @@ class CommittedTables:
     def adopt(self, frame: object, record: DatasetRecord, seed: bytes) -> None:
         """Imports a frame that somebody else committed, and logs its record."""
         table = from_frame(frame)
-        content = Content(typed(table, record), [], table.digest)
+        if self._policy().pads_sources and not record.is_padded:
+            raise unpadded_error(record.name)
+        cells = typed(table, record)
+        content = Content(unpad(cells) if record.is_padded else cells, [], table.digest)
         self._vault.put_opening(record.id, seed, content.digest, record.name)
         self._append(DatasetEntry(record=record))
         AdoptedTable.keep(self._vault, record, table)
@@ -401,7 +444,8 @@ class CommittedTables:
     def commit_for_a_proof(self, table: Table, name: str) -> str:
         """Commits a table that only a proof needs, and returns its id. Its record is logged with the proof."""
         content = Content(table, self._known(table.digest, made_for_a_proof=True), table.digest)
-        for each in content.known:
+        # Reusing a record would show that two proofs have equal intermediate values.
+        for each in () if self._policy().outputs_only else content.known:
             if each.is_called(name) and self._hold(content, each):
                 return each.record.id
         made = self._commit(content, name, MADE_FOR_A_PROOF, None)
@@ -435,8 +479,16 @@ class CommittedTables:
     def _commit(
         self, content: Content, name: str | None, labels: Mapping[str, str], progress: Progress | None
     ) -> Known:
-        name = self._free_name(name, content.digest)
-        made = committed(content.table, name, self._prover, progress, labels, source=content.source)
+        if not (
+            labels and name and self._policy().outputs_only
+        ):  # a version would show that a witness changed
+            name = self._free_name(name, content.digest)
+        table, is_padded = content.table, content.needs_padding
+        if is_padded:
+            table = pad(table, bucket_of(table.n_rows, MAX_ROWS))
+        made = committed(
+            table, name, self._prover, progress, labels, is_padded=is_padded, source=content.source
+        )
         record, seed = made.record, made.seed
         check_receipt_size(self._prover.verification_key(), [record])
         self._vault.put_opening(record.id, seed, content.digest, record.name)
@@ -490,6 +542,7 @@ class CommittedTables:
             if each.record.srs_id == srs_id
             and each.record.depth == table_depth(each.record.n_rows)
             and each.record.made_for_a_proof == made_for_a_proof
+            and self._is_usable(each.record)
         ]
 
     def _hold(self, content: Content, known: Known) -> bool:
@@ -498,10 +551,11 @@ class CommittedTables:
         Cells that are already cached stay, together with the prover's state for them.
         """
         schema = [(column.type, column.nullable) for column in known.record.columns]
-        same = schema == [(column["type"], column["nullable"]) for column in content.table.schema_json()]
+        table = pad(content.table, known.record.n_rows) if known.record.is_padded else content.table
+        same = schema == [(column["type"], column["nullable"]) for column in table.schema_json()]
         if same:
             held = self._held.pop(known.record.id, None)
-            self._held[known.record.id] = held or CommittedTable(known.record, content.table, known.seed)
+            self._held[known.record.id] = held or CommittedTable(known.record, table, known.seed)
             self._named[known.record.name] = content.digest
         return same
 
@@ -516,7 +570,7 @@ def _version_of(name: str) -> str:
 
 def _own_types(known: Sequence[Known]) -> dict[str, ColumnType]:
     """The column types of the most likely of these datasets, if there is any."""
-    columns = known[0].record.columns if known else ()
+    columns = known[0].record.data_columns if known else ()
     return {column.name: ColumnType.from_json(column.type) for column in columns}
 
 

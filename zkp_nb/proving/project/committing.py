@@ -20,6 +20,7 @@ def committed(
     labels: Mapping[str, str] | None = None,
     *,
     is_witness: bool = False,
+    is_padded: bool = False,
     source: TableVersion | None = None,
 ) -> CommittedTable:
     """Commits a table with a fresh seed. A witness table, or one made for a proof, may get a compact record."""
@@ -29,6 +30,7 @@ def committed(
         for column, points in zip(table.columns, prover.commit(table, depth, seed, progress), strict=True)
     )
     record = DatasetRecord(
+        version=6 if is_padded else 1,
         name=name,
         n_rows=table.n_rows,
         depth=depth,

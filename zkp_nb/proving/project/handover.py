@@ -92,9 +92,11 @@ def read_handover(
     receipt, opening = read_receipt(receipt_path), Opening.read(opening_path)
     record = opened_record(receipt, opening)
     check_signer(record, receipt.signatures_on(record.id), custodian)
-    types = {column.name: ColumnType.from_json(column.type) for column in record.columns}
+    types = {column.name: ColumnType.from_json(column.type) for column in record.data_columns}
     dense = frozenset(
-        column.name for column in record.columns if types[column.name].kind == "text" and not column.nullable
+        column.name
+        for column in record.data_columns
+        if types[column.name].kind == "text" and not column.nullable
     )
     return read(Reading(file, Expected(types, record.n_rows, dense, dense))), receipt, opening
 

@@ -67,7 +67,8 @@ def adopt_table(
     file, held = read_receipt(receipt), Opening.read(opening)
     record = verified_record(frame, file, held, prover)
     endorser.keep(file.signatures_on(record.id))
-    workspace.tables.adopt(frame, record, bytes.fromhex(held.seed))
+    with workspace.gate.releasing():
+        workspace.tables.adopt(frame, record, bytes.fromhex(held.seed))
     return workspace.recorder.dataset(record)
 
 

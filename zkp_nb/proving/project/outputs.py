@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -20,14 +20,16 @@ from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.records import MAX_LEAF_BYTES, DatasetRecord
 from zkp_nb.progress import Progress
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
+from zkp_nb.proving.disclosure.policy import ACCEPT_STEPS, STEPS_DISCLOSE
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project.committed_tables import Content
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.statements.plans.distinct import distinct_values
+from zkp_nb.proving.statements.plans.settings import withholds_choices
 from zkp_nb.proving.statements.plans.statement import evaluation_of
 from zkp_nb.receipt import Receipt
-from zkp_nb.table import Table
+from zkp_nb.table import ColumnType, Table, from_frame
 from zkp_nb.verification.auditing.versions import split_version
 
 
@@ -122,8 +124,11 @@ class OutputStep:
             reasons.append(_reason(error))
         except RecursionError:
             reasons.append("It has too many operations.")
+        advice = f"Nothing of it was logged. {STEPS_DISCLOSE} {ACCEPT_STEPS}"
         raise MethodError(
-            f"{fenced(self._name)} cannot be proven as one computation from its sources.", why=reasons[0]
+            f"{fenced(self._name)} cannot be proven as one computation from its sources.",
+            why=reasons[0],
+            todo=advice if self._workspace.gate.policy.outputs_only else "",
         )
 
     def columns_read(self, template: Template) -> dict[str, dict[str, str]]:
@@ -161,7 +166,8 @@ class OutputStep:
             check(record, self._content(planned.tables).table)
         subject = workspace.subject(record.id, parents, self._frame)
         statement = workspace.gate.state_plan(planned, subject, self._computation.written)
-        receipt = workspace.recorder.prove(statement, self._progress)
+        with workspace.gate.releasing():
+            receipt = workspace.recorder.prove(statement, self._progress)
         self._warn_of_unsigned(receipt, planned.tables)
         return receipt
 
@@ -198,7 +204,7 @@ class OutputStep:
 
     def _tables(self, plan: op.Plan) -> dict[str, BoundTable]:
         for name in {*op.tables_of(plan)} - self._committed.keys():
-            content = self.sources[name].content
+            content = self._workspace.tables.as_source(self.sources[name].content)
             # A table that a custodian signed keeps its record, whatever it is called here.
             record = self._workspace.commit_with_step(
                 content, None if content.known else name, None, self._progress
@@ -211,6 +217,8 @@ class OutputStep:
         parents = tuple(table.dataset_id for table in tables.values())
         if parents not in self._contents:
             content = self._workspace.tables.read(self._frame, sources=parents)
+            if withholds_choices():
+                content = replace(content, table=_with_public_types(self._frame, tables.values()))
             names = content.table.names
             same = [it for it in content.known if tuple(column.name for column in it.record.columns) == names]
             self._contents[parents] = replace(content, known=[it for it in same if it.is_called(self._name)])
@@ -277,6 +285,17 @@ class OutputStep:
                     f"The proof of {fenced(self._name)} would name a rare value of {rule.name} that the table lacks.",
                     todo="Use a group-by in place of the pivot, or accept that with ZKP_NB_PUBLISH=values.",
                 )
+
+
+def _with_public_types(frame: object, sources: Iterable[BoundTable]) -> Table:
+    """A frame in types that follow from its own values and the sources' records, and from no cell of a source."""
+    columns = (column for source in sources for column in source.table.columns)
+    strings = {column.name: column.type for column in columns if column.type.kind == "text"}
+    table = from_frame(frame)
+    widest = max(strings.values(), key=lambda type_: type_.words, default=ColumnType.packed(1))
+    return table.aligned(
+        {name: strings.get(name, widest) for name, type_ in table.types().items() if type_.kind == "text"}
+    )
 
 
 def _name_inputs(inputs: Sequence[Input], wanted: Mapping[str, MethodSource]) -> dict[str, Input]:

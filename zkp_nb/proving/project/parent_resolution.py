@@ -37,6 +37,7 @@ class Parentage:
     Attributes:
         made_from: according to the code, the variables that each variable's value derives from.
         chosen_from: the same, but only where the code selected rows and columns and calculated nothing.
+        is_derived: whether the code made a variable from another frame, committed or not.
         tracked: what tracking recorded about a table, by its id.
     """
 
@@ -45,6 +46,7 @@ class Parentage:
         self._ledger = ledger
         self.made_from: MadeFrom = lambda variables, among: {}
         self.chosen_from: MadeFrom = lambda variables, among: {}
+        self.is_derived: Callable[[VariableAt], bool] = lambda variable: False
         self.tracked: Callable[[str], Tracked] = lambda dataset_id: Tracked()
 
     def among(self, tables: CommittedTables) -> Parentage:

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict, Unpack, overlo
 import numpy as np
 import numpy.typing as npt
 
-from zkp_nb.errors import LedgerError, StatementError, reporting_memory
+from zkp_nb.errors import LedgerError, StatementError, TableError, reporting_memory
 from zkp_nb.formats.cells.encoding import float_values
 from zkp_nb.formats.records import DatasetEntry
 from zkp_nb.ledger import Ledger
@@ -112,7 +112,9 @@ class Project:
         self._logs.observe(self._ledger)
         self.endorser = Endorser(folder, self._ledger)
         self._prover: Prover = prover or LocalProver()
-        self._tables = CommittedTables(self._vault, self._ledger, self._prover, self._append)
+        self._tables = CommittedTables(
+            self._vault, self._ledger, self._prover, self._append, lambda: self.policy
+        )
         self._gate = Gate(self._vault, policy, self._tables.all_bound)
         self._recorder = Recorder(
             self._ledger, self._prover, self._tables, self._gate, self.endorser, self._logs
@@ -290,6 +292,11 @@ class Project:
         self._tables.make_room()
         with self._streams.reading_once():
             if self._streams.is_large(frame):
+                if self.policy.outputs_only:
+                    raise TableError(
+                        "A partitioned table cannot be a source while only outputs are logged.",
+                        todo="Load the columns that you need into one frame.",
+                    )
                 large = self._streams.partitioned(self.workspace, frame, name, progress, (scales, widths))
                 dataset = self._recorder.dataset(large.record, large.seconds)
                 return self._owned(dataset, " ".join(large.omitted))
@@ -334,6 +341,7 @@ class Project:
         # Imported on first use: building the classes of plans takes time.
         from zkp_nb.proving.project.models import commit_model
 
+        self._gate.check_scope()
         self._tables.make_room()
         record, seconds, note = commit_model(
             self.workspace, model, name, derivation, written or Written(), progress
@@ -526,6 +534,7 @@ class Project:
                     f"What is proven is a claim, and this is {'text' if isinstance(claim, str) else 'none'}.",
                     todo='Call one, as in prove(zkp.mean("price")) or prove(zkp.filter("price > 5")).',
                 )
+        self._gate.check_scope()
         self._tables.make_room()
         with self._streams.reading_once(), self._tables.step():
             named = [*parents] if isinstance(parents, (list, tuple)) else [parents]

@@ -126,10 +126,12 @@ class Recorder:
 
     def append(self, *entries: AnyEntry) -> int:
         """Logs them all, after the records that wait for them, and gives the last one's index."""
+        named: list[str] = []
         if not isinstance(last := entries[-1], DatasetEntry):
             named = [*chain(*last.named().values())]
             self._tables.check_receipt_size(named, last)
             entries = (*self._tables.unlogged(named), *entries)
+        self._gate.check_scope(self._tables[table].record for table in named if table in self._tables)
         self._gate.admit(entries)
         extend = partial(self._ledger.extend, entries, verifier=self.verify)
         *_, index = extend() if self.is_dry else self._endorser.signing(entries, extend)

@@ -17,6 +17,7 @@ import pyarrow.compute as pc
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import ReceiptError, TableError
+from zkp_nb.formats.datasets import PRESENT
 from zkp_nb.formats.records import ProofEntry, sha256_hex
 from zkp_nb.formats.slips import CONTEXT, SUFFIX, SlipFile
 from zkp_nb.progress import progress_bar
@@ -83,7 +84,8 @@ def make_slips(
     prover = LocalProver()
     record = verified_record(rows, receipt, opening, prover)
     table = typed(rows, record)
-    shown = table.select(dict.fromkeys([by, *(columns or table.names)])).names
+    names = [column.name for column in record.data_columns]
+    shown = table.select(dict.fromkeys([by, *(columns or names), *[PRESENT] * record.is_padded])).names
     keys = _keys(rows, by)
     wanted = {*map(str, only)} or {*keys}
     if not wanted <= {*keys}:
@@ -118,7 +120,7 @@ def make_slips(
     warnings = (
         f"The table is sorted by {quoted(name)}, and a slip shows its row's position: people who pool slips can bound "
         "that column in the rows between theirs. If that matters, shuffle the rows and hand the table over again."
-        for name in table.names
+        for name in names
         if name != by and _is_sorted(rows, name)
     )
     return Slips(files, kept, tuple(warnings))

@@ -64,7 +64,10 @@ class Workspace:
     ) -> tuple[DatasetRecord, float | None]:
         """Commits a frame unless it is known; see `CommittedTables.commit`."""
         content, name, variable = self._read(frame, name, scales, widths, written)
-        return self.tables.commit(content, name, variable, progress)
+        if not self.gate.policy.outputs_only or (variable and self.parentage.is_derived(variable)):
+            return self.tables.commit(content, name, variable, progress)
+        with self.gate.releasing():
+            return self.tables.commit(self.tables.as_source(content, scales or ()), name, variable, progress)
 
     def commit_with_step(
         self, content: Content, name: str | None, variable: VariableAt | None, progress: Progress | None
@@ -130,7 +133,9 @@ class Workspace:
             )
         public = self.gate.clear_columns(table, naming)
         known = [
-            each for each in content.known if tuple(it.name for it in each.record.columns) == public.names
+            each
+            for each in content.known
+            if tuple(it.name for it in each.record.data_columns) == public.names
         ]
         # Types were matched by the real names, which these records do not have.
         records = [*(each.record for each in parents), *(each.record for each in known[:1])]

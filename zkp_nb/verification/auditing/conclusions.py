@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from zkp_nb.circuits.freedom import Cause
 from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.naming import fenced
-from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, quoted
+from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, quoted, rows_text
 from zkp_nb.errors import ZkpError
 from zkp_nb.srs import MAX_ROWS, grids_for, most_rows
 from zkp_nb.verification.edges import ProvenanceEdge
@@ -66,7 +66,7 @@ def outcomes(trace: Trace) -> list[Outcome]:
 
 def origin_of(trace: Trace, table: Table) -> tuple[str, str]:
     """The `origin` and the `caveat` of a table, as in `Outcome`."""
-    size = f"A {NOUNS[table.model]}" if table.model else count_of(table.rows, "row")
+    size = f"A {NOUNS[table.model]}" if table.model else rows_text(table.record)
     if not table.steps:
         return f"{size}, as committed.", ""
     answer = trace.came_from(table.id)

@@ -14,7 +14,7 @@ from fractions import Fraction
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import spelled
-from zkp_nb.circuits.wording import count_of
+from zkp_nb.circuits.wording import rows_text
 from zkp_nb.errors import ReceiptError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.util.text import printable
@@ -170,7 +170,7 @@ class _Draft:
             yield from _identity(table)
         else:
             yield from self._derivation(table)
-        if table.rows:
+        if table.rows and not table.record.is_padded:
             yield f"min_rows = {table.rows}  # REVIEW"
 
     def _derivation(self, table: Table) -> Iterator[str]:
@@ -303,7 +303,7 @@ class _Draft:
 def _identity(table: Table) -> Iterator[str]:
     """Too few digits are shown to paste them."""
     yield '# id = "<64 digits>"'
-    yield f"# In the receipts it has {count_of(table.rows, 'row')}, and its id begins with {table.id[:8]}."
+    yield f"# In the receipts it has {rows_text(table.record)}, and its id begins with {table.id[:8]}."
     yield '# Or require a signature or a date: signed_by = ["<key>"], committed_before = <date>'
 
 

@@ -14,7 +14,7 @@ from typing import Final
 
 from zkp_nb.circuits.freedom import Bound, Cause
 from zkp_nb.circuits.naming import fenced
-from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
+from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, rows_text
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.methods.document import AnyMethod
 from zkp_nb.formats.receipt import ReceiptFile
@@ -451,7 +451,9 @@ class _Auditor:
         missed = f", fewer than {rule.min_rows:,}" if table.rows < (rule.min_rows or 0) else ""
         if rule.max_rows is not None and table.rows > rule.max_rows:
             missed = f", more than {rule.max_rows:,}"
-        yield Finding("table", not missed, f"{called} has {pinned}{count_of(table.rows, 'row')}{missed}.")
+        if table.record.is_padded and (missed or rule.min_rows):
+            missed = ". It is padded, so the row count that the policy requires is not shown"
+        yield Finding("table", not missed, f"{called} has {pinned}{rows_text(table.record)}{missed}.")
         if sources:
             yield self._derivation("table", table.id, *sources)
             yield from check_unchanged(rule, table.id, sources[0], self._graph)

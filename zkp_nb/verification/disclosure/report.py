@@ -64,6 +64,7 @@ class DisclosedTable:
         partitions: the row count of each; empty if it is one table.
         model: "linear" or "trees" if the steps use it only as such a model, or train it; otherwise "".
         source: the version of a Delta or Iceberg table that it is asserted to be; otherwise "".
+        padded: `rows` is only an upper bound.
     """
 
     name: str
@@ -73,6 +74,7 @@ class DisclosedTable:
     partitions: tuple[int, ...] = ()
     model: str = ""
     source: str = ""
+    padded: bool = False
 
     @property
     def holds_parameters(self) -> bool:
@@ -84,7 +86,7 @@ class DisclosedTable:
         sizes = [f"{len([*same]):,} of {rows:,}" for rows, same in groupby(self.partitions)]
         cut = f" in partitions ({', '.join(sizes)})" if sizes else ""
         source = f", asserted to be {self.source}" if self.source else ""
-        return f"{fenced(self.name)}, {count_of(self.rows, 'row')}{cut}{source}: {columns}"
+        return f"{fenced(self.name)}, {'at most ' * self.padded}{count_of(self.rows, 'row')}{cut}{source}: {columns}"
 
 
 @dataclass(frozen=True)
@@ -220,7 +222,7 @@ class Disclosure:
 def _table(name: str, record: DatasetRecord, model: str) -> DisclosedTable:
     columns = tuple(
         (each.name, ColumnType.from_json(each.type).describe() + (", nullable" if each.nullable else ""))
-        for each in record.columns
+        for each in record.data_columns
     )
     return DisclosedTable(
         name,
@@ -230,6 +232,7 @@ def _table(name: str, record: DatasetRecord, model: str) -> DisclosedTable:
         tuple(each.n_rows for each in record.partitions),
         model,
         str(record.source or ""),
+        record.is_padded,
     )
 
 

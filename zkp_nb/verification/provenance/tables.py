@@ -67,7 +67,7 @@ class Table:
 
     @property
     def rows(self) -> int:
-        """The number of rows."""
+        """The number of rows; an upper bound if `record.is_padded`."""
         return self.record.n_rows
 
     @property

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.circuits.freedom import UNLIMITED, Bound
 from zkp_nb.circuits.models.roles import NOUNS
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, rows_text
 from zkp_nb.util.text import printable
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.outcome import why_no_proof
@@ -63,7 +63,7 @@ def table_lines(trace: Trace, table: Table, *, begins: bool = False) -> Iterator
         begins: treat the table as a source, and omit its origin.
     """
     shape = SHAPES["committed" if begins else table.grade]
-    size = NOUNS[table.model] if table.model else count_of(table.rows, "row")
+    size = NOUNS[table.model] if table.model else rows_text(table.record)
     yield Line(0, f"{shape} {_called(trace, [table.id])}, {size}, id {table.id[:SHORT]}")
     if begins:
         pass
