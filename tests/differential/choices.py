@@ -38,6 +38,7 @@ OPTIONS = {
     "strings": ("packed", "hashed", "mixed"),
     "arithmetic": ("real", "floating"),
     "gadgets": ("small", "large"),
+    "defaults": ("unused", "taken"),
 }
 """The first option is the honest prover's."""
 
@@ -54,6 +55,7 @@ class Choices(NamedTuple):
     strings: str = "packed"
     arithmetic: str = "real"
     gadgets: str = "small"
+    defaults: str = "unused"
     partitioned: tuple[str, ...] = ()
 
     def __str__(self):
@@ -68,6 +70,8 @@ class Choices(NamedTuple):
             patch.object(statement, "Circuit", partial(ChoosingCircuit, self)),
             patch.object(statement, "WIDTHS", WIDTHS[WIDTHS.index(self.width) :]),
         ]
+        if self.defaults == "taken":
+            overrides += [settings.withholding_choices()]
         if self.arithmetic == "floating":
             overrides += [patch.object(Leeway, "follow", lambda leeway, own: follow(leeway, own or "numpy"))]
         if self.gadgets == "large":
@@ -108,9 +112,11 @@ def covering_choices(seed, subjects, tables):
     """
     random, count = Random(seed), max(len(OPTIONS[subject]) for subject in subjects) - 1
     runs = [{} for _ in range(count)]
-    for subject in subjects:
+    for subject in (subject for subject in subjects if subject != "defaults"):
         for run, option in zip(random.sample(runs, count), OPTIONS[subject][1:], strict=False):
             run[subject] = option
+    if "defaults" in subjects:  # They would override the other options of a run.
+        runs.append({"defaults": "taken"})
     if tables:
         partitioned = tuple(tables[: random.randint(1, 2)])
         runs.append(

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypeVar, cast
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.constraints import Balance, Constraint, Copy, Side, Zero, cells_of
 from zkp_nb.circuits.plans.integers import Integers
-from zkp_nb.circuits.plans.leaks import Choice, Reveals
+from zkp_nb.circuits.plans.leaks import Choice, Leak, Reveals
 from zkp_nb.circuits.plans.terms import ONE, Term, Wire, evaluate, evaluate_words, lift
 from zkp_nb.circuits.programs.usage import Property
 from zkp_nb.errors import StatementError
@@ -37,6 +37,9 @@ LATEST: Final = 3
 
 WIDTHS: Final = (64, 128, 192)
 """The widths of range checks that a prover chooses from."""
+
+DEFAULT_WIDTH: Final = 128
+"""The width of a prover that withholds its choices."""
 
 SMALL: Final = 256
 """Spaces of up to this many rows are so cheap that the prover discloses nothing to speed them up."""
@@ -97,6 +100,11 @@ class Circuit:
         """The intervals that comparisons on all rows prove of committed columns."""
         self.hides_magnitudes = False
         """The prover takes no windows, and the full width of every range check."""
+        self.withholds_choices = False
+        """The prover takes the default of each choice that the data allow, so only the others reveal anything."""
+        self.default_strings = 0
+        """The distinct strings for which the default sizes have room."""
+        self._is_about_output = False
         self.is_part = False
         """Whether it covers one partition. All share choices, so widths are fixed and windows have no unit or slack."""
         self.held: Mapping[int, int] = {}
@@ -183,8 +191,48 @@ class Circuit:
         if not 0 <= chosen < options:
             raise StatementError("The choices of the statement do not fit its plan.")
         self.choices.append(chosen)
-        self.described_choices.append(Choice(chosen, reveals, self._column))
+        if not self._is_about_output:
+            self.described_choices.append(Choice(chosen, reveals, self._column))
         return chosen
+
+    def withhold_choices(self, output_rows: int, output_columns: int) -> None:
+        """Turns on the defaults of `prefer`, for an output of this shape."""
+        self.withholds_choices = self.hides_magnitudes = True
+        self.default_strings = max(32, 2 * (output_rows + output_columns))
+
+    def prefer(
+        self, default: int, options: int, pick: Callable[[], int], reveals: Reveals,
+        subject: Subject = Subject.SIZE, suitable: Suitable | None = None, *,
+        allows: Callable[[], object] | None = None,
+    ) -> int:  # fmt: skip
+        """Like `choose`, but a prover that withholds its choices takes `default`, which must not depend on the data.
+
+        Args:
+            allows: whether the data allow the default although another option is picked; by default if it is greater.
+        """
+        if not self.withholds_choices or self._is_about_output:
+            return self.choose(options, pick, reveals, subject, suitable)
+        default = min(max(default, 0), options - 1)
+
+        def preferred() -> int:
+            picked = pick()
+            return default if (allows() if allows else picked < default) else picked
+
+        def deviation(chosen: int) -> Leak | None:
+            if chosen == default:
+                return None
+            return reveals(chosen) or Leak("{subject} does not fit the default form of the proof")
+
+        return self.choose(options, preferred, deviation, subject)
+
+    @contextmanager
+    def reading_output(self) -> Iterator[None]:
+        """Marks choices that follow from the output's cells alone. They need no default, since it is published."""
+        outer, self._is_about_output = self._is_about_output, self.withholds_choices
+        try:
+            yield
+        finally:
+            self._is_about_output = outer
 
     def join_strategy(self, right_rows: int, cheapest: Callable[[], int]) -> int:
         """The strategy that the prover takes for a join with a right space of that size."""

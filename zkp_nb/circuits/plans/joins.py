@@ -110,6 +110,11 @@ class Equijoin:
         """The strategy that the prover takes."""
         return Strategy(self.build.circuit.join_strategy(self.build.count, self._cheapest))
 
+    @property
+    def is_lookup(self) -> bool:
+        """Whether the right keys are distinct whatever the data."""
+        return self.is_aligned or self.build.is_key(self.build_key.order)
+
     def leak(self, strategy: int) -> Leak | None:
         """What the choice of a strategy reveals."""
         if self.is_aligned:
@@ -177,8 +182,11 @@ class Equijoin:
         """All pairs of rows with equal keys, and the number of the left row of each."""
         matched, count = self.counted()
         left, right, circuit = self.left.only(wanted), self.right.only(wanted), self.probe.circuit
-        bits = circuit.choose(
-            MAX_ROWS.bit_length(), lambda: _room(int(matched.values(count).sum())), _pairs_leak
+        bits = circuit.prefer(
+            (self.probe.count + self.build.count).bit_length(),
+            MAX_ROWS.bit_length(),
+            lambda: _room(int(matched.values(count).sum())),
+            _pairs_leak,
         )
         space = circuit.space(1 << bits)
 
@@ -288,7 +296,12 @@ def _next_join(relations: Sequence[Relation], conditions: Sequence[Expr]) -> tup
     def reveals(chosen: int) -> Leak | None:
         return joins[chosen // len(Strategy)].leak(chosen % len(Strategy))
 
-    chosen = relations[0].rows.circuit.choose(len(Strategy) * len(joins), pick, reveals, Subject.JOIN)
+    # Unless some keys are known to be distinct, the smallest table is taken for a lookup table.
+    usual = min(joins, key=lambda join: (not join.is_lookup, join.build.count))
+    default = len(Strategy) * joins.index(usual) + Strategy.MATCH
+    chosen = relations[0].rows.circuit.prefer(
+        default, len(Strategy) * len(joins), pick, reveals, Subject.JOIN, allows=usual.strategy
+    )
     at, strategy = divmod(chosen, len(Strategy))
     return joins[at], Strategy(strategy)
 
@@ -314,7 +327,17 @@ def outer_join(
     def reveals(chosen: int) -> Leak | None:
         return (join if chosen <= len(Strategy) else converse).leak(chosen % len(Strategy))
 
-    chosen = left.rows.circuit.choose(2 * len(Strategy), pick, reveals, Subject.JOIN)
+    usual = min(join, converse, key=lambda side: (not side.is_lookup, side.build.count))
+    only_counts = how != "left" and not join.rest and not join.is_lookup
+    default = 0 if only_counts else len(Strategy) * (usual is converse) + Strategy.MATCH
+    chosen = left.rows.circuit.prefer(
+        default,
+        2 * len(Strategy),
+        pick,
+        reveals,
+        Subject.JOIN,
+        allows=lambda: only_counts or usual.strategy(),
+    )
     is_converse, strategy = divmod(chosen, len(Strategy))
     if strategy and not is_converse:
         wanted = {*needed, *columns_of(*join.rest)}

@@ -11,7 +11,7 @@ from zkp_nb.circuits.plans.keys import copied
 from zkp_nb.circuits.plans.ordering import Order, require_ascending
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, Wire
-from zkp_nb.circuits.plans.ties import Site
+from zkp_nb.circuits.plans.ties import Site, Ties
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.errors import StatementFalse
 from zkp_nb.util.arrays import np
@@ -28,7 +28,7 @@ class Placement:
         self.rows, self.order, self.copies = rows, order, copies
         self.in_order = rows.count == 1 or order.is_position(rows)
         """Whether the output keeps the live rows in their physical order."""
-        self.site = Site(rows.circuit, "the output")
+        self.site = Site(rows.circuit, "the output", default=Ties.NONE)
         """It is open unless the order of the output is proven to be total."""
 
     def copied_terms(self, target: Rows) -> tuple[list[Term], list[Term]]:

@@ -95,6 +95,7 @@ class PlanStatement(Lowered):
         floats: the tolerances of calculated floats; None if the result is exact.
         ties: the operators whose ties are proven not to matter, by their numbers in `plan.ties.numbered`.
         total_order: no two rows of the output are tied in the keys that it is ordered by.
+        withholds_choices: the choices have defaults, and quotients of reals more bits; from version 3 on.
     """
 
     kind: ClassVar[str] = "plan"
@@ -113,6 +114,7 @@ class PlanStatement(Lowered):
     floats: FloatTerms | None = Field(default=None, exclude_if=lambda terms: terms is None)
     ties: tuple[int, ...] = Field(default=(), exclude_if=lambda ties: not ties)
     total_order: bool = Field(default=False, exclude_if=lambda total: not total)
+    withholds_choices: bool = Field(default=False, exclude_if=lambda withholds: not withholds)
 
     @model_validator(mode="after")
     def _fits(self) -> Self:
@@ -120,6 +122,7 @@ class PlanStatement(Lowered):
             len(self.inputs) != len(tables_of(self.plan))
             or len(self.outputs) != 1
             or self.width not in WIDTHS
+            or (self.withholds_choices and self.version < 3)
             or (self.version == 1 and (self.max_proof != MAX_LARGE_PROOF or self.hides_magnitudes))
         ):
             raise StatementError(
@@ -133,6 +136,11 @@ class PlanStatement(Lowered):
         if self.version > 2:
             return 6
         return 5 if self.version > 1 else 4 if self.floats and self.floats.compact else 1
+
+    @property
+    def accepts_padding(self) -> bool:
+        # Subclasses derive their plans or their sentences from row counts.
+        return type(self) is PlanStatement and self.version > 2
 
     @property
     def rounds(self) -> frozenset[str]:
@@ -303,6 +311,8 @@ class PlanStatement(Lowered):
         circuit = Circuit(self.width, self.choices, version=self.version)
         circuit.hides_magnitudes = self.hides_magnitudes
         output = builder.table(self.outputs[0], may_be_empty=True)
+        if self.withholds_choices:
+            circuit.withhold_choices(output.extent.rows, len(output.columns))
         inputs = (builder.table(each, may_be_empty=True) for each in self.scanned)
         sources = dict(zip(tables_of(self.plan), inputs, strict=True))
         leeway_of(circuit).floating = bool(self.floats and self.floats.floating)

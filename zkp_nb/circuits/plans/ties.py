@@ -37,21 +37,25 @@ class Site:
 
     Attributes:
         values: the columns that are read of its rows.
+        default: what a prover that withholds its choices proves, if the operator allows it.
         is_open: some of its ties are left to the prover.
     """
 
     circuit: Circuit
     words: str
     values: Sequence[Value] = ()
+    default: Ties = Ties.EQUAL
     is_open: bool = field(default=False, init=False)
 
     def choose(self, found: Callable[[], Ties], *, allows_equal: bool) -> Ties:
         """The prover's choice. The caller adds the constraints."""
         options = len(Ties) if allows_equal else Ties.EQUAL
-        chosen = self.circuit.choose(
+        chosen = self.circuit.prefer(
+            min(self.default, options - 1),
             options,
             lambda: ties if (ties := found()) < options else Ties.OPEN,
             lambda chosen: Leak(_LEAKS[Ties(chosen)].format(self.words)),
+            allows=lambda: found() is Ties.NONE,
         )
         self.is_open |= chosen == Ties.OPEN
         return Ties(chosen)

@@ -9,7 +9,8 @@ from typing import NamedTuple
 
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.partitions.parts import Part
-from zkp_nb.circuits.plans.circuit import SMALL, Circuit
+from zkp_nb.circuits.plans.circuit import DEFAULT_WIDTH, SMALL, Circuit
+from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.leaks import Leak
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.programs.builder import Builder
@@ -47,7 +48,10 @@ def circuit_clauses(
     """What `choices` and `narrow` reveal, of a plan or of one part of a partitioned statement."""
     assert isinstance(statement, PlanStatement | Part)
     tables = (*statement.inputs, *statement.outputs, *statement.witnesses)
-    if not statement.choices and all(records[table].n_rows <= SMALL for table in tables if table in records):
+    withholds = isinstance(statement, PlanStatement) and statement.withholds_choices
+    if not (statement.choices or withholds) and all(
+        records[table].n_rows <= SMALL for table in tables if table in records
+    ):
         return []
     try:
         if isinstance(statement, PlanStatement):
@@ -57,6 +61,8 @@ def circuit_clauses(
             statement.lower(circuit, Builder(records))
     except ZkpError:
         return [f"the choices {[*statement.choices]} cannot be explained, as they do not fit the plan"]
+    if withholds:
+        return deviations_of(circuit, records, names)
     clauses = [*_choice_clauses(circuit, records, names)]
     if statement.version > 1:
         return clauses
@@ -65,6 +71,19 @@ def circuit_clauses(
     # A part makes all spaces narrow, or none.
     narrow = statement.narrow or ()
     return [*clauses, *narrow_clauses(circuit, narrow if isinstance(narrow, tuple) else narrowable(circuit))]
+
+
+def deviations_of(
+    circuit: Circuit, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> list[str]:
+    """What a circuit reveals although its prover was to withhold its choices."""
+    others = {
+        "the default ranges of numbers do not suit this calculation": not circuit.withholds_choices,
+        f"a compared or calculated number needs more than {DEFAULT_WIDTH} bits": circuit.width
+        > DEFAULT_WIDTH,
+        "some value in floating point differs from that in exact arithmetic": leeway_of(circuit).floating,
+    }
+    return [*(clause for clause, holds in others.items() if holds), *_choice_clauses(circuit, records, names)]
 
 
 def _choice_clauses(

@@ -48,7 +48,7 @@ _FIELDS: Final = {
         Codes.unknown Concat.ordered Conjunction.claims Covariances.ddof Cut.right ExtremeInGroups.greatest
         FillAlong.forward Flagged.unknown Folds.count GroupTable.empty JoinColumns.reduced KeyFlagged.anti
         KeyFlagged.unknown ManyJoin.keeps_left Measure.distinct Melt.ordered Opaque.reason Part.row Part.seed
-        Lowered.version Lowered.max_proof Lowered.hides_magnitudes
+        Lowered.version Lowered.max_proof Lowered.hides_magnitudes PlanStatement.withholds_choices
         PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded
         Forest.exponent Forest.float32 Forest.groups Forest.rounds Forest.strings Forest.values Prediction.score
         Objective.intercept Objective.targets Parsing.packed

@@ -147,6 +147,8 @@ def _clauses(
         )
 
         yield from circuit_clauses(statement, records, names)
+        if statement.kind == "plan" and getattr(statement, "withholds_choices", False):
+            return  # Its tolerances follow from the choices, and the clauses cover its other fields.
     if statement.kind == "totals-checksum":
         totals = records[statement.inputs[0]].columns
         if any(total.type.get("rounded") and total.type.get("bits") == 128 for total in totals):

@@ -16,9 +16,11 @@ from typing import Final, Literal, NamedTuple
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.gadgets import (
+    DEFAULT_SMALLEST,
     STEP,
     at_least_zero,
     big,
+    default_bits,
     flag,
     integer,
     others,
@@ -182,7 +184,9 @@ def lower_bound(rows: Rows, term: Term, above: int = 0, unit: Fraction = Fractio
     def reveals(below: int) -> Leak:
         return binary_range(SMALLEST, max(most - below, 0), most - below + STEP, term, unit)
 
-    least = max(1 << max(most - pick(rows, 1, most, wanted, reveals, STEP), 0), min(above, term.size) + 1)
+    default = most + 1 - floor(DEFAULT_SMALLEST / unit).bit_length()
+    below = pick(rows, 1, most, wanted, reveals, STEP, default=default)
+    least = max(1 << max(most - below, 0), min(above, term.size) + 1)
     at_least_zero(rows, term - least)
     return least
 
@@ -234,7 +238,15 @@ def rounded(
 
     boundary = either("some row is on the boundary of a rounding", "no row is on the boundary of a rounding")
     is_open = bool(error or floating) and flag(rows, is_doubtful, boundary)
-    bits = pick(rows, STEP, 200, lambda: integers.largest(decided()).bit_length() + 1, reveals, STEP)
+    bits = pick(
+        rows,
+        STEP,
+        200,
+        lambda: integers.largest(decided()).bit_length() + 1,
+        reveals,
+        STEP,
+        default=default_bits(step),
+    )
     low, high = lift(gap), lift(max(gap, 1))
     if mode == "even" and not error and not is_open:
         low = high = rows.space.bit(lambda: decided() & 1)

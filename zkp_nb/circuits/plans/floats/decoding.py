@@ -8,7 +8,7 @@ from math import isinf
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.plans.constraints import Zero
-from zkp_nb.circuits.plans.floats.gadgets import STEP, flag, others, pick, ranged
+from zkp_nb.circuits.plans.floats.gadgets import DEFAULT_LARGEST, STEP, flag, others, pick, ranged
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import constants, look_up
@@ -118,10 +118,13 @@ def _decoded(rows: Rows, code: Term, given: Value) -> Decoded:
         lambda: int(used().max()) + 1 if len(used()) else BIAS,
         partial(largest_leak, given.number),
         4,
+        default=BIAS + DEFAULT_LARGEST.bit_length(),
     )
     end = min(end, TOP_EXPONENT)
     smallest = partial(smallest_leak, given.number, end, WINDOW)
-    count = min(pick(rows, STEP, WINDOW, lambda: end - int(used().min(initial=end)), smallest, STEP), end)
+    count = min(
+        pick(rows, STEP, WINDOW, lambda: end - int(used().min(initial=end)), smallest, STEP, default=64), end
+    )
     start = end - count
 
     def flushed(bit: int) -> Leak:

@@ -24,23 +24,54 @@ from zkp_nb.util.arrays import np
 STEP: Final = 8
 """Public bit counts and exponents are multiples of this, so they disclose a magnitude only to a factor of 256."""
 
+DEFAULT_LARGEST: Final = 2**32
+DEFAULT_SMALLEST: Final = Fraction(1, 256)
+"""The default choices suit magnitudes up to the former, and divisors and arguments of roots from the latter on."""
 
-def pick(rows: Rows, low: int, high: int, wanted: Callable[[], int], reveals: Reveals, step: int = 1) -> int:
-    """A public number from `low` to about `high` in such steps. The prover takes the first from `wanted` on."""
+DEFAULT_PRECISION: Final = 112
+"""Bits of a quotient if choices are withheld. They make up for the loose bounds."""
+
+
+def default_bits(unit: Fraction) -> int:
+    """The bits of a signed number of this unit that reaches `DEFAULT_LARGEST`; negative for a greater unit."""
+    units = DEFAULT_LARGEST / unit
+    return units.numerator.bit_length() - units.denominator.bit_length() + 2
+
+
+def pick(
+    rows: Rows, low: int, high: int, wanted: Callable[[], int], reveals: Reveals, step: int = 1, *,
+    default: int | None = None, allows: Callable[[], object] | None = None,
+) -> int:  # fmt: skip
+    """A public number from `low` to about `high` in such steps. The prover takes the first from `wanted` on.
+
+    Args:
+        default, allows: see `Circuit.prefer`. If choices are withheld, the steps are shifted to meet the default.
+    """
+    circuit = rows.circuit
+    if circuit.withholds_choices and default is not None:
+        low += max(min(default, high) - low, 0) % step
     options = max(-((low - high) // step), 0) + 1
-    chosen = rows.circuit.choose(
+    choice = (
         options,
         lambda: min(max(-((low - wanted()) // step), 0), options - 1),
         lambda at: reveals(low + step * at),
         Subject.FLOATS,
     )
-    return low + step * chosen
+    if default is None:
+        return low + step * circuit.choose(*choice)
+    return low + step * circuit.prefer((default - low) // step, *choice, allows=allows)
 
 
-def flag(rows: Rows, wanted: Callable[[], object], reveals: Reveals, *, of_all: bool = False) -> bool:
+def flag(
+    rows: Rows, wanted: Callable[[], object], reveals: Reveals, *, of_all: bool = False, default: bool = False
+) -> bool:
     """A public bit that the prover picks. It is set if some row needs that; with `of_all`, if all rows allow it."""
     suitable = (lambda: (1, 0) if wanted() else (0,)) if of_all else None
-    return bool(rows.circuit.choose(2, lambda: int(bool(wanted())), reveals, Subject.FLOATS, suitable))
+    chosen = rows.circuit.prefer(
+        int(default), 2, lambda: int(bool(wanted())), reveals, Subject.FLOATS, suitable,
+        allows=lambda: default != of_all,
+    )  # fmt: skip
+    return bool(chosen)
 
 
 def big(rows: Rows, term: Term) -> Integers:
@@ -97,7 +128,7 @@ def integer(rows: Rows, bits: int, cells: Callable[[], Integers]) -> Term:
     return signed_range(rows, rows.space.wire(0, 0, cells), bits)
 
 
-def tightened(rows: Rows, term: Term, unit: Fraction = Fraction(1)) -> Term:
+def tightened(rows: Rows, term: Term, unit: Fraction = Fraction(1), default: int = 128) -> Term:
     """The same term, with an interval that the prover picks and proves. `unit` only describes that choice."""
     most = term.size.bit_length()
     if term.constant is not None or most <= 2 * STEP:
@@ -109,7 +140,13 @@ def tightened(rows: Rows, term: Term, unit: Fraction = Fraction(1)) -> Term:
 
     def make() -> tuple[int, int]:
         bits = pick(
-            rows, STEP, most, lambda: integers.largest(rows.values(term)).bit_length() + 1, reveals, STEP
+            rows,
+            STEP,
+            most,
+            lambda: integers.largest(rows.values(term)).bit_length() + 1,
+            reveals,
+            STEP,
+            default=default,
         )
         proven = signed_range(rows, term, bits) if bits <= most - STEP else term
         return proven.low, proven.high

@@ -13,8 +13,10 @@ from typing import Final
 
 from zkp_nb.circuits.plans.floats.decoding import decoded
 from zkp_nb.circuits.plans.floats.gadgets import (
+    DEFAULT_PRECISION,
     STEP,
     big,
+    default_bits,
     flag,
     integer,
     pick,
@@ -135,7 +137,8 @@ def real(rows: Rows, value: Value, use: str = "Arithmetic") -> Value:
 
 def tight(rows: Rows, value: Value) -> Value:
     """The same real, with a proven bound on its magnitude."""
-    return replace(value, number=tightened(rows, value.number, value.unit))
+    default = default_bits(value.unit / max(value.divisor.high, 1))
+    return replace(value, number=tightened(rows, value.number, value.unit, default))
 
 
 def fixed(rows: Rows, value: Value, bits: int = ROOM) -> Value:
@@ -146,7 +149,8 @@ def fixed(rows: Rows, value: Value, bits: int = ROOM) -> Value:
         value = tight(rows, value) if value.number.size >> bits else value
         if not value.number.size >> bits:
             return value
-    bits = bits if bits < 128 and value.divisor == ONE else min(bits, precision(rows))
+    most = DEFAULT_PRECISION if rows.circuit.withholds_choices else precision(rows)
+    bits = bits if bits < 128 and value.divisor == ONE else min(bits, most)
     key = ("fixed", rows.count, rows.live, value.number, value.divisor, bits)
     number, shift, is_exact = rows.circuit.once(
         key, lambda: _rescaled(rows, value.number, value.divisor, bits, value.unit)
@@ -167,9 +171,11 @@ def _rescaled(rows: Rows, a: Term, b: Term, bits: int, unit: Fraction) -> tuple[
     def reveals(top: int) -> Leak:
         return binary_range(LARGEST, top - STEP - 1 if top > lowest + STEP else None, top - 1, unit=unit)
 
-    shift = pick(rows, lowest, a.size.bit_length() + 1, needed, reveals, STEP) - bits
+    shift = (
+        pick(rows, lowest, a.size.bit_length() + 1, needed, reveals, STEP, default=default_bits(unit)) - bits
+    )
     if shift < 0 and a.size << -shift >= LIMIT >> 1:
-        a = tightened(rows, a, unit)
+        a = tightened(rows, a, unit, shift + bits + b.high.bit_length())
     a, b = a * (1 << max(-shift, 0)), b * (1 << max(shift, 0))
     remainders = either("a division is exact in binary on every row", "a division is not exact in binary")
     if not flag(

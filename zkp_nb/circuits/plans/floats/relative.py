@@ -14,7 +14,7 @@ from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.gadgets import at_least_zero, big, flag
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.floats.reals import error_of
-from zkp_nb.circuits.plans.floats.tolerances import EXPONENTS, TEN, Imprecise, decade
+from zkp_nb.circuits.plans.floats.tolerances import EXPONENTS, TEN, USUAL_ABSOLUTE, Imprecise, decade
 from zkp_nb.circuits.plans.leaks import Leak, either
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import Term
@@ -27,9 +27,6 @@ RELATIVE: Final = (-9, -7, -5)
 
 TIGHT: Final = -9
 """The exponent of `freedom.MAX_ABSOLUTE`."""
-
-_USUAL_ABSOLUTE: Final = -12
-"""The smallest exponent used for values of about 1 or more; the tightest one would disclose their error."""
 
 _PRECISION: Final = 8
 """Bits of the factor that stands for a relative tolerance."""
@@ -82,7 +79,8 @@ def require_relative(
     Args:
         absolute: chooses the exponent of that one and proves its cap, given an exponent that is enough.
     """
-    deviation = deviation._replace(shown=reals.tight(rows, deviation.shown))
+    with rows.circuit.reading_output():
+        deviation = deviation._replace(shown=reals.tight(rows, deviation.shown))
     error, shortfall = error_of(deviation.excess), cache(lambda at: deviation.shortfall(rows, RELATIVE[at]))
 
     def best() -> int:
@@ -96,13 +94,13 @@ def require_relative(
         return next((at for at, tight in enumerate(is_tight) if tight), 0)
 
     def enough() -> int:
-        usual = min(decade(reals.magnitude(deviation.shown)) + _USUAL_ABSOLUTE, _USUAL_ABSOLUTE)
+        usual = min(decade(reals.magnitude(deviation.shown)) + USUAL_ABSOLUTE, USUAL_ABSOLUTE)
         return max(decade(shortfall(at) + error) + 1, usual, EXPONENTS[0])
 
-    at = rows.circuit.choose(len(RELATIVE), best, _reveals, Subject.FLOATS)
+    at = rows.circuit.prefer(0, len(RELATIVE), best, _reveals, Subject.FLOATS)
     reveals = either("{subject} has a value at or near 0", "no value of {subject} is at or near 0")
     # A looser relative tolerance is for cancellation alone, which the choice of the absolute one checks.
-    is_needed = flag(rows, lambda: shortfall(0) + error > 0, reveals)
+    is_needed = flag(rows, lambda: shortfall(0) + error > 0, reveals, default=True)
     floor_ = TEN ** absolute(enough) if is_needed else Fraction(0)
     deviation.require(rows, RELATIVE[at], floor_)
     worst = decade(reals.magnitude(deviation.shown) * TEN ** RELATIVE[at] + floor_) + 1
@@ -124,7 +122,13 @@ def refine_rounded(rows: Rows, column: SourceColumn, reach: Fraction, deviation:
 
     loosest, error = RELATIVE[-1], error_of(deviation.excess)
     reveals = either("rounding changes no value of {subject} by more than 1e-5 of it", "")
-    if flag(rows, holds, lambda bit: reveals(bit) if bit else None, of_all=True):
+    if flag(
+        rows,
+        holds,
+        lambda bit: reveals(bit) if bit else None,
+        of_all=True,
+        default=wants_relative(column, reach),
+    ):
         deviation.require(rows, loosest, Fraction(0))
         leeway_of(rows.circuit).relative[column.name] = loosest, decade(reach) + 1
 

@@ -100,7 +100,8 @@ def require_near(
     ):
         return
     if committed.kind == "float64":
-        shown, head = decoded(target, committed)
+        with target.circuit.reading_output():
+            shown, head = decoded(target, committed)
     else:
         shown, head = reals.real(target, as_number(committed, "A tolerance")), None
     if target.circuit.proving and target.values(shown.infinite - value.infinite).any():
@@ -109,11 +110,12 @@ def require_near(
     excess = reals.subtract(target, *(replace(each, null=ZERO, infinite=ZERO) for each in (shown, value)))
     error = error_of(excess)
     exact = either("{subject} has no rounding error", "{subject} has a rounding error", committed.number)
+    is_whole = not error and value.unit.denominator == 1
     if column.type.rounded:
         reach = rounding_reach(target, committed.unit)
         _within_last_digit(target, excess, reach, column)
         refine_rounded(target, column, reach, Deviation(excess, shown))
-    elif flag(target, lambda: _is_exact(target, excess, shown), exact, of_all=True):
+    elif flag(target, lambda: _is_exact(target, excess, shown), exact, of_all=True, default=is_whole):
         target.zero((shown.present - reals.is_infinite(shown)) if error else excess.number)
     else:
         if target.circuit.proving:
@@ -122,11 +124,22 @@ def require_near(
         def absolute(at_most: Callable[[], int] | None = None) -> int:
             own, more = [reals.as_addend(target, shown, target)], [*addends]
             zeros = either("{subject} has only zeros", "{subject} has a nonzero value", committed.number)
-            if flag(target, lambda: not target.values(shown.number).any(), zeros, of_all=True):
+            with target.circuit.reading_output():
+                is_zero = flag(target, lambda: not target.values(shown.number).any(), zeros, of_all=True)
+            if is_zero:
                 # A column of zeros has no magnitude of its own.
                 target.zero(shown.number)
                 more.append(reals.as_addend(target, reals.constant(1), target))
-            exponent = tolerance(own, more, DIGITS, lambda: provable(target, excess), error, head, at_most)
+            exponent = tolerance(
+                own,
+                more,
+                DIGITS,
+                lambda: provable(target, excess),
+                error,
+                head,
+                at_most,
+                len(more) if is_zero else 0,
+            )
             if exponent is None:
                 raise _false(column)
             leeway_of(target.circuit).tolerances[column.name] = exponent

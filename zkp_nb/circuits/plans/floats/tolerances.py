@@ -27,6 +27,9 @@ LOOSEST: Final = 5
 CANCELLED: Final = 12
 """...or at most 10^-12 of the largest addend, since floating point loses that much where addends cancel."""
 
+USUAL_ABSOLUTE: Final = -12
+"""The smallest exponent used for values of about 1 or more; the tightest one would disclose their error."""
+
 EXPONENTS: Final = (-340, 308)
 TEN: Final = Fraction(10)
 
@@ -55,6 +58,7 @@ def decade(number: Fraction) -> int:
 def tolerance(
     own: Sequence[Addend], addends: Sequence[Addend], digits: int, needed: Callable[[], Fraction],
     error: Fraction, head: Term | None = None, at_most: Callable[[], int] | None = None,
+    default_reference: int = 0,
 ) -> int | None:  # fmt: skip
     """The exponent of a tolerance above `error`; None if the prover finds none that is enough.
 
@@ -64,6 +68,7 @@ def tolerance(
         needed: the least tolerance that is enough.
         head: see `Decoded`; if the first of `own` is a float, this proves its magnitude more cheaply.
         at_most: an exponent that is enough, because a relative tolerance covers the rest.
+        default_reference: the place among `own` and `addends` of the value that caps the default tolerance.
     """
     rows, references = own[0].rows, [*own, *addends]
 
@@ -103,10 +108,23 @@ def tolerance(
             return Leak(f"addends cancel in {{subject}}, and addend {at - len(own) + 1} bounds the error")
         return Leak(f"operand {at + 1} of a comparison is the larger one") if len(own) > 1 else None
 
+    @cache
+    def allows_default() -> bool:
+        cap = decade(largest(default_reference)) - (LOOSEST if default_reference < len(own) else CANCELLED)
+        return (at_most() if at_most else decade(needed()) + 1) <= USUAL_ABSOLUTE <= cap
+
     exponent = pick(
-        rows, *EXPONENTS, lambda: min(best()[0], at_most() if at_most else EXPONENTS[1]), magnitude
+        rows, *EXPONENTS, lambda: min(best()[0], at_most() if at_most else EXPONENTS[1]), magnitude,
+        default=USUAL_ABSOLUTE, allows=allows_default,
+    )  # fmt: skip
+    at = rows.circuit.prefer(
+        default_reference,
+        len(references),
+        lambda: best()[1],
+        reference,
+        Subject.FLOATS,
+        allows=allows_default,
     )
-    at = rows.circuit.choose(len(references), lambda: best()[1], reference, Subject.FLOATS)
     if TEN**exponent <= error and not at_most:
         raise Imprecise
     size = TEN ** (exponent + (LOOSEST if at < len(own) else CANCELLED))

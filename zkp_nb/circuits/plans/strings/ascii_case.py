@@ -30,8 +30,13 @@ def case_of_ascii(rows: Rows, value: Value, *, upper: bool) -> Value | None:
             "the strings of {subject} are not all ASCII",
             value.number,
         )
-        if not rows.circuit.choose(
-            2, lambda: int(symbols.cells().max() <= len(_ASCII)), reveals, Subject.ASCII
+        if not rows.circuit.prefer(
+            1,
+            2,
+            lambda: int(symbols.cells().max() <= len(_ASCII)),
+            reveals,
+            Subject.ASCII,
+            allows=lambda: False,
         ):
             return None
         mapping = [0, *(byte + 1 for byte in (_ASCII.upper() if upper else _ASCII.lower()))]

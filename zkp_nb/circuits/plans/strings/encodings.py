@@ -13,6 +13,8 @@ from zkp_nb.circuits.plans.keys import constants
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings import symbols
 from zkp_nb.circuits.plans.strings.lookups import (
+    GAP,
+    MAX_STEPS,
     Query,
     Texts,
     column,
@@ -22,8 +24,6 @@ from zkp_nb.circuits.plans.strings.lookups import (
     too_many_strings,
 )
 from zkp_nb.circuits.plans.strings.memory import HashedMemory, Memory, Strings, on_live_rows
-from zkp_nb.circuits.plans.strings.runs import MAX_STEPS, Runs
-from zkp_nb.circuits.plans.strings.sha256 import GAP
 from zkp_nb.circuits.plans.strings.symbols import Symbols
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term
 from zkp_nb.circuits.plans.values import NOMINAL, Value, packed_literals
@@ -97,6 +97,9 @@ def _address(table: Symbols, memory: Memory) -> Term:
 
     start = column(space, addresses)
     states = [start, *(start + column(space, partial(offset, at + 1)) for at in range(len(table.columns)))]
+    # Other plans are verified without the code for automata.
+    from zkp_nb.circuits.plans.strings.runs import Runs
+
     Runs.of(memory).require_walks(
         table.walk([*states, states[-1]], lambda at: addresses() % GAP + offset(at))
     )

@@ -215,7 +215,7 @@ def _to_number(rows: Rows, value: Value) -> Value:
     reveals = rounded_up(
         "the most decimal places of a number in {subject} is {range}", [*_SCALES], value.number
     )
-    scale = _SCALES[rows.circuit.choose(len(_SCALES), least_scale, reveals)]
+    scale = _SCALES[rows.circuit.prefer(_SCALES.index(6), len(_SCALES), least_scale, reveals)]
     bounds = [_BIT, _BIT, _DIGITS, (0, 10**scale - 1)]
     read, negative, whole, fraction = _registers(
         rows, value, _compiled(parsing.number, scale), bounds, _NO_NUMBER

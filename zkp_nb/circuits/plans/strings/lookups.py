@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import NamedTuple, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.circuits.plans.circuit import Circuit, Space
 from zkp_nb.circuits.plans.constraints import Side, Zero
@@ -12,9 +13,16 @@ from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.leaks import rounded_up
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, Term
+from zkp_nb.formats.cells.encoding import HASH_TAGS
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.util.arrays import np
+
+GAP: Final = 2**32
+"""Addresses that are skipped after each string. An address is `GAP * strings + symbols` of all that comes before."""
+
+MAX_STEPS: Final = 2**23
+"""The maximum number of transitions taken in one plan."""
 
 Texts: TypeAlias = Callable[[], Sequence[bytes]]
 """Distinct strings, for the prover."""
@@ -45,7 +53,16 @@ def rounded_size(circuit: Circuit, least: int, most: int, needed: Callable[[], i
             raise too_many_strings()
         return next(at for at, size in enumerate(sizes) if size >= needed())
 
-    return sizes[circuit.choose(len(sizes), pick, rounded_up(f"the number of {counted} is {{range}}", sizes))]
+    # Each caller's least size is meant for 8 strings.
+    default = bisect_left(sizes, least * circuit.default_strings // 8)
+    return sizes[
+        circuit.prefer(default, len(sizes), pick, rounded_up(f"the number of {counted} is {{range}}", sizes))
+    ]
+
+
+def blocks_of(length: int) -> int:
+    """How many blocks of SHA-256 a string of that many bytes takes."""
+    return (len(HASH_TAGS["text"]) + length + 8) // 64 + 1
 
 
 def too_many_strings() -> Unsupported:

@@ -11,9 +11,15 @@ from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.strings.lookups import Query, Texts, column, rounded_size, too_many_strings
-from zkp_nb.circuits.plans.strings.sha256 import GAP, Hashes
-from zkp_nb.circuits.plans.strings.sha256_trace import blocks_of
+from zkp_nb.circuits.plans.strings.lookups import (
+    GAP,
+    Query,
+    Texts,
+    blocks_of,
+    column,
+    rounded_size,
+    too_many_strings,
+)
 from zkp_nb.circuits.plans.terms import ZERO, Term
 from zkp_nb.circuits.plans.values import NOMINAL, Value
 from zkp_nb.formats.cells.encoding import hash_scalar
@@ -196,6 +202,9 @@ class HashedMemory(Memory):
         return Strings(self, rows, address, texts, places)
 
     def close(self, reads: Sequence[Query]) -> None:
+        # Few plans open a hashed string, and the others are verified without this code.
+        from zkp_nb.circuits.plans.strings.sha256 import Hashes
+
         blocks = rounded_size(
             self.circuit, 8, MAX_BLOCKS, lambda: self._blocks, "64-byte blocks in the distinct strings"
         )

@@ -12,6 +12,8 @@ from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import constants
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.lookups import (
+    GAP,
+    MAX_STEPS,
     Query,
     column,
     look_up_all,
@@ -22,13 +24,9 @@ from zkp_nb.circuits.plans.strings.lookups import (
 )
 from zkp_nb.circuits.plans.strings.machines import too_complex
 from zkp_nb.circuits.plans.strings.memory import Memory, on_live_rows
-from zkp_nb.circuits.plans.strings.sha256 import GAP
 from zkp_nb.circuits.plans.strings.transducers import Automaton, Steps, Transition
 from zkp_nb.circuits.plans.terms import ZERO, Term, lift
 from zkp_nb.util.arrays import np
-
-MAX_STEPS: Final = 2**23
-"""The maximum number of transitions taken in one plan."""
 
 MAX_LISTED: Final = 49_152
 """The maximum number of transitions in all automata of one plan."""

@@ -5,20 +5,16 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache, partial
-from typing import Final
 
 from zkp_nb.circuits.plans.circuit import Circuit, Space
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import constants
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.bitwise import Bitwise, Spread, Word
-from zkp_nb.circuits.plans.strings.lookups import Query, column, look_up_all, padded, require_zero
+from zkp_nb.circuits.plans.strings.lookups import GAP, Query, column, look_up_all, padded, require_zero
 from zkp_nb.circuits.plans.strings.sha256_trace import FINAL, ROWS, TAG, Control, Trace, Words, controls
 from zkp_nb.circuits.plans.terms import ZERO, Term, lift
 from zkp_nb.util.arrays import np
-
-GAP: Final = 2**32
-"""Addresses that are skipped after each string. An address is `GAP * strings + symbols` of all that comes before."""
 
 
 class _Links:

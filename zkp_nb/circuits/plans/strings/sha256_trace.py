@@ -8,7 +8,7 @@ from math import isqrt
 from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.circuits.plans.integers import Places
-from zkp_nb.circuits.plans.strings.lookups import ramps
+from zkp_nb.circuits.plans.strings.lookups import blocks_of, ramps
 from zkp_nb.formats.cells.encoding import HASH_TAGS
 from zkp_nb.util.arrays import np, npt
 
@@ -95,11 +95,6 @@ def _controls(phase: int, step: int) -> Iterator[Control]:
         yield row._replace(free=int(phase == FINAL and at > 60))
     elif at < len(TAG):
         yield row._replace(fixed=TAG[at], following=state + 1 + ROWS * (at + 1 == len(TAG)))
-
-
-def blocks_of(length: int) -> int:
-    """How many blocks a string of that many bytes takes."""
-    return (len(TAG) + length + 8) // 64 + 1
 
 
 def padded_message(text: bytes) -> bytes:

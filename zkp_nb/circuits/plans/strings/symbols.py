@@ -7,6 +7,7 @@ packed form of some string.
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from functools import cache, partial
 from typing import Final
@@ -57,7 +58,7 @@ def chosen_width(circuit: Circuit, texts: Texts, term: Term | None = None, *, co
 
     measure = "the greatest length in a comparison with" if compared else "the greatest length of"
     reveals = rounded_up(measure + " {subject} is {range} bytes", _WIDTHS, term)
-    return _WIDTHS[circuit.choose(len(_WIDTHS), pick, reveals)]
+    return _WIDTHS[circuit.prefer(_WIDTHS.index(64), len(_WIDTHS), pick, reveals)]
 
 
 def packed_cells(columns: Sequence[Term], count: int) -> list[Term]:
@@ -92,7 +93,8 @@ class Symbols:
             return next(at for at, size in enumerate(sizes) if size >= len(texts()))
 
         reveals = rounded_up("the number of distinct strings of {subject} is {range}", sizes, value.number)
-        count = sizes[rows.circuit.choose(len(sizes), pick, reveals)]
+        default = bisect_left(sizes, rows.circuit.default_strings)
+        count = sizes[rows.circuit.prefer(default, len(sizes), pick, reveals)]
         self.table, self.distinct = Rows(rows.circuit.space(count)), texts
         self.texts = cache(lambda: [*texts(), *[b""] * (count - len(texts()))])
         self.cells = cache(lambda: np.asfortranarray(packed.symbols_of(self.texts(), width + 1)))

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import Any, Final, NamedTuple
 from weakref import WeakKeyDictionary, ref
 
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, TooNarrow, Version
+from zkp_nb.circuits.plans.circuit import DEFAULT_WIDTH, LATEST, WIDTHS, Circuit, TooNarrow, Version
 from zkp_nb.circuits.plans.floats import compact
 from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
 from zkp_nb.circuits.plans.lowering import Lowering
@@ -15,11 +16,13 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.operators import Plan, tables_of
 from zkp_nb.proving.bound_table import BoundTable, records_of
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.witness_tables import WitnessTables, witness_tables_of
 from zkp_nb.table import Table
+from zkp_nb.verification.disclosure.choices import deviations_of
 
 
 def evaluated(
@@ -31,17 +34,33 @@ def evaluated(
         StatementFalse: the output is not the result of the plan.
         Unsupported: the plan cannot be proven for these types.
     """
+    if version > 2 and settings.withholds_choices():
+        # The defaults may leave too little room or precision. `deviations_of` then lists every choice.
+        with suppress(StatementError):
+            try:
+                return _evaluated(plan, tables, output, version, (DEFAULT_WIDTH, WIDTHS[-1]), withholds=True)
+            except Unsupported:  # The intervals of wide factors, which are public, can overflow the field.
+                return _evaluated(plan, tables, output, version, WIDTHS[:1], withholds=True)
+    return _evaluated(plan, tables, output, version, WIDTHS, withholds=False)
+
+
+def _evaluated(
+    plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable, version: Version, widths: Sequence[int],
+    *, withholds: bool,
+) -> tuple[Circuit, int]:  # fmt: skip
     builder = Builder(records_of(*tables.values(), output))
     sources = {name: builder.table(each.dataset_id, may_be_empty=True) for name, each in tables.items()}
     data = {each.dataset_id: each.table for each in (*tables.values(), output)}
 
     circuit: Circuit
-    is_large = any(each.n_rows >= compact.LARGE for each in data.values())
+    is_large = not withholds and any(each.n_rows >= compact.LARGE for each in data.values())
 
     def lowered(width: int, arithmetic: Arithmetic | None, *, allows_compact: bool) -> tuple[Circuit, int]:
         nonlocal circuit
         circuit = Circuit(width, tables=data, version=version)
         circuit.hides_magnitudes = version > 1 and settings.hides_magnitudes()
+        if withholds:
+            circuit.withhold_choices(output.table.n_rows, len(output.table.columns))
         leeway = leeway_of(circuit)
         leeway.follow(arithmetic)
         leeway.allows_compact = allows_compact
@@ -54,11 +73,11 @@ def evaluated(
         return lowered(width, arithmetic, allows_compact=False)
 
     def following(arithmetic: Arithmetic | None) -> tuple[Circuit, int]:
-        for width in WIDTHS:
+        for width in widths:
             try:
                 return lowered(width, arithmetic, allows_compact=is_large and width == WIDTHS[0])
             except TooNarrow:
-                if width == WIDTHS[-1]:
+                if width == widths[-1]:
                     raise
         raise AssertionError("there is no width")
 
@@ -78,10 +97,15 @@ def evaluated(
 
 
 class Evaluation(NamedTuple):
-    """What a statement takes from the prover's circuit. Nothing in it depends on the ids of the datasets."""
+    """What a statement takes from the prover's circuit. Nothing in it depends on the ids of the datasets.
+
+    Attributes:
+        deviations: inside `withholding_choices`, a clause for each property of the data that it still reveals.
+    """
 
     witnesses: list[Table]
     fields: dict[str, Any]
+    deviations: Sequence[str] = ()
 
     @classmethod
     def of(cls, circuit: Circuit, ordered_by: int, output: Source, max_proof: int) -> Evaluation:
@@ -92,6 +116,7 @@ class Evaluation(NamedTuple):
             "choices": tuple(circuit.choices), "ordered_by": ordered_by, "floats": leeway_of(circuit).terms(),
             "ties": circuit.settled_ties, "total_order": circuit.has_total_order,
             "hides_magnitudes": circuit.hides_magnitudes, "rounded": rounded_columns(output, circuit.copied),
+            "withholds_choices": circuit.withholds_choices,
         }  # fmt: skip
         return cls(witness_tables_of(circuit), fields)
 
@@ -112,6 +137,11 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
     if known is None or known[0] != asked:
         circuit, ordered_by = evaluated(plan, tables, output)
         found = Evaluation.of(circuit, ordered_by, output.source, settings.max_proof())
+        if settings.withholds_choices():
+            names = {table.dataset_id: name for name, table in [(output.name, output), *tables.items()]}
+            found = found._replace(
+                deviations=deviations_of(circuit, records_of(*tables.values(), output), names)
+            )
         known = _EVALUATED[output.table] = asked, found
     return known[1]
 
