@@ -98,6 +98,11 @@ def _print_run(done: Followed) -> None:
         states = ", ".join(f"{number} {state}" for state, number in rest.items())
         say(f"and {rest.total()} tables more: {states}. --json tells all of them.", err=True)
     _print_disclosed(done.disclosed)
+    if done.disclosed.warnings and done.tracking is not None:
+        say(
+            "Note: --outputs-only logs no intermediate table. Use it in a new project: this log keeps its entries.",
+            err=True,
+        )
     if done.trouble:
         say(f"Note: {done.trouble}", err=True)
     elif not done.outputs and not done.code:
