@@ -18,6 +18,8 @@ from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.table import Table
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import as_frame
+from zkp_nb.table.hidden_names import is_hidden
+from zkp_nb.table.index import name_text
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.symbolic import Source
@@ -157,8 +159,27 @@ def source_of(name: str, table: Table, layout: Layout) -> Source:
     distinct, first = partial(_distinct, table), partial(_first, table)
     kinds = {column.name: column.type.kind for column in table.columns}
     return Source(
-        name, table.names, layout.header, table.n_rows, layout.numbered, nullable, distinct, first, kinds
+        name,
+        _names_in_frame_order(table, layout),
+        layout.header,
+        table.n_rows,
+        layout.numbered,
+        nullable,
+        distinct,
+        first,
+        kinds,
     )
+
+
+def _names_in_frame_order(table: Table, layout: Layout) -> tuple[str, ...]:
+    """Undoes the order of `Naming.apply`, which sorts labels and puts the hidden columns after them."""
+    if not any(is_of(layout.header, library, "DataFrame") for library in ("pandas", "polars")):
+        return table.names
+    real, committed = [*map(name_text, layout.header.columns)], {*table.names}
+    aliases = (name for name in table.names if is_hidden(name) and name not in real)
+    names = [name if name in committed else next(aliases, name) for name in real]
+    names += table.names[len(names) :]
+    return tuple(names) if sorted(names) == sorted(committed) else table.names
 
 
 def _first(table: Table, name: str) -> object:
