@@ -36,6 +36,10 @@ _MOST_TABLES: Final = 10
     help="Prove only this output, and put its values in its receipt. A file, a folder or a pattern; repeatable.",
 )  # fmt: skip
 @click.option("--outputs-only", is_flag=True, help="Log only padded sources and the tables that are written.")
+@click.option(
+    "--rule", metavar="RULE",
+    help="Publish tables only with a proof of this output rule: opensafely, acro, or threshold=7,base=5,dominance=90.",
+)  # fmt: skip
 @click.option("--json", "as_json", is_flag=True, help="Print the summary as JSON on the last line of stdout.")
 @project_option
 @click.option("-q", "--quiet", is_flag=True, help="Show no progress bar and no summary.")
@@ -47,6 +51,7 @@ def run(
     method: Path | None,
     publish: Sequence[str],
     outputs_only: bool,
+    rule: str | None,
     as_json: bool,
     folder: Path,
     quiet: bool,
@@ -62,7 +67,9 @@ def run(
     os.environ["ZKP_NB_PROJECT"] = str(folder.absolute())
     if outputs_only:
         os.environ["ZKP_NB_OUTPUTS_ONLY"] = "1"
-    done = run_script(script, arguments, module=module, out=out, quiet=quiet, method=method, publish=publish)
+    done = run_script(
+        script, arguments, module=module, out=out, quiet=quiet, method=method, publish=publish, rule=rule
+    )
     if as_json:
         click.echo(json.dumps(_run_document(done)))
     elif not quiet or (done.code and done.tracking is None):

@@ -289,7 +289,7 @@ def _print_verdict(file: str, verdict: Verdict) -> None:
     for line in limits(verdict.weaknesses, verdict.assumptions):
         say(f"    {line}")
     for check in verdict.checks:
-        if check.name in ("endorsements", "published", "table", "query", "pin"):
+        if check.name in ("endorsements", "published", "rule", "table", "query", "pin"):
             say(f"    {check.detail}")
     for name, dataset in verdict.tables.items():
         note = source_note(records[dataset]) if verdict.status != "committed" and dataset in records else ""

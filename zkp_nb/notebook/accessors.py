@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from zkp_nb.formats.methods.document import AnyMethod
+    from zkp_nb.formats.output_rules.rule import AnyOutputRule
     from zkp_nb.notebook.views.graphview import GraphView
     from zkp_nb.proving.claim import Claim
     from zkp_nb.receipt import Dataset, Receipt
@@ -180,7 +181,12 @@ class ZkpAccessor:
         return verify(receipt, verifier=verifier, table=self._frame, opening=held)
 
     def publish(
-        self, path: str | PathLike[str], *, method: AnyMethod | None = None, quiet: bool = False
+        self,
+        path: str | PathLike[str],
+        *,
+        method: AnyMethod | None = None,
+        rule: AnyOutputRule | None = None,
+        quiet: bool = False,
     ) -> Receipt:
         """Writes this frame to a file, and beside it a receipt that **holds its values**. Returns the receipt.
 
@@ -190,10 +196,12 @@ class ZkpAccessor:
             path: ends in `.csv` or `.parquet`. The rest of the file's name is the name of the output.
             method: the path of an agreed method, which has an output of that name. By default, the code that made
                 the frame is proven.
+            rule: an output rule to prove as well, such as `"opensafely"` or `{"threshold": 7, "base": 5}`.
             quiet: hide the progress bar.
 
         Raises:
             MethodError: the frame is not what the method gives, or its code cannot be proven as a whole.
+            OutputRuleError: it does not meet the rule.
 
         Examples:
             >>> pd.DataFrame({"gap": [10.3]}).zkp.publish("gap.pdf")
@@ -201,8 +209,10 @@ class ZkpAccessor:
             zkp_nb.errors.TableError: A table cannot be published as gap.pdf. Use a name that ends in .csv or .parquet.
         """
         from zkp_nb.notebook.publishing.frames import publish
+        from zkp_nb.notebook.publishing.tables import under_rule
 
-        return publish(self._frame, path, method, quiet=quiet)
+        with under_rule(rule):
+            return publish(self._frame, path, method, quiet=quiet)
 
     def save_opening(self, path: str | PathLike[str], *, quiet: bool = False) -> Path:
         """Writes the opening of this frame's commitment and returns its path.

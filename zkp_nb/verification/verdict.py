@@ -176,6 +176,10 @@ def verify(
         if published and document.published:
             check_values(document.published, records[published.id], _verification_key(document), verifier)
             found.passed("published", "The published values are those of the committed table.")
+            from zkp_nb.verification.output_rules import proven_rule  # No other verdict rests on it.
+
+            if rule := proven_rule(Results.of(document.entries, records).statements[-1], records):
+                found.passed("rule", rule.sentence)
 
         # 7. table
         if table is not None or opening is not None:

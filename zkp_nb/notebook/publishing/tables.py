@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext
+from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import Final
 
 from pydantic import ValidationError
 
@@ -15,6 +17,7 @@ from zkp_nb.errors import MethodError, TableError, ZkpError
 from zkp_nb.formats.documents import first_complaint
 from zkp_nb.formats.methods.document import Method, MethodSource, output_name
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule, OutputRuleError
 from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.notebook import session
@@ -30,6 +33,24 @@ from zkp_nb.table.index import index_columns
 from zkp_nb.verification.openings import typed
 from zkp_nb.verification.table_files import check_rows, is_plain_text
 
+_RULE: Final = ContextVar[OutputRule | None]("output_rule", default=None)
+
+
+@contextmanager
+def under_rule(source: AnyOutputRule | None) -> Iterator[None]:
+    """Tables that are written inside it must meet this output rule, also those that a script publishes itself."""
+    outer = _RULE.get()
+    rule = outer if source is None else OutputRule.read(source)
+    if rule and outer and not rule.implies(outer):
+        raise OutputRuleError(
+            f"The output rule {rule} is weaker than that of the run.", todo="Leave out rule=."
+        )
+    token = _RULE.set(rule)
+    try:
+        yield
+    finally:
+        _RULE.reset(token)
+
 
 @dataclass(frozen=True, eq=False)
 class WrittenTable:
@@ -38,6 +59,7 @@ class WrittenTable:
     file: Path
     frame: object = field(repr=False)
     computation: Computation = field(repr=False)
+    rule: OutputRule | None = field(default_factory=_RULE.get)
 
     @property
     def name(self) -> str:
@@ -96,16 +118,18 @@ class WrittenTable:
                 todo=f"Name the file after {listed(map(fenced, method.outputs), 'or')}.",
             )
         with self.step(method, progress) as step:
-            return step.prove(check)
+            return step.prove(check, self.rule)
 
     @contextmanager
     def step(self, method: Method | None, progress: Progress | None) -> Iterator[OutputStep]:
         """Its step in the session's project."""
         with session.lock:
             workspace = session.project().workspace
-            # The prover's choices could tell what a custodian's padding hides.
-            withholds = workspace.gate.policy.outputs_only or any(
-                adopted.record.is_padded for adopted in workspace.tables.adopted()
+            # The prover's choices could tell what a custodian's padding or a suppressed cell hides.
+            withholds = (
+                self.rule
+                or workspace.gate.policy.outputs_only
+                or any(adopted.record.is_padded for adopted in workspace.tables.adopted())
             )
             with workspace.tables.step(), withholding_choices() if withholds else nullcontext():
                 yield OutputStep(workspace, self.frame, self.name, self.computation, method, progress)

@@ -24,6 +24,7 @@ def run(
     quiet: bool = False,
     method: Path | None = None,
     publish: Sequence[str] = (),
+    rule: str | None = None,
 ) -> Followed:
     """Runs a script as Python would, proves every step, and saves the receipts of the tables that it wrote.
 
@@ -33,18 +34,21 @@ def run(
             saved next to their tables.
         quiet: no progress bar.
         method, publish: prove and publish only the outputs of this method file, or the tables at these paths.
+        rule: an output rule that they must meet. Alone, it publishes every table that the script writes.
 
     Raises:
         ZkpError: there is no such script.
     """
     here, out = Path.cwd(), out and out.absolute()
-    if method or publish or is_query(script, module) or session.is_outputs_only():
+    if method or publish or rule is not None or is_query(script, module) or session.is_outputs_only():
         # Imported on first use: the front ends and the SQL parser take a second to load.
         from zkp_nb.formats.methods.document import Method
+        from zkp_nb.notebook.publishing.tables import under_rule
         from zkp_nb.notebook.scripts.publishing import Job, run_outputs
 
         agreed = Method.read(method) if method else None
-        return run_outputs(Job(script, arguments, module, here), agreed, publish, out, quiet)
+        with under_rule(rule):
+            return run_outputs(Job(script, arguments, module, here), agreed, publish, out, quiet)
     ran = follow(script, arguments, _note_file, module=module, logs_steps=True)
     code, tracking = ran.code, ran.tracking
     if not tracking.logs_steps:  # the script has set outputs_only itself

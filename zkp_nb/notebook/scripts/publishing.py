@@ -125,6 +125,8 @@ def run_outputs(
         return Followed(code)
     agreed = method.outputs if method else {}
     public = [it for it in tables if it.name in agreed or any(job.matches(it.file, path) for path in publish)]
+    if not (method or publish):
+        public = [table for table in tables if table.rule]
     chosen = public if method or publish else tables
     outputs: list[Output] = []
     receipts: list[Receipt] = []

@@ -129,12 +129,14 @@ def published_values(audit: Audit) -> Content:
     trace, blocks = audit.trace, []
     for output in published_tables(audit)[:_MAX_PUBLISHED]:
         _, caveat = origin_of(trace, output)
+        rules = (rule for rule in audit.findings if (rule.rule, rule.table) == ("output", output.id))
         mark = None if audit.ok else element("span", " ✗ audit failed", class_="zkp-mark-false")
         blocks.append(
             element(
                 "div",
                 element("p", element("b", output.name), mark),
                 first_values(trace.published[output.id]),
+                [element("p", prose(rule.detail)) for rule in rules],
                 element("p", element("span", prose(caveat), class_="zkp-caveat")) if caveat else None,
             )
         )

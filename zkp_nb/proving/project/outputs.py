@@ -14,6 +14,7 @@ from zkp_nb.errors import MethodError, StatementError, StatementFalse, ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource, family_of
 from zkp_nb.formats.methods.steps import first_difference
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, columns_of
 from zkp_nb.formats.plan.positions import top_sort
@@ -24,6 +25,7 @@ from zkp_nb.proving.disclosure.policy import ACCEPT_STEPS, STEPS_DISCLOSE
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project.committed_tables import Content
+from zkp_nb.proving.project.output_rules import fit_with_rule
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.statements.plans.distinct import distinct_values
 from zkp_nb.proving.statements.plans.settings import withholds_choices
@@ -143,11 +145,14 @@ class OutputStep:
             for name, table in tables.items()
         }
 
-    def prove(self, check: Callable[[DatasetRecord, Table], None] | None = None) -> Receipt:
+    def prove(
+        self, check: Callable[[DatasetRecord, Table], None] | None = None, rule: OutputRule | None = None
+    ) -> Receipt:
         """Proves the method's plan, or else the computation's own, and logs it with the output and its sources.
 
         Args:
             check: gets the output before anything is proven or logged, and may refuse it.
+            rule: is proven as well, or else `OutputRuleError` is raised.
 
         Raises:
             MethodError: the output is not its result, or it would disclose a private value.
@@ -160,6 +165,9 @@ class OutputStep:
         except (StatementError, MethodError) as error:
             raise self._deviation(template, error) from None
         self._check_categories(template, planned)
+        if rule:
+            schemas = {name: table.table.names for name, table in planned.tables.items()}
+            planned = fit_with_rule(planned.plan, rule, schemas, self._name, self._fit_plan)
         workspace, parents = self._workspace, [table.dataset_id for table in planned.tables.values()]
         record = workspace.commit_with_step(self._content(planned.tables), self._name, None, self._progress)
         if check:
@@ -240,6 +248,9 @@ class OutputStep:
         if op.names_of(plan, self.schemas) != self.columns:
             expected = listed(quoted(column.name) for column in template.plan.columns)
             raise MethodError(f"Its columns are not {expected}.")
+        return self._fit_plan(plan)
+
+    def _fit_plan(self, plan: op.Plan) -> Planned:
         if (size := len(plan.model_dump_json().encode())) > MAX_LEAF_BYTES:
             raise MethodError(
                 f"Its plan takes {size:,} bytes, and an entry of the log holds {MAX_LEAF_BYTES:,}.",

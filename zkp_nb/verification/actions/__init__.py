@@ -25,9 +25,13 @@ def actions_of(step: Statement, records: Records, names: Mapping[str, str]) -> t
     # Imported on first use: no verdict rests on it, and building the classes of plans takes time.
     from zkp_nb.circuits.plans.statement import PlanStatement
     from zkp_nb.verification.actions.plans import statement_actions
+    from zkp_nb.verification.output_rules import plan_and_rule, proven_rule
 
     assert isinstance(step, PlanStatement)
     notes = whole.removeprefix(step.sentence_for(records, names)).strip()
+    if rule := proven_rule(step, records):
+        step = step.model_copy(update={"plan": plan_and_rule(step, records)[0]})
+        notes = f"Checked the output rule {rule}. {notes}".strip()
     return (*statement_actions(step, records, names), *filter(None, [notes]))
 
 

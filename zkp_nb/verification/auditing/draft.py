@@ -27,6 +27,7 @@ from zkp_nb.verification.auditing.models import used_models
 from zkp_nb.verification.auditing.policy import Allowed, AuditPolicy, SplitRule
 from zkp_nb.verification.auditing.splits import check_split
 from zkp_nb.verification.auditing.versions import split_version, version_meant, versions_of
+from zkp_nb.verification.output_rules import proven_rule
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.results import Result
 from zkp_nb.verification.results.readers import results_of
@@ -96,7 +97,26 @@ def draft_policy(trace: Trace, method: Method | None = None, method_path: str = 
                 todo="Ask for a valid receipt, or leave it out.",
             )
     rules = _method_lines(method, method_path) if method else (_NO_METHOD, *_Draft(trace).lines())
-    return "\n".join([_HEAD, *(f"# {key} = true" for key in Allowed.model_fields), "", *rules]) + "\n"
+    return (
+        "\n".join(
+            [
+                _HEAD,
+                *(f"# {key} = true" for key in Allowed.model_fields),
+                "",
+                *rules,
+                *_output_rule_lines(trace),
+            ]
+        )
+        + "\n"
+    )
+
+
+def _output_rule_lines(trace: Trace) -> Iterator[str]:
+    """The output rule, if all steps prove the same one."""
+    rules = {proven_rule(step.statement, trace.records) for table in trace.tables for step in table.steps}
+    if len(rules) == 1 and (rule := rules.pop()) and not trace.order.facts:
+        yield from ("", "[output_rule]", "# REVIEW: the sender chose these settings.")
+        yield from str(rule).replace("=", " = ").split(",")
 
 
 def _method_lines(method: Method, path: str) -> Iterator[str]:

@@ -36,6 +36,7 @@ Rule: TypeAlias = Literal[
     "split",
     "precision",
     "method",
+    "output",
     "file",
     "unchecked",
 ]
@@ -54,7 +55,7 @@ class Finding:
         detail: what was found, in plain English.
         waived: the check failed, and passes only because the policy allows that.
         steps: the steps that it is about, the earliest first. A plan has a line of actions, then one with its query.
-        table: for a check that a table has no test rows, its id.
+        table: for a check that a table has no test rows or meets an output rule, its id.
     """
 
     rule: Rule

@@ -22,6 +22,7 @@ from zkp_nb.verification.auditing.endorsements import Endorsement, time_text
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.auditing.policy import AuditPolicy, MethodRule
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.output_rules import plan_and_rule
 from zkp_nb.verification.provenance import Table, Trace
 
 _FIRST_VERSION: Final = 3
@@ -122,7 +123,8 @@ class MethodCheck:
 
         names = {source.id: name for name, source in sources.items()}
         scanned = zip(tables_of(statement.plan), statement.inputs, strict=True)
-        actual = with_tables(statement.plan, {own: names.get(dataset, own) for own, dataset in scanned})
+        plan, _ = plan_and_rule(statement, self._trace.records)
+        actual = with_tables(plan, {own: names.get(dataset, own) for own, dataset in scanned})
         columns = [column.name for column in table.record.columns]
         agreed: Plan
         try:

@@ -34,6 +34,7 @@ from zkp_nb.errors import LedgerError, MethodError, ZkpError
 from zkp_nb.formats.endorsements import WitnessKey
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.note import VerifierKey
+from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.verification.auditing.claim_names import STATED_AS
 
@@ -202,6 +203,13 @@ def _method(value: object, info: ValidationInfo) -> Method:
         return Method.read(Path(info.context or ".") / value)
     except MethodError as error:
         raise ValueError(f"cannot be used. {error}") from None
+
+
+def _output_rule(value: object) -> OutputRule:
+    try:
+        return OutputRule.read(value)
+    except OutputRuleError as error:
+        raise ValueError(f"cannot be used. {error.why} {error.todo}") from None
 
 
 def _method_section(value: object) -> object:
@@ -387,6 +395,7 @@ class AuditPolicy(_Section):
 
     name: str = ""
     method: Annotated[MethodRule | None, BeforeValidator(_method_section)] = None
+    output_rule: Annotated[OutputRule, PlainValidator(_output_rule)] | None = None
     trust: Trusted = Field(default_factory=Trusted)
     require: Required = Field(default_factory=Required)
     allow: Allowed = Field(default_factory=Allowed)

@@ -43,7 +43,7 @@ from zkp_nb.verification.auditing.policy import (
 )
 from zkp_nb.verification.auditing.precision import check_precision, columns_named, worst_bounds
 from zkp_nb.verification.auditing.tables import check_query, check_unchanged, steps_of
-from zkp_nb.verification.auditing.versions import version_meant, version_notes
+from zkp_nb.verification.auditing.versions import split_version, version_meant, version_notes
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.entries import legacy_needs
 from zkp_nb.verification.provenance import Table, Trace, trace
@@ -149,6 +149,7 @@ class _Auditor:
             on_claims += found if matched else self._as_split(claim) or found
             required += matched
         findings += self._check_method(required)
+        findings += self._check_output_rule()
         findings += self._check_files(paths)
         findings += self._models(required)
         findings += [*self._independence(required), *self._precision(required), *on_claims]
@@ -168,13 +169,23 @@ class _Auditor:
             yield from (*check_approval(rule, self._of_method), *check.findings(required))
             self._approved |= check.passed
 
+    def _check_output_rule(self) -> Iterator[Finding]:
+        if self._policy.output_rule or self._trace.published:
+            # Imported on first use: building the classes of plans takes time.
+            from zkp_nb.verification.auditing.output_rules import check_output_rule
+
+            yield from check_output_rule(self._policy.output_rule, self._trace)
+
     def _check_files(self, paths: Sequence[Path]) -> Iterator[Finding]:
         rule, agreed = self._policy.method, dict[str, str]()
         for name in (*rule.file.sources, *rule.file.outputs) if rule else ():
             with suppress(ZkpError):  # reported as a finding on the method
                 agreed[name] = self._called(name).id
         allowed = self._policy.allow.unchecked_files
-        return FileCheck(self._trace, agreed if rule else None, allowed, self._verifier).findings(paths)
+        if self._policy.output_rule and not rule:  # A file without a receipt could hold the suppressed cells.
+            agreed = {split_version(table.record.name)[0]: table.id for table in self._trace.tables}
+        is_strict = rule or self._policy.output_rule
+        return FileCheck(self._trace, agreed if is_strict else None, allowed, self._verifier).findings(paths)
 
     def _splits(self) -> Iterator[Finding]:
         if self._policy.splits or self._graph.has_plans:

@@ -1,0 +1,122 @@
+"""An output rule from the owner's code to the reader's audit."""
+
+import tomllib
+from pathlib import Path
+
+import pytest
+
+import zkp_nb as zkp
+from tests.methods.conftest import analyst, notebook, staff_table  # noqa: F401
+from tests.methods.running import LENIENT, zkp_in
+from zkp_nb.cli import run
+from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
+from zkp_nb.verification.auditing.draft import draft_policy
+
+STAFF = staff_table(90).assign(team=["a"] * 52 + ["b"] * 27 + ["c"] * 8 + ["rare"] * 3, ill=[1, 0, 0] * 30)
+SIZES = "out = staff.groupby('team').size().reset_index(name='n')\n"
+ROUND = "out['n'] = (out['n'] / 5).round() * 5\n"
+MASK = "out['n'] = out['n'].mask(out['n'] <= 7)\n"
+IDIOMS = {
+    "crosstab": "n = pd.crosstab(staff['team'], staff['sex'])\nout = (n.where(n > 7) / 5).round() * 5",
+    "unstack": "n = staff.groupby(['team', 'sex']).size().unstack(fill_value=0)\nout = n.where(n > 7).round(-1)",
+    "zero": SIZES + "out['n'] = (out['n'].where(out['n'] >= 8, 0) / 5).round().astype(int) * 5",
+    "rounded first": SIZES + ROUND + MASK,
+    "rate": "n = staff.groupby('team').agg(n=('pay', 'size'), ill=('ill', 'sum'))\n"
+    "out = (n.where(n > 7) / 5).round() * 5\nout['rate'] = out['ill'] / out['n']",
+    "booleans": "n = staff.assign(high=staff['pay'] > 5000).groupby('team')[['high']].sum()\n"
+    "out = n.where(n > 7) // 5 * 5",
+    "mean": "n = staff.groupby('team')['pay'].agg(['count', 'mean'])\n"
+    "n.loc[n['count'] <= 7, 'mean'] = None\nout = n[['mean']].round(1)",
+    "lookup": "out = staff.merge(sites, on='team', how='left').groupby('site').size().reset_index(name='n')\n"
+    + MASK
+    + ROUND,
+    "polars": "out = pl.from_pandas(staff).group_by('team').agg(pl.len(), pl.col('pay').sum())"
+    ".filter(pl.col('len') > 7).with_columns(((pl.col('len') / 5).round() * 5).cast(pl.Int64)).sort('team')",
+}
+
+
+@pytest.fixture
+def publish(analyst):  # noqa: F811
+    def publish(code, rule="opensafely", method=None, staff=STAFF):
+        analyst.notebook.set(
+            load_sites=lambda: STAFF[["team"]].drop_duplicates(ignore_index=True).assign(site=[*"xxyz"])
+        )
+        analyst.notebook.run("sites = load_sites()")
+        return analyst.compute(code, staff).zkp.publish("sent/out.csv", rule=rule, method=method)
+
+    return publish
+
+
+def failures(rule, **options):
+    return [
+        finding.rule for finding in zkp.audit("sent", LENIENT | {"output_rule": rule}, **options).failures
+    ]
+
+
+@pytest.mark.parametrize("idiom", IDIOMS)
+def test_honest_idioms_pass(publish, idiom):
+    publish(IDIOMS[idiom], "opensafely,dominance=90")
+    assert failures({"preset": "opensafely", "dominance": 90}) == []
+
+
+def test_a_mean_of_floats_passes(publish):
+    publish(IDIOMS["mean"], "opensafely,dominance=90", staff=STAFF.assign(pay=STAFF["pay"] / 7))
+    assert failures("opensafely") == []
+
+
+def test_the_reader_sees_and_requires_the_rule(analyst, publish, capsys):  # noqa: F811
+    method = analyst.method(SIZES + MASK + ROUND)
+    publish(SIZES + MASK + ROUND, method=method)
+    assert failures("opensafely", method=method) == failures("threshold=5") == []
+    for stricter in ("threshold=8", "base=10", "dominance=90", "drop_small"):
+        assert failures(f"opensafely,{stricter}") == ["output"]
+    assert tomllib.loads(draft_policy(zkp.trace("sent")))["output_rule"] == {"threshold": 7, "base": 5}
+    sentence = OutputRule(7, 5).sentence
+    for command in (["verify", "sent/out.csv.zkp"], ["audit", "sent", "--report", "report.html"]):
+        run(command)
+        assert sentence in capsys.readouterr().out
+    assert Path("report.html").read_text().count(sentence) > 1
+    STAFF.to_csv("sent/raw.csv")
+    STAFF.zkp.prove(zkp.sum("pay")).save("sent/fact.zkp")
+    assert failures("opensafely") == ["output", "file"]
+
+
+def test_a_violation_logs_nothing_and_names_no_value(publish):
+    with pytest.raises(OutputRuleError, match="column 'n' depends on a figure from 7 or fewer") as error:
+        publish(SIZES + ROUND)
+    assert "rare" not in str(error.value)
+    assert "3" not in str(error.value)
+    assert not [*Path("sent").iterdir()]
+    assert publish(SIZES + MASK + ROUND, rule=None).index == 2  # after its source and its output
+    assert failures("opensafely") == ["output"]
+
+
+def test_a_query_from_the_command_line(tmp_path):
+    STAFF.to_csv(tmp_path / "staff.csv", index=False)
+    query = (
+        "SELECT team, round(count(*) / 5) * 5 AS n FROM staff GROUP BY team HAVING count(*) > 7 ORDER BY team"
+    )
+    (tmp_path / "sizes.sql").write_text(query)
+    zkp_in(
+        tmp_path, "run", "--rule", "opensafely,drop_small", "--publish", "sizes.csv", "sizes.sql", "staff.csv"
+    )
+    assert zkp.audit(tmp_path / "sizes.csv.zkp", LENIENT | {"output_rule": "opensafely,drop_small"})
+
+
+@pytest.mark.parametrize(
+    "rule",
+    [
+        "",
+        "ons",
+        "base=5",
+        "threshold=0",
+        "acro,dominance=0.9",
+        "acro,opensafely",
+        "acro,bas=5",
+        7,
+        {"threshold": True},
+    ],
+)
+def test_an_invalid_rule_is_refused(rule):
+    with pytest.raises(OutputRuleError, match="is invalid"):
+        OutputRule.read(rule)

@@ -1,0 +1,1 @@
+"""Rules of statistical disclosure control, proven by checks in a plan. See docs/specification/output-rules.md."""

@@ -1,0 +1,296 @@
+"""Follows a plan above its aggregates, and finds every use of a measure with the conditions under which it shows."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from itertools import count
+from typing import Final, NamedTuple
+
+from zkp_nb.formats.output_rules.checks import is_not_true
+from zkp_nb.formats.output_rules.forms import Rounding, as_cut, as_rounding, is_blank, options_of
+from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import (
+    NULL,
+    TRUE,
+    Call,
+    Column,
+    Expr,
+    Literal,
+    Opaque,
+    call,
+    columns_of,
+    conjuncts,
+    replaced,
+    walk,
+)
+from zkp_nb.formats.plan.positions import top_sort
+
+MAX_STEPS: Final = 500_000
+"""Expression nodes that are visited. Inlining nested projections can take exponential time."""
+
+
+class Use(NamedTuple):
+    """How a measure can affect the output.
+
+    Attributes:
+        place: the part of the output, for messages.
+        path: conditions that all hold where it does.
+        measure: None for the keys and the existence of the group.
+        rounding: through which alone it is read.
+        cut: only whether it exceeds this number is read.
+    """
+
+    place: str
+    path: tuple[Expr, ...] = ()
+    measure: op.Measure | None = None
+    rounding: Rounding | None = None
+    cut: int | None = None
+
+
+@dataclass(eq=False)
+class _Group:
+    """One row of an aggregate over source rows, as a part of a later row.
+
+    Attributes:
+        columns: the aggregate's column for each of its symbols.
+        filters: conditions that it has passed.
+        sides: for sides of outer joins and unions, whether they are present where this row is.
+    """
+
+    aggregate: op.Aggregate
+    columns: dict[Expr, Column]
+    filters: list[Expr] = field(default_factory=list)
+    sides: dict[Expr, bool] = field(default_factory=dict)
+
+    def own(self, expr: Expr) -> Expr | None:
+        """An expression in the aggregate's columns; None if it depends on anything else."""
+        if not isinstance(expr, Call):
+            return expr if isinstance(expr, Literal) else self.columns.get(expr)
+        if expr.function == "case" and len(expr.args) == 3 and expr.args[0] in self.sides:
+            return self.own(expr.args[1 if self.sides[expr.args[0]] else 2])
+        args = [own for arg in expr.args if (own := self.own(arg))]
+        return call(expr.function, *args) if len(args) == len(expr.args) else None
+
+
+class _Cells(NamedTuple):
+    """Rows whose columns are expressions in symbols. `is_plain` says that each is a different group."""
+
+    columns: Mapping[str, Expr]
+    groups: tuple[_Group, ...]
+    is_plain: bool = False
+
+
+def has_measures(plan: op.Plan) -> bool:
+    """Whether its rows are computed from aggregates."""
+    return any(isinstance(part, op.Aggregate) and part.measures for part in op.operators_of(plan))
+
+
+def is_guard(plan: op.Plan) -> bool:
+    """Whether it is exactly one row without columns, as the guard of a pivot's categories is."""
+    match plan:
+        case op.Project(
+            columns=(),
+            input=op.Filter(input=op.Aggregate(keys=()), predicate=Call(function="checked", args=(_, value))),
+        ):
+            return value == TRUE
+    return False
+
+
+class Uses:
+    """The uses in a plan. Raises `OutputRuleError` for anything that it cannot follow.
+
+    Attributes:
+        by_aggregate: for each aggregate over source rows. Paths are in its columns.
+    """
+
+    def __init__(self, plan: op.Plan, rule: OutputRule) -> None:
+        self.by_aggregate: dict[op.Aggregate, list[Use]] = {}
+        self._rule, self._numbers, self._steps = rule, count(), count()
+        self._measures: dict[Expr, tuple[_Group, op.Measure]] = {}
+        self._top_sort = top_sort(plan)
+        cells = self._follow(plan)
+        for name, expr in cells.columns.items():
+            self._read(expr, Use(f"The column {name!r}"))
+        self._show_groups(cells)
+
+    def _symbol(self) -> Column:
+        return Column(name=str(next(self._numbers)))
+
+    def _spend(self, expr: Expr) -> Expr:
+        if any(next(self._steps) > MAX_STEPS for _ in walk(expr)):
+            raise OutputRuleError(
+                "Its formulas are too large to trace.", todo="Split it into several outputs."
+            )
+        return expr
+
+    def _inline(self, expr: Expr, cells: _Cells) -> Expr:
+        return self._spend(
+            replaced(expr, {Column(name=name): cells.columns[name] for name in columns_of(expr)})
+        )
+
+    def _new_group(self, aggregate: op.Aggregate) -> _Group:
+        group = _Group(aggregate, {self._symbol(): Column(name=key.name) for key in aggregate.keys})
+        for measure in aggregate.measures:
+            symbol = self._symbol()
+            group.columns[symbol], self._measures[symbol] = Column(name=measure.name), (group, measure)
+        self.by_aggregate.setdefault(aggregate, [])
+        return group
+
+    def _follow(self, plan: op.Plan) -> _Cells:
+        if not has_measures(plan):
+            raise OutputRuleError(
+                "It has values of single rows.",
+                todo="Publish counts, sums or means, and join lookup tables before the group-by.",
+            )
+        match plan:
+            case op.Aggregate() if not has_measures(plan.input):
+                group = self._new_group(plan)
+                return _Cells(
+                    {column.name: symbol for symbol, column in group.columns.items()}, (group,), True
+                )
+            case op.Project():
+                cells = self._follow(plan.input)
+                return cells._replace(
+                    columns={column.name: self._inline(column.expr, cells) for column in plan.columns}
+                )
+            case op.Filter():
+                cells = self._follow(plan.input)
+                for term in conjuncts(self._inline(plan.predicate, cells)):
+                    self._read(term, Use("A filter"))
+                    for group in cells.groups:
+                        group.filters.append(term)
+                return cells
+            case op.Sort():
+                cells = self._follow(plan.input)
+                if plan.limit or plan.offset or plan is self._top_sort:
+                    self._read_rows(cells, op.expressions_of(plan), "The order of the rows")
+                return cells
+            case op.Join(how="inner") if plan.on == TRUE and is_guard(plan.right):
+                if self._rule.drop_small:
+                    raise OutputRuleError(
+                        "A pivot names every category, however rare.", todo="Use a group-by."
+                    )
+                return self._follow(plan.left)
+            case op.Join():
+                return self._join(plan)
+            case op.Union():
+                cells, *others = map(self._follow, plan.inputs)
+                for other in others:
+                    cells = self._either(cells, other)
+                return cells
+            case op.Aggregate() | op.Window():
+                return self._regroup(plan)
+        raise OutputRuleError(f"The operator {plan.op!r} cannot be traced.", todo="Leave it out.")
+
+    def _either(self, first: _Cells, second: _Cells | None = None) -> _Cells:
+        """Rows that come from one of two inputs. The second has only nulls by default."""
+        side, second = self._symbol(), second or _Cells(dict.fromkeys(first.columns, NULL), ())
+        for group in (groups := first.groups + second.groups):
+            group.sides[side] = group in first.groups
+        pairs = zip(first.columns.items(), second.columns.values(), strict=True)
+        return _Cells({name: call("case", side, expr, other) for (name, expr), other in pairs}, groups)
+
+    def _join(self, plan: op.Join) -> _Cells:
+        left, right = self._follow(plan.left), self._follow(plan.right)
+        groups = left.groups + right.groups
+        self._read_rows(_Cells({**left.columns, **right.columns}, groups), [plan.on], "A join")
+        if plan.how in ("semi", "anti"):
+            return left
+        left = self._either(left) if plan.how in ("right", "full") else left
+        right = self._either(right) if plan.how in ("left", "full") else right
+        return _Cells({**left.columns, **right.columns}, groups)
+
+    def _regroup(self, plan: op.Aggregate | op.Window) -> _Cells:
+        """A pivot of cells, or totals of figures that could be published themselves."""
+        cells = self._follow(plan.input)
+        if isinstance(plan, op.Window):
+            keys, columns, groups = [*plan.partition], {**cells.columns}, cells.groups
+        else:
+            keys, columns, groups = (
+                [key.expr for key in plan.keys],
+                {key.name: self._symbol() for key in plan.keys},
+                (),
+            )
+        self._read_rows(cells, keys, "A group key")
+        for measure in plan.measures:
+            value = self._inline(measure.arg or NULL, cells)
+            if isinstance(plan, op.Aggregate) and (picked := self._pick(measure, value, keys, cells)):
+                columns, groups = {**columns, **picked.columns}, groups + picked.groups
+            elif measure.function == "sum" and self._is_figure(value):
+                self._read_rows(cells, measure.exprs, "A total of cells")
+                columns[measure.name] = self._symbol()
+            else:
+                raise OutputRuleError(
+                    f"It takes the {measure.function} of groups, which cannot be traced to source rows.",
+                    todo="Aggregate the source rows in one step.",
+                )
+        return _Cells(columns, groups)
+
+    def _is_figure(self, expr: Expr) -> bool:
+        """A sum of anything else, such as a constant, could count the groups."""
+        if rounded := as_rounding(expr):
+            return self._is_figure(rounded[0])
+        if options := options_of(expr):
+            return all(is_blank(option) or self._is_figure(option) for option in options)
+        return expr in self._measures
+
+    def _pick(self, measure: op.Measure, value: Expr, keys: Iterable[Expr], cells: _Cells) -> _Cells | None:
+        """The cell that a pivot moves into a column, if the keys and its condition leave only one group."""
+        match value:
+            case Call(
+                function="case",
+                args=(
+                    Call(function="=", args=(Column() as key, Literal())) as test,
+                    cell,
+                    Literal(type="null"),
+                ),
+            ) if cells.is_plain and measure.function in ("min", "max"):
+                (group,) = cells.groups
+                fixed = {key, *(self._inline(expr, cells) for expr in keys)}
+                if key not in self._measures and group.columns.keys() - self._measures.keys() <= fixed:
+                    copy = self._new_group(group.aggregate)
+                    symbols = dict(zip(group.columns, copy.columns, strict=True))
+                    copy.filters = [replaced(self._spend(term), symbols) for term in (*group.filters, test)]
+                    return self._either(_Cells({measure.name: replaced(cell, symbols)}, (copy,)))
+        return None
+
+    def _read_rows(self, cells: _Cells, exprs: Iterable[Expr], place: str) -> None:
+        self._show_groups(cells)
+        for expr in exprs:
+            self._read(self._inline(expr, cells), Use(place))
+
+    def _show_groups(self, cells: _Cells) -> None:
+        for group in cells.groups:
+            if names := ", ".join(repr(key.name) for key in group.aggregate.keys):
+                self._record(group, Use(f"The grouping by {names}"))
+
+    def _record(self, group: _Group, use: Use) -> None:
+        """Leaving out a condition on other rows only makes the check apply to more groups."""
+        path = (group.own(self._spend(term)) for term in (*group.filters, *use.path))
+        self.by_aggregate[group.aggregate].append(use._replace(path=tuple(filter(None, path))))
+
+    def _read(self, expr: Expr, use: Use) -> None:
+        """A rounding or a cut reaches a measure only through choices, which do not change it."""
+        exact = Use(use.place, use.path)
+        if isinstance(expr, Opaque):
+            raise OutputRuleError(f"{use.place} is not proven.", todo="Leave it out.")
+        if not isinstance(expr, Call):
+            if expr in self._measures:
+                group, measure = self._measures[expr]
+                self._record(group, use._replace(measure=measure))
+        elif expr.function == "case" and options_of(expr):
+            path = use.path
+            for condition, value in zip(expr.args[::2], expr.args[1::2], strict=False):
+                self._read(condition, Use(use.place, path))
+                self._read(value, use._replace(path=(*path, condition)))
+                path = (*path, is_not_true(condition))
+            self._read(expr.args[-1], use._replace(path=path))
+        elif (rounded := as_rounding(expr)) and rounded[1].step % self._rule.base == 0:
+            self._read(rounded[0], (exact if use.rounding else use)._replace(rounding=rounded[1]))
+        elif compared := as_cut(expr):
+            self._read(compared[0], exact._replace(cut=compared[1]))
+        else:
+            for arg in expr.args:
+                self._read(arg, use if expr.function in ("coalesce", "trunc") else exact)

@@ -1,0 +1,141 @@
+"""Rewrites a plan so that it has the same result, and a proof only if that result meets a rule."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.output_rules.cells import Use, Uses
+from zkp_nb.formats.output_rules.checks import FALSE, MARK, GroupChecks, any_of, is_not_true, without_checks
+from zkp_nb.formats.output_rules.rows import SourceRows, source_rows
+from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import NULL, Expr, nodes_of
+
+
+class Rewrite:
+    """A plan with the checks of a rule. Raises `OutputRuleError` if the plan cannot meet it.
+
+    Args:
+        only: keep only the checks with this message, to find out which one fails.
+
+    Attributes:
+        messages: what the failure of each check means. They hold no value.
+    """
+
+    def __init__(self, plan: op.Plan, rule: OutputRule, schemas: op.Schemas, only: str | None = None) -> None:
+        op.names_of(plan, schemas)  # refuses unknown and repeated columns
+        self._rule, self._schemas, self._only = rule, schemas, only
+        self._uses = Uses(plan, rule).by_aggregate
+        self._functions: dict[frozenset[str], str] = {}
+        self.messages: dict[str, None] = {}
+        # Several roundings or cuts of a count would together tell it exactly. Those of true counts take precedence.
+        uses = [
+            (use.measure.function != "count", use)
+            for uses in self._uses.values()
+            for use in uses
+            if use.measure
+        ]
+        roundings = [(rank, use.rounding) for rank, use in uses if use.rounding]
+        cuts = [(rank, use.cut) for rank, use in uses if use.cut and not use.rounding and self._is_mask(use)]
+        self._rounding = min(roundings)[1] if roundings else None
+        self._cut = min(cuts)[1] if cuts else None
+        self.plan = self._rewrite(plan)
+
+    def _is_checked(self, message: str) -> bool:
+        self.messages[message] = None
+        return self._only in (None, message)
+
+    def _rewrite(self, plan: op.Plan) -> op.Plan:
+        if not isinstance(plan, op.Aggregate) or plan not in self._uses:
+            return op.with_inputs(plan, [*map(self._rewrite, op.inputs_of(plan))])
+        rows = source_rows(plan.input, self._schemas, self._is_checked)
+        checks = GroupChecks(plan.model_copy(update={"input": rows.plan}), rows.unfiltered, self._rule)
+        conditions = [
+            any_of(*map(is_not_true, use.path), condition)
+            for use in dict.fromkeys(self._uses[plan])
+            for failure, condition in self._conditions(use, rows, checks)
+            if self._is_checked(f"{use.place} {failure}")
+        ]
+        return checks.require(conditions)
+
+    def _is_mask(self, use: Use) -> bool:
+        """Whether it is a comparison that treats all counts up to the threshold alike."""
+        threshold = self._rule.threshold
+        return use.cut is not None and use.cut >= (
+            use.rounding.apply(threshold) if use.rounding else threshold
+        )
+
+    def _conditions(self, use: Use, rows: SourceRows, checks: GroupChecks) -> Iterator[tuple[str, Expr]]:
+        rule, measure, is_mask = self._rule, use.measure, self._is_mask(use)
+        few = f"{rule.threshold:,} or fewer source rows"
+        if measure is None:
+            yield (
+                f"singles out groups of {few}. Drop their rows, or use coarser groups.",
+                checks.may_be_named(),
+            )
+            return
+        if measure.function != "count" and (measure.distinct or measure.function not in ("sum", "avg")):
+            raise OutputRuleError(
+                f"{use.place} reads a {'distinct ' * measure.distinct}{measure.function}, "
+                "which can tell the value of a single row.",
+                todo="Publish counts, sums and means only.",
+            )
+        too_few = (
+            f"depends on a figure from {few}. Suppress it by its true count; "
+            "zeros do not count towards a sum or a mean."
+        )
+        is_coarse = use.rounding == self._rounding if use.rounding else is_mask and use.cut == self._cut
+        may_be_count = rule.base == 1 or (is_coarse and measure.function != "avg")
+        if measure.function == "count":
+            if not may_be_count:
+                raise OutputRuleError(
+                    f"{use.place} depends on a count that is not rounded to {rule.base:,}, "
+                    "or not in the same way as the others.",
+                    todo=f"Compare counts with one limit, as in n > {rule.threshold}, "
+                    f"round them as in round(n / {rule.base}) * {rule.base}, "
+                    "and sort and calculate only after that.",
+                )
+            if not is_mask:
+                yield too_few, checks.has_enough_rows(measure)
+            return
+        is_count = checks.adds_flags(measure) if may_be_count else FALSE
+        is_count_mask = is_count if is_mask and measure.function == "sum" else FALSE
+        yield too_few, any_of(is_count_mask, checks.has_enough_rows(measure))
+        amount = rows.amount(measure.arg or NULL)
+        if not (amount and amount.columns):
+            failure = (
+                "adds up values that could encode a count or a single row. "
+                "Add up a column of the counted table, or use a rounded count."
+            )
+            if not may_be_count:
+                raise OutputRuleError(f"{use.place} {failure}")
+            yield failure, is_count
+        elif rule.base > 1:
+            if self._functions.setdefault(amount.columns, measure.function) != measure.function:
+                raise OutputRuleError(
+                    f"{use.place} gives away an exact count, as a sum divided by its mean.",
+                    todo="Publish one of them, or divide the sum by the rounded count.",
+                )
+            yield (
+                "adds up equal values, which tells their exact count. Use a rounded count.",
+                any_of(is_count, checks.has_varied_values(measure)),
+            )
+        if rule.dominance < 100:
+            yield (
+                f"has a cell of which two rows hold more than {rule.dominance}%. "
+                "Merge its group with another, or leave it out.",
+                any_of(is_count_mask, checks.is_undominated(measure)),
+            )
+
+
+def split_rule(plan: op.Plan, schemas: op.Schemas) -> tuple[op.Plan, OutputRule | None]:
+    """The plan without its checks, and their rule. If they are not exactly a rule's, the plan itself and None."""
+    names = (node.name for node in nodes_of(plan) if isinstance(node, op.Measure))
+    if mark := next((name for name in names if name.startswith(MARK)), None):
+        with suppress(ZkpError, RecursionError):
+            rule, original = OutputRule.read(mark.removeprefix(MARK)), without_checks(plan)
+            if Rewrite(original, rule, schemas).plan == plan:
+                return original, rule
+    return plan, None

@@ -1,0 +1,128 @@
+"""Follows a plan below its aggregates, where each row must stand for source rows of its own."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Final, NamedTuple
+
+from zkp_nb.formats.output_rules.checks import with_distinct_keys
+from zkp_nb.formats.output_rules.forms import is_blank, options_of
+from zkp_nb.formats.output_rules.rule import OutputRuleError
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, columns_of, conjuncts
+
+_REPEATS: Final = (
+    "A join could repeat the rows that are counted. "
+    "Put their table first, and join it to a table whose keys are distinct."
+)
+
+
+class Amount(NamedTuple):
+    """A value whose sum cannot carry a count or one row's value in separate digits.
+
+    Attributes:
+        columns: the source columns of the row itself that it is made of. A value that is looked up has none.
+        is_plain: no factor or condition weights it, so it may be added to another.
+    """
+
+    columns: frozenset[str]
+    is_plain: bool = True
+
+
+@dataclass(frozen=True)
+class SourceRows:
+    """Rows of which no two come from the same source row.
+
+    Attributes:
+        plan: with the checks of its joins.
+        unfiltered: the same without its filters.
+        columns: None for one that is no amount.
+    """
+
+    plan: op.Plan
+    unfiltered: op.Plan
+    columns: Mapping[str, Amount | None]
+
+    def amount(self, expr: Expr) -> Amount | None:
+        """What an expression is made of, if it is an amount."""
+        match expr:
+            case Column():
+                return self.columns.get(expr.name)
+            case Call(
+                function="abs" | "neg" | "trunc" | "round" | "round_even", args=(value,) | (value, Literal())
+            ):
+                return self.amount(value)
+            case (
+                Call(function="*" | "/", args=(value, Literal()))
+                | Call(function="*", args=(Literal(), value))
+            ):
+                inner = self.amount(value)
+                return Amount(inner.columns, is_plain=False) if inner else None
+            case Call(function="+" | "-" | "*", args=(first, second)):
+                left, right = self.amount(first), self.amount(second)
+                if left and right and left.columns.isdisjoint(right.columns):
+                    is_sum = expr.function != "*"
+                    if not is_sum or all(term.is_plain and term.columns for term in (left, right)):
+                        return Amount(left.columns | right.columns, is_sum)
+            case Call():
+                values = [option for option in options_of(expr) if not is_blank(option)]
+                if len(values) == 1 and (inner := self.amount(values[0])):
+                    return Amount(inner.columns, inner.is_plain and expr.function == "coalesce")
+        return None
+
+
+def source_rows(plan: op.Plan, schemas: op.Schemas, is_checked: Callable[[str], bool]) -> SourceRows:
+    """Follows a plan without measures. `is_checked` decides on each check, by the message for its failure."""
+    if isinstance(plan, op.Scan):
+        own = {name: Amount(frozenset([name])) for name in schemas[plan.table]}
+        return SourceRows(plan, plan, {name: own.get(name) for name in op.names_of(plan, schemas)})
+    first, *others = inputs = [source_rows(source, schemas, is_checked) for source in op.inputs_of(plan)]
+    columns, rest = {**first.columns}, [rows.plan for rows in others]
+    match plan:
+        case op.Filter() | op.Sort() | op.Join(how="semi" | "anti"):
+            return SourceRows(op.with_inputs(plan, [first.plan, *rest]), first.unfiltered, columns)
+        case op.Project(columns=named) | op.Aggregate(keys=named):
+            columns = {column.name: first.amount(column.expr) for column in named}
+        case op.Join() | op.Union() if sum(len(op.tables_of(rows.plan)) for rows in inputs) > len(
+            op.tables_of(plan)
+        ):
+            raise OutputRuleError(
+                f"A {plan.op} reads one table twice, so a row could count twice.", todo="Use one filter."
+            )
+        case op.Union():
+            stacked = zip(columns, *(rows.columns.values() for rows in inputs), strict=True)
+            columns = {
+                name: amounts[0] if all(part and part.is_plain and part.columns for part in amounts) else None
+                for name, *amounts in stacked
+            }
+        case op.Join(how="inner" | "left"):
+            lookup = others[0]
+            keys = _lookup_keys(plan.on, {*lookup.columns})
+            rest = [with_distinct_keys(lookup.plan, keys, lookup.columns)] if is_checked(_REPEATS) else rest
+            columns |= {
+                name: Amount(frozenset()) if amount else None for name, amount in lookup.columns.items()
+            }
+        case op.Join():
+            raise OutputRuleError(
+                f"A {plan.how} join adds rows to those that are counted.", todo="Use a left join."
+            )
+        case _:
+            raise OutputRuleError(
+                f"The operator {plan.op!r} gives single rows values that cannot be traced.",
+                todo="Use filters and a group-by.",
+            )
+    return SourceRows(
+        op.with_inputs(plan, [first.plan, *rest]), op.with_inputs(plan, [first.unfiltered, *rest]), columns
+    )
+
+
+def _lookup_keys(condition: Expr, names: set[str]) -> list[Expr]:
+    """The columns of the lookup table that a row of the other table determines."""
+    return [
+        key
+        for term in conjuncts(condition)
+        if isinstance(term, Call) and term.function in ("=", "not_distinct") and len(term.args) == 2
+        for key, value in (term.args, term.args[::-1])
+        if isinstance(key, Column) and key.name in names and names.isdisjoint(columns_of(value))
+    ]

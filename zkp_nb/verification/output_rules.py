@@ -1,0 +1,24 @@
+"""Which output rule a statement proves."""
+
+from __future__ import annotations
+
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.formats.output_rules.rewriting import split_rule
+from zkp_nb.formats.output_rules.rule import OutputRule
+from zkp_nb.formats.plan.operators import Plan, tables_of
+
+
+def plan_and_rule(statement: PlanStatement, records: Records) -> tuple[Plan, OutputRule | None]:
+    """As `split_rule`, for a verified statement."""
+    tables = zip(tables_of(statement.plan), statement.inputs, strict=True)
+    schemas = {name: [column.name for column in records[table].columns] for name, table in tables}
+    return split_rule(statement.plan, schemas)
+
+
+def proven_rule(statement: Statement | None, records: Records) -> OutputRule | None:
+    """The rule that the output of a verified statement meets, counted in the rows of its inputs."""
+    if type(statement) is not PlanStatement or statement.version < 3:
+        return None
+    # One table under two names could be stacked on itself.
+    return plan_and_rule(statement, records)[1] if len({*statement.inputs}) == len(statement.inputs) else None
