@@ -71,6 +71,10 @@ RULES: dict[str, dict[str, int]] = {
         "verifiers/test_agreement.py::test_native_refuses_thousands": NONE,
     },
     "methods": {
+        "safe_outputs/test_indistinguishable.py::*[[]count-": ALL,
+        "safe_outputs/test_indistinguishable.py": NONE,
+        "safe_outputs/test_routes.py::test_a_script": NONE,
+        "safe_outputs/test_routes.py::test_padding_changes": 3,
         "methods/test_dishonest.py": NONE,
         "methods/test_jobs.py::*pay_gap.py-small": ALL,
         "methods/test_jobs.py": NONE,

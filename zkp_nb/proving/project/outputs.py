@@ -211,7 +211,7 @@ class OutputStep:
                     )
 
     def _tables(self, plan: op.Plan) -> dict[str, BoundTable]:
-        for name in {*op.tables_of(plan)} - self._committed.keys():
+        for name in sorted({*op.tables_of(plan)} - self._committed.keys()):
             content = self._workspace.tables.as_source(self.sources[name].content)
             # A table that a custodian signed keeps its record, whatever it is called here.
             record = self._workspace.commit_with_step(

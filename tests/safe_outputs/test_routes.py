@@ -1,0 +1,140 @@
+"""Under `outputs_only`, no route logs anything but padded sources and outputs."""
+
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.custody.conftest import STAFF, sign
+from tests.methods.conftest import analyst, notebook, staff_table  # noqa: F401
+from tests.methods.running import LENIENT, zkp_in
+from zkp_nb.errors import MethodError, StatementError, TableError, ZkpError
+from zkp_nb.formats.records import DatasetEntry
+from zkp_nb.notebook import session
+from zkp_nb.proving.disclosure.policy import Policy
+
+# ruff: noqa: F811
+
+CODE = "rich = staff[staff.pay > 8000]\nout = rich.groupby('sex').size().reset_index(name='n')"
+
+
+def logged(project=None):
+    project = project or session.project()
+    entries = (project.receipt(index).file.entry for index in range(project.ledger.size))
+    records = (entry.record for entry in entries if isinstance(entry, DatasetEntry))
+    return {record.name: record.n_rows for record in records if not record.made_for_a_proof}
+
+
+def test_a_method_passes_on_a_padded_source(analyst):
+    method = analyst.method(CODE)
+    zkp.set_disclosure(outputs_only=True)
+    analyst.notebook.run("%zkp_track on")
+    receipt = analyst.publish(CODE, method)
+    assert logged() == {"staff": 256, "out": 2}
+    assert "at most 256 rows" in str(receipt.disclosed)
+    assert zkp.verify(receipt, verifier="reference")
+    assert zkp.audit("sent", LENIENT, method=method).ok
+    for rule, ok in (({"min_rows": 100}, False), ({}, True)):
+        assert zkp.audit("sent", LENIENT | {"tables": {"staff": rule}}, method=method).ok == ok
+    (statement,) = (step.statement for table in zkp.trace(receipt).tables for step in table.steps)
+    with pytest.raises(StatementError, match="is padded"):
+        statement.model_copy(update={"version": 2}).programs(receipt.file.records())
+
+
+def test_other_routes_log_nothing_until_steps_are_accepted(analyst):
+    run = analyst.notebook.run
+    run("%zkp_track on")
+    zkp.set_disclosure(outputs_only=True)
+    assert zkp.set_disclosure(label_rows=20).outputs_only
+    analyst.compute(CODE, staff_table())
+    run("from sklearn.linear_model import Ridge\nmodel = Ridge().fit(staff[['grade']], staff.pay)")
+    for call in (
+        "rich.zkp.prove()",
+        "%zkp_prove out",
+        "rich.zkp.commit()",
+        "rich.zkp.prove(zkp.mean('pay'))",
+        "zkp.commit_model(model)",
+        "zkp.evaluate(model, rich, 'pay')",
+    ):
+        with pytest.raises(ZkpError, match="exact row count"):
+            run(call)
+    assert "rich" in str(run("rich.zkp.prove(dry_run=True)"))
+    with pytest.raises(MethodError, match="outputs_only=False"):
+        run("odd = staff.sample(5)\nodd.zkp.publish('odd.csv')")
+    run("%zkp_track wait")
+    assert logged() == {}
+    run("staff.zkp.commit()")
+    assert logged() == {"staff": 256}
+    assert "rich" in str(run("rich.zkp.prove(dry_run=True)"))
+    zkp.set_disclosure(outputs_only=False)
+    assert run("rich.zkp.prove()").status == "proven"
+
+
+@pytest.mark.parametrize(("publish", "rows"), [([], 256), (["rows"], 60)])
+def test_a_source_that_was_committed_before(analyst, publish, rows):
+    analyst.compute(f"staff.zkp.commit()\n{CODE}", staff_table())
+    zkp.set_disclosure(outputs_only=True, publish=publish)
+    receipt = analyst.notebook.run("out.zkp.publish('out.csv')")
+    assert [table.rows for table in zkp.trace(receipt).sources] == [rows]
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "out = staff.tail(2).reset_index(drop=True)",
+        "out = staff.groupby('sex').pay.agg(['last', 'median', 'min']).reset_index()",
+        "out = (staff.groupby('sex').size() / len(staff)).round(2).reset_index(name='share')",
+        "out = staff.isna().sum().reset_index(name='nulls')",
+        "out = pd.concat([staff, staff]).groupby('sex', dropna=False).size().reset_index(name='n')",
+        "out = zkp.sql('SELECT count(*) AS n FROM staff a WHERE pay IN (SELECT max(pay) FROM staff)')",
+    ],
+)
+def test_padding_changes_no_result(analyst, code):
+    zkp.set_disclosure(outputs_only=True)
+    assert analyst.publish(code).verify()
+
+
+def test_a_padded_handover(notebook, tmp_path, monkeypatch):
+    exact = sign(tmp_path / "exact" / "staff.csv", STAFF)
+    monkeypatch.setenv("ZKP_NB_OUTPUTS_ONLY", "1")
+    signed = sign(tmp_path / "padded" / "staff.csv", STAFF)
+    zkp.set_disclosure(outputs_only=True)
+    with pytest.raises(TableError, match="handover --outputs-only"):
+        zkp.adopt(exact.file)
+    dataset = zkp.adopt(signed.file, custodian=signed.key)
+    assert dataset.receipt.file.version == 6
+    notebook.run(f"import pandas as pd\nstaff = pd.read_csv({str(signed.file)!r}, parse_dates=['hired'])")
+    receipt = notebook.run("out = staff.groupby('team').pay.sum().reset_index()\nout.zkp.publish('out.csv')")
+    assert receipt.file.signatures_on(signed.id)
+
+    slips = zkp.make_slips(signed.file, by="id", only=[101], columns=["team"])
+    slip = zkp.check_slip(slips.files["101"], custodian=signed.key, receipts=receipt)
+    assert slip.values == {"id": 101, "team": "b"}
+    assert "at most 256 rows" in str(slip)
+
+    frame, opening = pd.read_csv(signed.file), signed.file.with_suffix(".signed.opening")
+    assert zkp.verify(dataset.receipt, table=signed.file, opening=opening)
+    for other in (frame[:-1], frame.reindex(range(13))):
+        assert not zkp.verify(dataset.receipt, table=other, opening=opening)
+
+    zkp.set_disclosure(outputs_only=False)
+    with pytest.raises(ZkpError, match="is padded"):
+        notebook.run("few = staff[staff.id > 109]\nfew.zkp.prove()")
+    assert logged() == {"staff": 256, "out": 2}
+
+
+def test_a_script_sets_it_itself(tmp_path):
+    staff_table().to_csv(tmp_path / "staff.csv", index=False)
+    (tmp_path / "job.py").write_text(
+        "import pandas as pd, zkp_nb as zkp\nzkp.set_disclosure(outputs_only=True)\n"
+        f"staff = pd.read_csv('staff.csv')\n{CODE}\nout.to_csv('out.csv', index=False)\nout.zkp.publish('shown.csv')"
+    )
+    assert "at most 256 rows" in zkp_in(tmp_path, "run", "job.py")
+    assert zkp.verify(tmp_path / "shown.csv.zkp").published
+    assert "exact row count" in zkp_in(tmp_path, "prove", "out.csv", code=1, ZKP_NB_OUTPUTS_ONLY="1")
+    assert logged(zkp.Project(tmp_path / ".zkp")) == {"staff": 256, "out": 2, "shown": 2}
+
+
+def test_a_misspelled_setting_is_an_error(monkeypatch):
+    monkeypatch.setenv("ZKP_NB_OUTPUTS_ONLY", "ture")
+    with pytest.raises(ZkpError, match="1 or 0"):
+        Policy.from_environment()
