@@ -13,8 +13,11 @@ from tests.differential.choices import Choices
 from tests.differential.comparison import duckdb_result
 from tests.differential.generator import Case
 from tests.differential.single_table import SingleTableProver
+from tests.methods.conftest import analyst, notebook  # noqa: F401
 from tests.statements.frames import committed
+from zkp_nb.errors import MethodError
 from zkp_nb.frontends.sql import plan_of
+from zkp_nb.notebook import session
 from zkp_nb.proving.statements.plans.settings import withholding_choices
 from zkp_nb.proving.statements.plans.statement import evaluation_of
 
@@ -121,3 +124,13 @@ def test_a_receipt_lists_only_deviations(project, outlier, count):
     verdict = zkp.verify(receipt.to_bytes())
     assert (verdict.ok, verdict.exact) == (True, True)
     assert ["largest magnitude of dose" in line for line in receipt.disclosed.properties] == [True] * count
+
+
+def test_a_deviation_is_logged_only_once_it_is_accepted(analyst):  # noqa: F811
+    zkp.set_disclosure(outputs_only=True)
+    code = "out = staff.merge(staff[['grade']], on='grade').groupby('sex').size().reset_index(name='n')"
+    with pytest.raises(MethodError, match="keys may repeat"):
+        analyst.publish(code, None)
+    assert session.project().ledger.size == 0
+    zkp.set_disclosure(publish=["properties"])
+    assert "keys may repeat" in analyst.publish(code, None).disclosed.properties[0]

@@ -165,6 +165,7 @@ class OutputStep:
         except (StatementError, MethodError) as error:
             raise self._deviation(template, error) from None
         self._check_categories(template, planned)
+        self._check_choices(planned)
         if rule:
             schemas = {name: table.table.names for name, table in planned.tables.items()}
             planned = fit_with_rule(planned.plan, rule, schemas, self._name, self._fit_plan)
@@ -279,6 +280,21 @@ class OutputStep:
             why=why,
             todo="Run the agreed code, or agree on a new method.",
         )
+
+    def _check_choices(self, planned: Planned) -> None:
+        """Refuses a proof whose choices were to be withheld, but reveal something."""
+        if not withholds_choices() or "properties" in self._workspace.gate.policy.publish:
+            return
+        result = uncommitted(
+            self._content(planned.tables).table, "result", next(iter(planned.tables.values()))
+        )
+        if deviations := evaluation_of(planned.plan, planned.tables, result).deviations:
+            raise MethodError(
+                f"The proof of {fenced(self._name)} would disclose more than the table does.",
+                why=f"It would tell that {'; '.join(deviations)}.",
+                todo="Change the data or the code so that this no longer holds, "
+                'or accept it with ZKP_NB_PUBLISH=properties, or publish=["properties"].',
+            )
 
     def _check_categories(self, template: Template, planned: Planned) -> None:
         """Refuses a rare category that the plan would name although the output does not."""

@@ -16,7 +16,7 @@ from tests.statements.plans.checking import check, holds
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import proven
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
-from zkp_nb.circuits.plans.strings import memory, order, sha256, sha256_trace
+from zkp_nb.circuits.plans.strings import hashed_order, memory, order, sha256, sha256_trace
 from zkp_nb.circuits.plans.strings.transducers import Steps, Transducer
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan.expressions import Unsupported, call
@@ -286,9 +286,9 @@ def test_a_number_is_not_rounded_when_it_is_printed():
 
 
 def test_a_list_that_does_not_ascend(monkeypatch):
-    steps = order._steps
-    monkeypatch.setattr(order, "sorted", lambda texts: sorted(texts, reverse=True), raising=False)
-    monkeypatch.setattr(order, "_steps", lambda texts: steps([texts[0], b"c"]))
+    steps = hashed_order._steps
+    monkeypatch.setattr(hashed_order, "sorted", lambda texts: sorted(texts, reverse=True), raising=False)
+    monkeypatch.setattr(hashed_order, "_steps", lambda texts: steps([texts[0], b"c"]))
     assert violated(select(ordered(T, S), K), table(k=[2, 1]), choices=(1, 0, 0, 0)) == [Balance]
 
 

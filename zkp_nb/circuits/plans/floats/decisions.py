@@ -296,7 +296,8 @@ def blurred(rows: Rows, value: Value, decision: Literal["key", "order"]) -> tupl
     """
     if value.kind != "real" and (value.divisor == ONE or decision == "order"):
         return value, None
-    exact, value = reals.real(rows, value), fixed(rows, value, 112)
+    bits = 126 if rows.circuit.withholds_choices else 112  # A float in the default window has 116.
+    exact, value = reals.real(rows, value), fixed(rows, value, bits)
     # Different fractions are at least the inverse of the product of their divisors apart.
     error = error_of(value) if error_of(exact) or value.unit * exact.divisor.high**2 > exact.unit else 0
 

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 from typing import Any, Final, NamedTuple
 from weakref import WeakKeyDictionary, ref
 
 from zkp_nb.circuits.plans.circuit import DEFAULT_WIDTH, LATEST, WIDTHS, Circuit, TooNarrow, Version
 from zkp_nb.circuits.plans.floats import compact
 from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
+from zkp_nb.circuits.plans.floats.relative import TIGHT
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.statement import PlanStatement, rounded_columns, stated_of_tables
 from zkp_nb.circuits.programs.builder import Builder
@@ -34,14 +36,28 @@ def evaluated(
         StatementFalse: the output is not the result of the plan.
         Unsupported: the plan cannot be proven for these types.
     """
-    if version > 2 and settings.withholds_choices():
-        # The defaults may leave too little room or precision. `deviations_of` then lists every choice.
+    evaluate = partial(_evaluated, plan, tables, output, version)
+    if version < 3 or not settings.withholds_choices():
+        return evaluate(WIDTHS, withholds=False)
+    # Where the defaults leave too little room or precision they are dropped, and every choice is a deviation.
+    try:
+        try:
+            withheld = evaluate((DEFAULT_WIDTH, WIDTHS[-1]), withholds=True)
+        except Unsupported:  # The intervals of wide factors, which are public, can overflow the field.
+            withheld = evaluate(WIDTHS[:1], withholds=True)
+    except StatementError:
+        return evaluate(WIDTHS, withholds=False)
+    if _is_loose(withheld[0]):
         with suppress(StatementError):
-            try:
-                return _evaluated(plan, tables, output, version, (DEFAULT_WIDTH, WIDTHS[-1]), withholds=True)
-            except Unsupported:  # The intervals of wide factors, which are public, can overflow the field.
-                return _evaluated(plan, tables, output, version, WIDTHS[:1], withholds=True)
-    return _evaluated(plan, tables, output, version, WIDTHS, withholds=False)
+            fitted = evaluate(WIDTHS, withholds=False)
+            return withheld if _is_loose(fitted[0]) else fitted
+    return withheld
+
+
+def _is_loose(circuit: Circuit) -> bool:
+    """Whether it has a margin or a tolerance that can make its step weak."""
+    leeway = leeway_of(circuit)
+    return bool(leeway.margins) or any(exponent > TIGHT for exponent in leeway.tolerances.values())
 
 
 def _evaluated(
