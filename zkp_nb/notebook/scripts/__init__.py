@@ -69,7 +69,7 @@ def run(
         for file, found in ran.written.items()
         if isinstance(found, Version | str)
     )
-    receipts = [*(version.receipt for version in tracking.versions()), *published.values()]
+    receipts = [*(version.receipt for version in tracking.versions()), *session.published.values()]
     disclosed = merged_disclosure([receipt.disclosed for receipt in receipts if receipt])
     done = Followed(code, tuple(inputs), tuple(outputs), tracking.status(), ran.trouble, disclosed)
     tracking.stop()
