@@ -158,11 +158,25 @@ def test_a_frame_stands_for_the_receipts_of_its_lineage() -> None:
     adults.zkp.prove(zkp.filter("age >= 18"), parents=loans, name="adults")
     minors.zkp.prove(zkp.filter("age < 18"), parents=loans, name="minors")
     assert [it.name for it in zkp.trace(integrations.save_receipts(adults)).tables] == ["loans", "adults"]
-    assert integrations.metrics(adults) == {"loans.sum.age": 122}
+    loans.zkp.prove(zkp.unique("age"))
+    assert [fact.kind for fact in zkp.trace(integrations.save_receipts(adults)).order.facts] == ["unique"]
+    assert integrations.metrics(adults, loans) == {"loans.sum.age": 122}
     with pytest.raises(zkp.ZkpError, match="several tables: adults, minors"):
         integrations.write_attestation(adults, minors, path="a", sign=False)
     with pytest.raises(zkp.ZkpError, match="not committed"):
         integrations.metrics(loans + 1)
+
+
+def test_an_export_keeps_the_overlap_check_of_an_ancestor_and_drops_its_results() -> None:
+    test, train = pd.DataFrame({"x": [2**0.5, 3.0, None]}), pd.DataFrame({"x": [3**0.5, None, 5.0], "y": 1})
+    test["y"] = pd.array([None, 1, None], "Int64")
+    train.zkp.commit("train")
+    test.zkp.prove(zkp.variance("x"), name="test")
+    test.zkp.prove(zkp.disjoint(train))
+    known = test.dropna()
+    known.zkp.prove(parents=test, name="known")
+    assert [fact.kind for fact in zkp.trace(integrations.save_receipts(known)).order.facts] == ["plan"]
+    assert integrations.metrics(test)
 
 
 def test_metrics_of_different_conditions_have_different_keys(pipeline: Path) -> None:

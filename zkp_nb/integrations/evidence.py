@@ -37,7 +37,7 @@ class Evidence:
 
     @classmethod
     def of(cls, sources: Sequence[object]) -> Evidence:
-        """Verifies receipts, files and folders of them, and the session's receipts about frames and their ancestors.
+        """Verifies receipts, files and folders of them, and the session's receipts of frames' facts and derivations.
 
         Raises:
             ReceiptError: there is none, or one does not verify.
@@ -137,8 +137,8 @@ def save_receipts(*sources: object, folder: AnyPath = "receipts") -> list[Path]:
     """Verifies receipts, writes them into a folder and returns their paths.
 
     Args:
-        sources: frames, receipts, or paths of receipts and of folders. A frame stands for every receipt in the
-            session's project about it or about a table that it was derived from.
+        sources: frames, receipts, or paths of receipts and of folders. A frame stands for its facts and the
+            steps that led to it. To include the results about an ancestor, name that too.
         folder: created if necessary. Other files in it are kept.
 
     Raises:

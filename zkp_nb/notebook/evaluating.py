@@ -42,7 +42,7 @@ class Evaluation(ModelCard):
         dataset: the committed table of labels, predictions and groups.
         metrics: the receipt of the metrics.
         overlap: the receipt that no test row is a training row; None without `train`.
-        receipts: all that an auditor needs, back to the sources.
+        receipts: all that an auditor needs, back to the sources. Other results about the same tables are left out.
         predictions: the rows of `dataset`, for further claims.
         cautions: signs of a mistake in the arguments. The card shows them, and no receipt does.
 
@@ -156,6 +156,7 @@ def evaluate(
         session.tracking.wait()
     with session.watched(quiet) as progress:
         project = session.project()
+        project.workspace.gate.check_scope()
         values = {"model": model, "test": test, "label": label, "train": train, "by": by}
         arguments = Arguments("evaluate", ("model", "test", "label"), values, progress)
         tested, overlap = _commit_table(arguments, "test", test, table), None
@@ -190,7 +191,7 @@ def evaluate(
         actual, *groups = columns
         metrics = project.prove(scored, _metrics(actual, groups, classes), name=name, progress=progress)
         dataset = project.commit(scored, name)
-    receipts = tuple(lineage_receipts(dataset))
+    receipts = tuple(lineage_receipts(dataset, result=metrics))
     return Evaluation(committed, dataset, metrics, overlap, receipts, scored, tuple(cautions))
 
 

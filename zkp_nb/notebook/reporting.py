@@ -8,11 +8,14 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
+from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.embedded import is_html
+from zkp_nb.formats.plan.operators import Join, operators_of
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
+from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook.views.cards import card, quiet
 from zkp_nb.notebook.views.frontpage import audit_answer, headline, overview
 from zkp_nb.notebook.views.governance import check_notes
@@ -20,6 +23,7 @@ from zkp_nb.notebook.views.report import write_report
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.auditing import Audit, audit
 from zkp_nb.verification.auditing.versions import split_version
+from zkp_nb.verification.disclosure.constants import constants_of
 from zkp_nb.verification.verdict import made_by
 
 if TYPE_CHECKING:
@@ -28,6 +32,9 @@ if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
     from zkp_nb.proving.project import Project
     from zkp_nb.verification.auditing.policy import AnyPolicy
+
+_SUPPORTING_FACTS: Final = frozenset({"sorted", "unique", "not-null", "column-types", "disjoint-keys"})
+"""They make later steps exact or show a test set to be held out, and disclose no value."""
 
 
 @dataclass(frozen=True, repr=False)
@@ -63,7 +70,7 @@ def report(
 
     Args:
         about: a frame, a receipt, the path of a receipt, a folder or a report, or a list of these. A frame stands for
-            the receipts about it and its ancestors. By default, the last version of each of the project's tables.
+            its facts and the steps that led to it. By default, the last version of each of the project's tables.
         path: by default "report.html". It may also be the only argument.
         policy: as in `zkp_nb.audit`.
         method: as in `zkp_nb.audit`. The report names it, and lists its steps.
@@ -113,13 +120,17 @@ def _session_receipts(frame: object | None, *, history: bool) -> list[Receipt]:
     ]
 
 
-def lineage_receipts(frame: object | None, *, history: bool = False) -> list[Receipt]:
-    """Returns the session's receipts about a frame and its ancestors, oldest first; for None, about all its tables.
+def lineage_receipts(
+    frame: object | None, *, history: bool = False, result: Receipt | None = None
+) -> list[Receipt]:
+    """Returns the receipts of a frame's facts and derivation, oldest first; for None, those of all tables.
 
+    Facts about its ancestors may be meant for other readers, so only supporting ones are included.
     It waits for tracking to finish.
 
     Args:
         history: for None, include the earlier versions that no last version came from.
+        result: the only fact about the frame that is wanted.
 
     Raises:
         ReceiptError: the frame, or every frame, was never committed.
@@ -142,23 +153,46 @@ def lineage_receipts(frame: object | None, *, history: bool = False) -> list[Rec
             waiting = [dataset.id]
         else:
             raise ReceiptError("The frame is not committed, so it has no receipts.", todo="Prove it first.")
-        found, seen = set[int](), set(waiting)
-        while waiting:
-            table = waiting.pop()
-            entries = project.ledger.find(table, ("inputs", "outputs"))
-            own = [each for each in entries if table in (made_by(each.entry) or [table])]
-            # A table that no other receipt mentions is represented by its commitment.
-            alone = not entries if frame is None else not own and not found
-            if alone and not project.ledger.dataset(table).made_for_a_proof:
-                own = project.ledger.find(table, ("dataset",))[:1]
-            found |= {each.index for each in own}
-            inputs = {parent for each in own for parent in each.entry.named().get("inputs", ())}
-            # A fact about floats is stated about a rounded copy.
-            outputs = {child for each in entries for child in made_by(each.entry)}
-            inputs |= {child for child in outputs if _is_copy_with_facts(project.ledger, child)}
-            waiting += inputs - seen
-            seen |= inputs
-        return _without_steps([project.receipt(index) for index in sorted(found)])
+        indices = _needed_entries(project.ledger, waiting, result, is_whole_project=frame is None)
+        return _without_steps([project.receipt(index) for index in sorted(indices)])
+
+
+def _needed_entries(
+    ledger: Ledger | RemoteLedger, subjects: Sequence[str], result: Receipt | None, *, is_whole_project: bool
+) -> set[int]:
+    indices, seen, waiting = set[int](), {*subjects}, [*subjects]
+    while waiting:
+        table = waiting.pop()
+        entries = ledger.find(table, ("inputs", "outputs"))
+        own = [logged for logged in entries if table in made_by(logged.entry)]
+        # A fact about floats is stated about a rounded copy.
+        children = {child for logged in entries for child in made_by(logged.entry)} - {table}
+        copies = [child for child in children if ledger.dataset(child).made_for_a_proof]
+        for logged in (*entries, *(fact for copy in copies for fact in ledger.find(copy, ("inputs",)))):
+            is_wanted = logged.index == result.index if result else table in subjects
+            if not made_by(logged.entry) and (is_wanted or _is_supporting(logged.entry)):
+                own.append(logged)
+        # A table that no other receipt mentions is represented by its commitment.
+        is_alone = not entries if is_whole_project else not own and not indices
+        if is_alone and not ledger.dataset(table).made_for_a_proof:
+            own = ledger.find(table, ("dataset",))[:1]
+        indices |= {logged.index for logged in own}
+        inputs = {parent for logged in own for parent in logged.entry.named().get("inputs", ())}
+        waiting += inputs - seen
+        seen |= inputs
+    return indices
+
+
+def _is_supporting(entry: object) -> bool:
+    return isinstance(entry, ProofEntry) and all(
+        fact.kind in _SUPPORTING_FACTS or _is_disjointness(fact) for fact in parse(entry.statement).parts
+    )
+
+
+def _is_disjointness(fact: Statement) -> bool:
+    """`disjoint` is stated as an anti-join where no key tells the tables apart."""
+    operators = operators_of(dict(fact)["plan"]) if fact.is_plan and not constants_of(fact) else ()
+    return any(isinstance(operator, Join) and operator.how == "anti" for operator in operators)
 
 
 def _last_versions(project: Project, newest_first: Sequence[str]) -> list[str]:
@@ -176,12 +210,6 @@ def _last_versions(project: Project, newest_first: Sequence[str]) -> list[str]:
                 if (current := project.dataset(shell.user_ns[name])) and current.id in tables:
                     tables.insert(0, current.id)
     return [tables[0] for tables in versions.values()]
-
-
-def _is_copy_with_facts(ledger: Ledger | RemoteLedger, table: str) -> bool:
-    if not ledger.dataset(table).made_for_a_proof:
-        return False
-    return any(not made_by(logged.entry) for logged in ledger.find(table, ("inputs",)))
 
 
 def _without_steps(receipts: list[Receipt]) -> list[Receipt]:
