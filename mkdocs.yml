@@ -65,6 +65,7 @@ nav:
   - Publishing a number:
       - Methods: methods.md
       - Published values: publishing.md
+      - Output rules: output-rules.md
       - Custodians: custodians.md
   - Guides:
       - Notebooks: notebook.md
@@ -111,6 +112,7 @@ nav:
       - specification/statements.md
       - specification/plans.md
       - specification/methods.md
+      - specification/output-rules.md
       - specification/custody.md
       - specification/operations.md
       - specification/meaning.md

@@ -10,6 +10,7 @@ from tests.methods.conftest import analyst, notebook, staff_table  # noqa: F401
 from tests.methods.running import LENIENT, zkp_in
 from zkp_nb.cli import run
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
+from zkp_nb.notebook import session
 from zkp_nb.verification.auditing.draft import draft_policy
 
 STAFF = staff_table(90).assign(team=["a"] * 52 + ["b"] * 27 + ["c"] * 8 + ["rare"] * 3, ill=[1, 0, 0] * 30)
@@ -30,6 +31,11 @@ IDIOMS = {
     "lookup": "out = staff.merge(sites, on='team', how='left').groupby('site').size().reset_index(name='n')\n"
     + MASK
     + ROUND,
+    "late lookup": SIZES + MASK + ROUND + "out = out.merge(sites, on='team', how='left')",
+    "two groupings": "n = staff.groupby('team').size().to_frame('n')\n"
+    "n = n.join(staff[staff['ill'] == 1].groupby('team').size().to_frame('ill')).fillna(0)\n"
+    "out = (n.where(n > 7) / 5).round() * 5",
+    "value counts": "n = staff['team'].value_counts().sort_index()\nout = ((n[n > 7] / 5).round() * 5).to_frame()",
     "polars": "out = pl.from_pandas(staff).group_by('team').agg(pl.len(), pl.col('pay').sum())"
     ".filter(pl.col('len') > 7).with_columns(((pl.col('len') / 5).round() * 5).cast(pl.Int64)).sort('team')",
 }
@@ -87,7 +93,8 @@ def test_a_violation_logs_nothing_and_names_no_value(publish):
     assert "rare" not in str(error.value)
     assert "3" not in str(error.value)
     assert not [*Path("sent").iterdir()]
-    assert publish(SIZES + MASK + ROUND, rule=None).index == 2  # after its source and its output
+    assert not len(session.project().ledger)
+    publish(SIZES + MASK + ROUND, rule=None)
     assert failures("opensafely") == ["output"]
 
 
@@ -97,9 +104,7 @@ def test_a_query_from_the_command_line(tmp_path):
         "SELECT team, round(count(*) / 5) * 5 AS n FROM staff GROUP BY team HAVING count(*) > 7 ORDER BY team"
     )
     (tmp_path / "sizes.sql").write_text(query)
-    zkp_in(
-        tmp_path, "run", "--rule", "opensafely,drop_small", "--publish", "sizes.csv", "sizes.sql", "staff.csv"
-    )
+    zkp_in(tmp_path, "run", "--outputs-only", "--rule", "opensafely,drop_small", "sizes.sql", "staff.csv")
     assert zkp.audit(tmp_path / "sizes.csv.zkp", LENIENT | {"output_rule": "opensafely,drop_small"})
 
 

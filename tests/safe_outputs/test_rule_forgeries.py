@@ -68,6 +68,7 @@ def check(tmp_path):
 @pytest.mark.parametrize(
     "query",
     [
+        f"SELECT y, n FROM (SELECT k, {SAFE} n FROM t GROUP BY k) JOIN (FROM u WHERE y > 2) ON k = j",
         "SELECT sum(edge) FROM t WHERE k = 1",
         f"SELECT k, count(*) // 5 * 5 n, avg(x) FROM t {LARGE} ORDER BY n",
         f"SELECT k, CAST(round(count(DISTINCT id) / 5.0) * 5 AS INT) FROM t {LARGE}",
@@ -108,6 +109,10 @@ def test_safe_queries_pass(check, query):
         (f"SELECT sum(flag) FROM t {LARGE}", "equal values"),
         (f"SELECT round(sum(flag * 5) / 5) * 5 FROM t {LARGE}", "equal values"),
         (f"SELECT sum(x), avg(x) FROM t {LARGE}", "divided by its mean"),
+        (f"SELECT y FROM {CELLS} JOIN u ON k = j", "could repeat"),
+        (f"SELECT x FROM {CELLS} a JOIN t ON a.k = id", "single rows"),
+        (f"SELECT y FROM {CELLS} JOIN u ON n = y", "A join depends"),
+        ("SELECT sum(x) - sum(CASE WHEN id != 5 THEN x END) FROM t", "combines exact"),
         ("SELECT sum(lone) FROM t", "7 or fewer"),
         ("SELECT k, sum(x) > 7 FROM t GROUP BY k", "7 or fewer"),
         ('SELECT sum("over") FROM t WHERE k = 1', "two rows hold"),

@@ -105,7 +105,8 @@ class Uses:
         by_aggregate: for each aggregate over source rows. Paths are in its columns.
     """
 
-    def __init__(self, plan: op.Plan, rule: OutputRule) -> None:
+    def __init__(self, plan: op.Plan, rule: OutputRule, schemas: op.Schemas) -> None:
+        self._schemas, self._exact_totals = schemas, set[Expr]()
         self.by_aggregate: dict[op.Aggregate, list[Use]] = {}
         self._rule, self._numbers, self._steps = rule, count(), count()
         self._measures: dict[Expr, tuple[_Group, op.Measure]] = {}
@@ -142,7 +143,7 @@ class Uses:
         if not has_measures(plan):
             raise OutputRuleError(
                 "It has values of single rows.",
-                todo="Publish counts, sums or means, and join lookup tables before the group-by.",
+                todo="Publish counts, sums or means. In a join, put them before a lookup table.",
             )
         match plan:
             case op.Aggregate() if not has_measures(plan.input):
@@ -193,7 +194,14 @@ class Uses:
         return _Cells({name: call("case", side, expr, other) for (name, expr), other in pairs}, groups)
 
     def _join(self, plan: op.Join) -> _Cells:
-        left, right = self._follow(plan.left), self._follow(plan.right)
+        left, is_other = (
+            self._follow(plan.left),
+            {*op.tables_of(plan.left)}.isdisjoint(op.tables_of(plan.right)),
+        )
+        if is_other and plan.how in ("inner", "left") and not has_measures(plan.right):  # further labels
+            right = _Cells({name: self._symbol() for name in op.names_of(plan.right, self._schemas)}, ())
+        else:
+            right = self._follow(plan.right)
         groups = left.groups + right.groups
         self._read_rows(_Cells({**left.columns, **right.columns}, groups), [plan.on], "A join")
         if plan.how in ("semi", "anti"):
@@ -221,6 +229,8 @@ class Uses:
             elif measure.function == "sum" and self._is_figure(value):
                 self._read_rows(cells, measure.exprs, "A total of cells")
                 columns[measure.name] = self._symbol()
+                if self._is_exact(value):
+                    self._exact_totals.add(columns[measure.name])
             else:
                 raise OutputRuleError(
                     f"It takes the {measure.function} of groups, which cannot be traced to source rows.",
@@ -232,9 +242,24 @@ class Uses:
         """A sum of anything else, such as a constant, could count the groups."""
         if rounded := as_rounding(expr):
             return self._is_figure(rounded[0])
-        if options := options_of(expr):
+        if (
+            options := expr.args
+            if isinstance(expr, Call) and expr.function in ("+", "trunc")
+            else options_of(expr)
+        ):
             return all(is_blank(option) or self._is_figure(option) for option in options)
         return expr in self._measures
+
+    def _is_exact(self, expr: Expr) -> bool:
+        """Whether its value is calculated from a count or a sum that is not rounded."""
+        if not isinstance(expr, Call):
+            return (
+                self._measures[expr][1].function != "avg"
+                if expr in self._measures
+                else expr in self._exact_totals
+            )
+        is_coarse = as_cut(expr) or (self._rule.base > 1 and as_rounding(expr))
+        return not is_coarse and any(map(self._is_exact, options_of(expr) or expr.args))
 
     def _pick(self, measure: op.Measure, value: Expr, keys: Iterable[Expr], cells: _Cells) -> _Cells | None:
         """The cell that a pivot moves into a column, if the keys and its condition leave only one group."""
@@ -292,5 +317,11 @@ class Uses:
         elif compared := as_cut(expr):
             self._read(compared[0], exact._replace(cut=compared[1]))
         else:
+            may_combine = expr.function in ("/", "coalesce", "and", "or") or self._is_figure(expr)
+            if not may_combine and sum(map(self._is_exact, expr.args)) > 1:
+                raise OutputRuleError(
+                    f"{use.place} combines exact counts or sums, whose difference can rest on a few rows.",
+                    todo="Count or add up that difference in the source rows.",
+                )
             for arg in expr.args:
                 self._read(arg, use if expr.function in ("coalesce", "trunc") else exact)

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.formats.output_rules.cells import Use, Uses
+from zkp_nb.formats.output_rules.cells import Use, Uses, has_measures
 from zkp_nb.formats.output_rules.checks import FALSE, MARK, GroupChecks, any_of, is_not_true, without_checks
-from zkp_nb.formats.output_rules.rows import SourceRows, source_rows
+from zkp_nb.formats.output_rules.rows import SourceRows, checked_lookup, source_rows
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, Expr, nodes_of
@@ -27,7 +27,7 @@ class Rewrite:
     def __init__(self, plan: op.Plan, rule: OutputRule, schemas: op.Schemas, only: str | None = None) -> None:
         op.names_of(plan, schemas)  # refuses unknown and repeated columns
         self._rule, self._schemas, self._only = rule, schemas, only
-        self._uses = Uses(plan, rule).by_aggregate
+        self._uses = Uses(plan, rule, schemas).by_aggregate
         self._functions: dict[frozenset[str], str] = {}
         self.messages: dict[str, None] = {}
         # Several roundings or cuts of a count would together tell it exactly. Those of true counts take precedence.
@@ -48,6 +48,11 @@ class Rewrite:
         return self._only in (None, message)
 
     def _rewrite(self, plan: op.Plan) -> op.Plan:
+        if isinstance(plan, op.Join) and has_measures(plan.left) and not has_measures(plan.right):
+            lookup = source_rows(plan.right, self._schemas, self._is_checked)
+            return op.with_inputs(
+                plan, [self._rewrite(plan.left), checked_lookup(lookup, plan.on, self._is_checked)]
+            )
         if not isinstance(plan, op.Aggregate) or plan not in self._uses:
             return op.with_inputs(plan, [*map(self._rewrite, op.inputs_of(plan))])
         rows = source_rows(plan.input, self._schemas, self._is_checked)

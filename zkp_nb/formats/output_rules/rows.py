@@ -98,8 +98,7 @@ def source_rows(plan: op.Plan, schemas: op.Schemas, is_checked: Callable[[str], 
             }
         case op.Join(how="inner" | "left"):
             lookup = others[0]
-            keys = _lookup_keys(plan.on, {*lookup.columns})
-            rest = [with_distinct_keys(lookup.plan, keys, lookup.columns)] if is_checked(_REPEATS) else rest
+            rest = [checked_lookup(lookup, plan.on, is_checked)]
             columns |= {
                 name: Amount(frozenset()) if amount else None for name, amount in lookup.columns.items()
             }
@@ -115,6 +114,12 @@ def source_rows(plan: op.Plan, schemas: op.Schemas, is_checked: Callable[[str], 
     return SourceRows(
         op.with_inputs(plan, [first.plan, *rest]), op.with_inputs(plan, [first.unfiltered, *rest]), columns
     )
+
+
+def checked_lookup(lookup: SourceRows, condition: Expr, is_checked: Callable[[str], bool]) -> op.Plan:
+    """The right side of a join, with the check that it has at most one partner for any row."""
+    keys = _lookup_keys(condition, {*lookup.columns})
+    return with_distinct_keys(lookup.plan, keys, lookup.columns) if is_checked(_REPEATS) else lookup.plan
 
 
 def _lookup_keys(condition: Expr, names: set[str]) -> list[Expr]:
