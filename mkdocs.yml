@@ -67,6 +67,7 @@ nav:
       - Published values: publishing.md
       - Output rules: output-rules.md
       - Custodians: custodians.md
+      - Safe outputs: safe-outputs.md
   - Guides:
       - Notebooks: notebook.md
       - Tracking: tracking.md
@@ -114,6 +115,7 @@ nav:
       - specification/methods.md
       - specification/output-rules.md
       - specification/custody.md
+      - specification/padding.md
       - specification/operations.md
       - specification/meaning.md
       - specification/floats.md

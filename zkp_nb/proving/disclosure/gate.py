@@ -348,7 +348,7 @@ class Gate:
             )
         if padded := [record.name for record in tables if record.is_padded]:
             raise ZkpError(
-                f"{fenced(padded[0])} is padded, so only whole outputs can be proven from it.",
+                f"{fenced(padded[0])} is padded, so only whole outputs can be proven from it (--outputs-only).",
                 why=STEPS_DISCLOSE,
                 todo=publish,
             )
