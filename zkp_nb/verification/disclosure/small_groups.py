@@ -51,15 +51,16 @@ def aggregate_tables(
 
 
 def _aggregate_outputs(step: Statement | AssertedEntry, records: Records, known: set[str]) -> Iterable[str]:
-    roles = dict(step) if isinstance(step, Statement) else step.statement
+    roles = dict(step) if isinstance(step, Statement) else step.named()
     inputs, outputs = roles["inputs"], roles["outputs"]
     if inputs and known.issuperset(inputs):
         return [*outputs]
     if isinstance(step, AssertedEntry):
         return ()
     if step.is_plan:
-        scans = zip(op.tables_of(roles["plan"]), inputs, strict=False)
-        is_grouped = _is_grouped(roles["plan"], {name for name, table in scans if table in known})
+        plan = dict(step)["plan"]
+        scans = zip(op.tables_of(plan), inputs, strict=False)
+        is_grouped = _is_grouped(plan, {name for name, table in scans if table in known})
     else:
         is_grouped = step.kind in ("group-table", "pivot")
     # Many small groups, such as totals by customer, are still individuals.
