@@ -93,7 +93,7 @@ def test_a_violation_logs_nothing_and_names_no_value(publish):
     assert "rare" not in str(error.value)
     assert "3" not in str(error.value)
     assert not [*Path("sent").iterdir()]
-    assert not len(session.project().ledger)
+    assert session.project().ledger.size == 0
     publish(SIZES + MASK + ROUND, rule=None)
     assert failures("opensafely") == ["output"]
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import count
 from typing import Final, NamedTuple
@@ -166,7 +166,7 @@ class Uses:
             case op.Sort():
                 cells = self._follow(plan.input)
                 if plan.limit or plan.offset or plan is self._top_sort:
-                    self._read_rows(cells, op.expressions_of(plan), "The order of the rows")
+                    self._read_rows(cells, self._deciding_keys(plan, cells), "The order of the rows")
                 return cells
             case op.Join(how="inner") if plan.on == TRUE and is_guard(plan.right):
                 if self._rule.drop_small:
@@ -184,6 +184,16 @@ class Uses:
             case op.Aggregate() | op.Window():
                 return self._regroup(plan)
         raise OutputRuleError(f"The operator {plan.op!r} cannot be traced.", todo="Leave it out.")
+
+    def _deciding_keys(self, sort: op.Sort, cells: _Cells) -> Iterator[Expr]:
+        """The sort keys up to the last key of the groups. Later ones have no tie to break."""
+        unsorted = (
+            cells.groups[0].columns.keys() - self._measures.keys() if cells.is_plain else {self._symbol()}
+        )
+        for key in sort.keys:
+            if unsorted:
+                yield key.expr
+            unsorted.discard(self._inline(key.expr, cells))
 
     def _either(self, first: _Cells, second: _Cells | None = None) -> _Cells:
         """Rows that come from one of two inputs. The second has only nulls by default."""
