@@ -167,10 +167,7 @@ class OutputStep:
         self._check_categories(template, planned)
         self._check_choices(planned)
         if rule:
-            schemas = {
-                name: [column.name for column in table.record.data_columns]
-                for name, table in planned.tables.items()
-            }
+            schemas = {name: table.source.names for name, table in planned.tables.items()}
             planned = fit_with_rule(planned.plan, rule, schemas, self._name, self._fit_plan)
         workspace, parents = self._workspace, [table.dataset_id for table in planned.tables.values()]
         record = workspace.commit_with_step(self._content(planned.tables), self._name, None, self._progress)
