@@ -160,7 +160,9 @@ def test_a_frame_stands_for_the_receipts_of_its_lineage() -> None:
     assert [it.name for it in zkp.trace(integrations.save_receipts(adults)).tables] == ["loans", "adults"]
     loans.zkp.prove(zkp.unique("age"))
     assert [fact.kind for fact in zkp.trace(integrations.save_receipts(adults)).order.facts] == ["unique"]
-    assert integrations.metrics(adults, loans) == {"loans.sum.age": 122}
+    assert integrations.metrics(adults) == {"loans.sum.age": 122}
+    policy = {"allow": {"untrusted_setup": True}, "claims": [{"kind": "sum", "tables": ["loans"]}]}
+    assert zkp.report(adults, policy=policy).audit.ok
     with pytest.raises(zkp.ZkpError, match="several tables: adults, minors"):
         integrations.write_attestation(adults, minors, path="a", sign=False)
     with pytest.raises(zkp.ZkpError, match="not committed"):

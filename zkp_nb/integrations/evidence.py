@@ -36,8 +36,11 @@ class Evidence:
     frames: Mapping[str, object]
 
     @classmethod
-    def of(cls, sources: Sequence[object]) -> Evidence:
+    def of(cls, sources: Sequence[object], *, all_facts: bool = False) -> Evidence:
         """Verifies receipts, files and folders of them, and the session's receipts of frames' facts and derivations.
+
+        Args:
+            all_facts: as in `lineage_receipts`.
 
         Raises:
             ReceiptError: there is none, or one does not verify.
@@ -49,7 +52,7 @@ class Evidence:
             if isinstance(source, str | PathLike | bytes | Receipt | ReceiptFile):
                 receipts.append(Path(source) if isinstance(source, PathLike) else source)
             else:
-                dataset, found = _from_session(source)
+                dataset, found = _from_session(source, all_facts)
                 frames[dataset] = source
                 receipts += found
         if not receipts:
@@ -158,12 +161,12 @@ def _opened(path: Path) -> str:
     return Opening.read(path).dataset
 
 
-def _from_session(frame: object) -> tuple[str, list[Receipt]]:
+def _from_session(frame: object, all_facts: bool) -> tuple[str, list[Receipt]]:
     """The id of a frame or dataset, and the receipts of its lineage."""
     from zkp_nb.notebook import session
     from zkp_nb.notebook.reporting import lineage_receipts
 
-    receipts = lineage_receipts(frame)
+    receipts = lineage_receipts(frame, all_facts=all_facts)
     with session.lock:
         dataset = frame if isinstance(frame, Dataset) else session.project().dataset(frame)
     if dataset is None:

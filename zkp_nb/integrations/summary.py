@@ -61,9 +61,9 @@ def metrics(*sources: object) -> dict[str, float]:
     `receipt.results`.
 
     Args:
-        sources: as in `save_receipts`.
+        sources: as in `save_receipts`. Nothing is sent, so a frame also brings the results about its ancestors.
     """
-    return metrics_of(Evidence.of(sources))
+    return metrics_of(Evidence.of(sources, all_facts=True))
 
 
 def metrics_of(evidence: Evidence) -> dict[str, float]:

@@ -22,6 +22,7 @@ from zkp_nb.notebook.views.governance import check_notes
 from zkp_nb.notebook.views.report import write_report
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.auditing import Audit, audit
+from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.disclosure.constants import constants_of
 from zkp_nb.verification.verdict import made_by
@@ -95,20 +96,26 @@ def report(
         about, path = None, about
     receipts: dict[str, Any] = {}
     paths: list[Path] = []
+    # A policy may require claims about the ancestors of a frame.
+    all_facts = policy is not None and bool(AuditPolicy.read(policy).claims)
     for each in about if isinstance(about, list | tuple) else [about]:
         if isinstance(each, str | PathLike):
             paths.append(Path(each))
         elif isinstance(each, bytes | ReceiptFile):
             receipts[f"receipt-{len(receipts) + 1}{SUFFIX}"] = each
         else:
-            found = [each] if isinstance(each, Receipt) else _session_receipts(each, history=history)
+            found = (
+                [each]
+                if isinstance(each, Receipt)
+                else _session_receipts(each, history=history, all_facts=all_facts)
+            )
             receipts |= {f"{it.ledger_id}/entry-{it.index}{SUFFIX}": it for it in found}
     # The audit needs the paths themselves, to check the tables that lie beside the receipts.
     done = audit([*paths, *receipts.values()] if paths else receipts, policy, method=method)
     return Report(write_report(done, path or "report.html", title=title, notes=notes), done)
 
 
-def _session_receipts(frame: object | None, *, history: bool) -> list[Receipt]:
+def _session_receipts(frame: object | None, *, history: bool, all_facts: bool) -> list[Receipt]:
     """As `lineage_receipts`, with the values that this session published."""
     from zkp_nb.notebook import session
 
@@ -116,12 +123,12 @@ def _session_receipts(frame: object | None, *, history: bool) -> list[Receipt]:
         replace(receipt, file=receipt.file.with_values(original.file.published))
         if (original := session.published.get((receipt.ledger_id, receipt.index)))
         else receipt
-        for receipt in lineage_receipts(frame, history=history)
+        for receipt in lineage_receipts(frame, history=history, all_facts=all_facts)
     ]
 
 
 def lineage_receipts(
-    frame: object | None, *, history: bool = False, result: Receipt | None = None
+    frame: object | None, *, history: bool = False, result: Receipt | None = None, all_facts: bool = False
 ) -> list[Receipt]:
     """Returns the receipts of a frame's facts and derivation, oldest first; for None, those of all tables.
 
@@ -131,6 +138,7 @@ def lineage_receipts(
     Args:
         history: for None, include the earlier versions that no last version came from.
         result: the only fact about the frame that is wanted.
+        all_facts: include every fact about its ancestors.
 
     Raises:
         ReceiptError: the frame, or every frame, was never committed.
@@ -153,12 +161,19 @@ def lineage_receipts(
             waiting = [dataset.id]
         else:
             raise ReceiptError("The frame is not committed, so it has no receipts.", todo="Prove it first.")
-        indices = _needed_entries(project.ledger, waiting, result, is_whole_project=frame is None)
+        indices = _needed_entries(
+            project.ledger, waiting, result, is_whole_project=frame is None, all_facts=all_facts
+        )
         return _without_steps([project.receipt(index) for index in sorted(indices)])
 
 
 def _needed_entries(
-    ledger: Ledger | RemoteLedger, subjects: Sequence[str], result: Receipt | None, *, is_whole_project: bool
+    ledger: Ledger | RemoteLedger,
+    subjects: Sequence[str],
+    result: Receipt | None,
+    *,
+    is_whole_project: bool,
+    all_facts: bool,
 ) -> set[int]:
     indices, seen, waiting = set[int](), {*subjects}, [*subjects]
     while waiting:
@@ -169,7 +184,7 @@ def _needed_entries(
         children = {child for logged in entries for child in made_by(logged.entry)} - {table}
         copies = [child for child in children if ledger.dataset(child).made_for_a_proof]
         for logged in (*entries, *(fact for copy in copies for fact in ledger.find(copy, ("inputs",)))):
-            is_wanted = logged.index == result.index if result else table in subjects
+            is_wanted = logged.index == result.index if result else all_facts or table in subjects
             if not made_by(logged.entry) and (is_wanted or _is_supporting(logged.entry)):
                 own.append(logged)
         # A table that no other receipt mentions is represented by its commitment.
