@@ -93,6 +93,20 @@ def test_padding_changes_no_result(analyst, code):
     assert analyst.publish(code).verify()
 
 
+def test_repeated_rows_that_fill_the_bucket_are_not_the_source(analyst):
+    zkp.set_disclosure(outputs_only=True)
+    analyst.publish("out = pd.concat([staff, staff], ignore_index=True)", staff=staff_table(128))
+    rule = {"from": ["staff"]}
+    assert zkp.audit("sent", LENIENT | {"tables": {"out": rule}}).ok
+    assert not zkp.audit("sent", LENIENT | {"tables": {"out": rule | {"all_rows": True}}}).ok
+
+
+def test_a_query_does_not_see_the_marker(analyst):
+    zkp.set_disclosure(outputs_only=True)
+    query = "SELECT * FROM staff WHERE pay > 8000"
+    assert zkp.verify(analyst.publish(f"out = zkp.sql({query!r})"), query=query)
+
+
 def test_a_padded_handover(notebook, tmp_path, monkeypatch):
     exact = sign(tmp_path / "exact" / "staff.csv", STAFF)
     monkeypatch.setenv("ZKP_NB_OUTPUTS_ONLY", "1")

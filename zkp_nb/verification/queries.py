@@ -55,7 +55,7 @@ def confirm_query(
                 f"It reads {name_of(names_of(records), dataset)}, but `from` has no such table."
             )
         renames[table] = table if called is None else called[dataset]
-        kinds[renames[table]] = {each.name: str(each.type["kind"]) for each in records[dataset].columns}
+        kinds[renames[table]] = {each.name: str(each.type["kind"]) for each in records[dataset].data_columns}
     schemas = {table: [*columns] for table, columns in kinds.items()}
     proven = operators.with_tables(statement.plan, renames)
     try:
@@ -67,6 +67,8 @@ def confirm_query(
         plan = proven
     asked = Forms(schemas).of(plan)
     output = records[statement.outputs[0]]
+    if len(output.columns) != len(operators.names_of(plan, schemas)):
+        raise _unconfirmed("Its result also has the column that marks padding.")
     if held not in (None, output.id):
         raise _unconfirmed("Your table is not the result of the query.")
 

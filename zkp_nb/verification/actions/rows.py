@@ -86,7 +86,7 @@ class Reader:
     def __init__(self, records: Mapping[str, DatasetRecord], names: Mapping[str, str]) -> None:
         self.formulas, self.names, self._records = Formulas(), names, records
         self.origins: dict[Leaf, str] = {}
-        self._positions: dict[Expr, int] = {}
+        self._positions: dict[Expr, int | None] = {}
 
     def read(self, plan: op.Plan) -> Relation:
         """The result of a plan."""
@@ -125,7 +125,7 @@ class Reader:
         own: dict[str, Expr] = {column: self.formulas.add(leaf) for column, leaf in leaves.items()}
         row_number = Leaf("rowid()" if "rowid" in map(str.lower, own) else "rowid")
         position = self.formulas.add(row_number)
-        self._positions[position] = record.n_rows
+        self._positions[position] = None if record.is_padded else record.n_rows
         columns = own if plan.position is None else own | {plan.position: position}
         tables = {name: [*leaves.values(), row_number]}
         return Relation(fenced(name), columns, tables, own, (position,), is_single=record.n_rows == 1)

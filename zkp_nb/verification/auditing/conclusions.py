@@ -72,7 +72,7 @@ def origin_of(trace: Trace, table: Table) -> tuple[str, str]:
     answer = trace.came_from(table.id)
     above = [other for other in answer.tables if other.id != table.id]
     sources = [
-        f"{fenced(other.name)} ({count_of(other.rows, 'row')})"
+        f"{fenced(other.name)} ({rows_text(other.record)})"
         for other in above
         if not other.steps and not other.model
     ]

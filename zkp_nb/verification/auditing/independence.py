@@ -182,7 +182,9 @@ class Independence:
         records, tables = graph.trace.records, {it.table for it in operands(node, step)}
         if node.table in self._known or not tables:
             return False
-        if records[node.table].n_rows > sum(records[table].n_rows for table in tables):
+        if records[node.table].n_rows > sum(
+            records[table].n_rows for table in tables if not records[table].is_padded
+        ):
             return True
         for one, other in combinations(flow.copies, 2):
             follow = graph.apart_from(one, operands, operands, row_wise=False)

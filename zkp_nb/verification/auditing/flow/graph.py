@@ -68,6 +68,7 @@ class FlowGraph:
             rows._replace(at_most_once=True, at_least_once=True)
             if (rows.at_most_once or rows.at_least_once)
             and records[rows.table].n_rows == records[table].n_rows
+            and not records[rows.table].is_padded
             else rows
             for rows in flow.carried
         )

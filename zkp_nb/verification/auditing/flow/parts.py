@@ -170,6 +170,8 @@ class Parts:
 
     def view(self, table: str) -> View | None:
         """What a proven step shows of the rows of a table."""
+        if self.graph.trace.records[table].is_padded:
+            return None  # Parts rest on exact row counts.
         if table not in self._views:
             self._views[table] = None  # Derivations can form cycles.
             views = (self._made(table, step) for step in self.graph.derivations(table) if step.edge.proven)
