@@ -113,6 +113,9 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "pow": Function(2, "float64", sql="pow", numpy="power", keeps_null=True),
     "sigmoid": Function(1, "float64", template="1 / (1 + exp(-{:ATOM}))", level=Level.PRODUCT),
     "is_finite": Function(1, "bool", sql="isfinite"),
+    # Distributions
+    "normal_sf": Function(1, "float64", sql="normal_sf", in_queries=False, keeps_null=True),
+    **{name: Function(2, "float64", sql=name, in_queries=False, keeps_null=True) for name in ("t_sf", "chi2_sf", "t_isf")},
     # Conversions
     "to_float32": Function(1, "float64", template="CAST({} AS FLOAT)", keeps_null=True),
     "to_number": Function(1, "float64", template="TRY_CAST({} AS DOUBLE)", keeps_null=True),
