@@ -10,7 +10,7 @@ from tests.statements.frames import committed
 from zkp_nb.errors import StatementError
 from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, translate
-from zkp_nb.notebook.derivations import Layout, _source
+from zkp_nb.notebook.derivations import Layout, source_of
 from zkp_nb.proving.planner.search import Search
 from zkp_nb.table import from_frame
 from zkp_nb.table.frames import as_frame
@@ -32,7 +32,7 @@ class Followed:
             exec(f"{IMPORTS}\n{code}", variables)  # noqa: S102
         self.real = variables[name]
         self.tables = {key: committed(each, key) for key, each in frames.items()}
-        sources = {key: _source(key, self.tables[key].table, Layout.of(each)) for key, each in frames.items()}
+        sources = {key: source_of(key, self.tables[key].table, Layout.of(each)) for key, each in frames.items()}
         anchors = [Anchor(key, Moment(2, 0), each) for key, each in sources.items()]
         session = Code(
             [IMPORTS, code], Moment(3, 0), variables, anchors, result_rows=len(as_frame(self.real))
@@ -42,7 +42,7 @@ class Followed:
     def _added(self, frame, name):
         name = f"{len(self.tables)} {name}"
         self.tables[name] = committed(frame, name)
-        return _source(name, self.tables[name].table, Layout.of(frame))
+        return source_of(name, self.tables[name].table, Layout.of(frame))
 
     def fit(self, real=None, *, partial=False):
         """Raises a `StatementError` unless the plan of some reading gives the table."""
