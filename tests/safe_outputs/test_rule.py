@@ -70,6 +70,17 @@ def test_a_mean_of_floats_passes(publish):
     assert failures("opensafely") == []
 
 
+def test_the_checks_do_not_disclose_a_magnitude(publish):
+    """Only the rule's check of the keys reads the rows that the filter drops."""
+    code = (
+        "rest = staff[staff['team'] != 'rare']\n"
+        "out = rest.assign(paid=(rest['pay'] * 1000).round() > 5).groupby('paid')[['pay']].mean().round(1)"
+    )
+    staff = STAFF.assign(pay=STAFF["pay"].mask(STAFF["team"] == "rare", 9e9) / 7)
+    with pytest.raises(zkp.ZkpError, match="would disclose more"):
+        publish(code, staff=staff)
+
+
 def test_the_reader_sees_and_requires_the_rule(analyst, publish, capsys):  # noqa: F811
     method = analyst.method(SIZES + MASK + ROUND)
     publish(SIZES + MASK + ROUND, method=method)

@@ -165,10 +165,10 @@ class OutputStep:
         except (StatementError, MethodError) as error:
             raise self._deviation(template, error) from None
         self._check_categories(template, planned)
-        self._check_choices(planned)
         if rule:
             schemas = {name: table.source.names for name, table in planned.tables.items()}
             planned = fit_with_rule(planned.plan, rule, schemas, self._name, self._fit_plan)
+        self._check_choices(planned)  # The checks of a rule have choices too.
         workspace, parents = self._workspace, [table.dataset_id for table in planned.tables.values()]
         record = workspace.commit_with_step(self._content(planned.tables), self._name, None, self._progress)
         if check:
