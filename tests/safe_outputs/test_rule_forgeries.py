@@ -151,3 +151,10 @@ def test_a_modified_prover_cannot_claim_the_rule(prove_plan):  # noqa: F811
     for forged in (relabelled, Rewrite(plan, RULE, SCHEMAS, only="no check").plan):
         audit = zkp.audit(prove_plan(forged, result, t=FRAMES["t"]), LENIENT | {"output_rule": RULE})
         assert [finding.rule for finding in audit.failures] == ["output"]
+
+
+def test_an_audit_names_a_table_that_poses_as_labels(prove_plan):  # noqa: F811
+    plan, result = plan_and_result("SELECT id, x FROM (SELECT count(*) FROM u), (FROM t WHERE id = 30)")
+    receipt = prove_plan(Rewrite(plan, RULE, SCHEMAS).plan, result, u=FRAMES["u"], t=FRAMES["t"])
+    findings = zkp.audit(receipt, LENIENT | {"output_rule": RULE}).findings
+    assert any("does not protect `t`," in finding.detail for finding in findings)

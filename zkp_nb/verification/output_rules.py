@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.circuits.wording import listed
+from zkp_nb.formats.output_rules.cells import has_measures
 from zkp_nb.formats.output_rules.rewriting import split_rule
 from zkp_nb.formats.output_rules.rule import OutputRule
-from zkp_nb.formats.plan.operators import Plan, tables_of
+from zkp_nb.formats.plan.operators import Join, Plan, operators_of, tables_of
 
 
 def plan_and_rule(statement: PlanStatement, records: Records) -> tuple[Plan, OutputRule | None]:
@@ -22,3 +25,18 @@ def proven_rule(statement: Statement | None, records: Records) -> OutputRule | N
         return None
     # One table under two names could be stacked on itself.
     return plan_and_rule(statement, records)[1] if len({*statement.inputs}) == len(statement.inputs) else None
+
+
+def rule_sentence(rule: OutputRule, statement: Statement | None, records: Records) -> str:
+    """What the `proven_rule` of a statement shows. It names the lookup tables, whose values pass as labels."""
+    assert isinstance(statement, PlanStatement)
+    ids = dict(zip(tables_of(statement.plan), statement.inputs, strict=True))
+    lookups = {
+        fenced(records[ids[table]].name)
+        for join in operators_of(statement.plan)
+        if isinstance(join, Join) and join.how in ("inner", "left") and not has_measures(join.right)
+        for table in tables_of(join.right)
+    }
+    if not lookups:
+        return rule.sentence
+    return f"{rule.sentence} It does not protect {listed(sorted(lookups))}, whose single rows are looked up."

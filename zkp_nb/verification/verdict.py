@@ -176,10 +176,12 @@ def verify(
         if published and document.published:
             check_values(document.published, records[published.id], _verification_key(document), verifier)
             found.passed("published", "The published values are those of the committed table.")
-            from zkp_nb.verification.output_rules import proven_rule  # No other verdict rests on it.
+            from zkp_nb.verification import output_rules  # No other verdict rests on it.
 
-            if rule := proven_rule(Results.of(document.entries, records).statements[-1], records):
-                found.passed("rule", rule.sentence)
+            last = Results.of(document.entries, records).statements[-1]
+            # An earlier step could repeat the source rows.
+            if not document.steps and (rule := output_rules.proven_rule(last, records)):
+                found.passed("rule", output_rules.rule_sentence(rule, last, records))
 
         # 7. table
         if table is not None or opening is not None:

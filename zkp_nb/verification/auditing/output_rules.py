@@ -8,7 +8,7 @@ from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.verification.auditing.findings import Finding
-from zkp_nb.verification.output_rules import proven_rule
+from zkp_nb.verification.output_rules import proven_rule, rule_sentence
 from zkp_nb.verification.provenance import Trace
 
 
@@ -25,7 +25,8 @@ def check_output_rule(required: OutputRule | None, trace: Trace) -> Iterator[Fin
         ]
         name, rule = fenced(table.name), rules[-1] if all(rules) else None
         if rule and (required is None or rule.implies(required)):
-            yield Finding("output", True, f"{name}: {rule.sentence}", table=table.id)
+            sentence = rule_sentence(rule, table.steps[-1].statement, trace.records)
+            yield Finding("output", True, f"{name}: {sentence}", table=table.id)
         elif required:
             reason = (
                 f"meets only the output rule {rule}" if rule else "has no output rule proven from its sources"
