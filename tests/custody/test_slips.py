@@ -4,6 +4,7 @@ import json
 import re
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 import pandas as pd
@@ -11,6 +12,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import ReceiptError, TableError
+from zkp_nb.formats.published import PublishedValues
 from zkp_nb.proving.project.handover import read_handover
 from zkp_nb.proving.project.slips import file_names
 
@@ -77,6 +79,20 @@ def test_every_result_must_come_from_the_table(project, staff, impostor, slips):
     for receipts in (other, [honest, other]):
         with pytest.raises(ReceiptError, match="behind `headline`"):
             zkp.check_slip(slips["101"], receipts=receipts)
+
+
+def test_a_later_step_does_not_hide_another_source(project, staff, impostor, slips):
+    real, fake = (project.adopt(*read_handover(signed.file)) for signed in (staff, impostor))
+    frame = pd.DataFrame({"n": [12]})
+    headline = project.prove(frame, [zkp.query("SELECT count(*) n FROM t", t=fake)], name="headline")
+    query = zkp.query("SELECT max(n) m FROM h, t", h=frame, t=real)
+    decoy = project.prove(pd.DataFrame({"m": [12]}), [query], name="decoy")
+    opening = project.opening(project.commit(frame, "headline"))
+    values = PublishedValues(rows=(("12",),), labels=0, seed=opening.seed, proof=opening.proof)
+    published = replace(headline, file=headline.file.with_values(values))
+    with pytest.raises(ReceiptError, match="behind `headline`"):
+        zkp.check_slip(slips["101"], receipts=[published, decoy])
+    assert "also read `staff" in str(zkp.check_slip(slips["101"], receipts=[headline, decoy]))
 
 
 def test_resuming(staff, impostor, tmp_path):

@@ -36,8 +36,9 @@ class Slip:
         values: by column, as statements write them; None for null.
         signers: the custodian's key if one was required, and otherwise all keys that signed.
         is_signer_known: a key was required. Otherwise anyone could have signed, under any name.
-        results: the names of the receipts' final tables that are computed from it.
+        results: the names of the receipts' final and published tables, which are computed from it.
         trust: in the trusted setup.
+        other_sources: the names of the receipts' other sources. A result may rest on those alone.
     """
 
     record: DatasetRecord = field(repr=False)
@@ -47,12 +48,14 @@ class Slip:
     is_signer_known: bool
     results: tuple[str, ...]
     trust: Trust
+    other_sources: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         record = self.record
         caution = (
             "" if self.is_signer_known else " Anyone can use any name: compare the key with the custodian's."
         )
+        others = [*map(fenced, self.other_sources)]
         lines = [
             f"This is row {self.row + 1:,} of the {rows_text(record)} of {fenced(record.name)}:",
             *(
@@ -62,6 +65,7 @@ class Slip:
             f"The table has the id {record.id}.",
             f"It is signed by {listed(self.signers)}.{caution}",
             *([f"It is the table behind {listed(map(fenced, self.results))}."] if self.results else []),
+            *([f"The receipts also read {listed(others)}; an audit shows how."] if others else []),
             str(self.trust),
         ]
         return "\n".join(map(printable, lines))
@@ -113,12 +117,16 @@ def check_slip(
         ) from None
     except UNFORESEEN:
         raise ReceiptError("The slip is malformed.", todo=_ASK_AGAIN) from None
-    results = () if receipts is None else _results_from(record, trace(receipts, verifier=verifier))
+    results = others = tuple[str, ...]()
+    if receipts is not None:
+        traced = trace(receipts, verifier=verifier)
+        results = _results_from(record, traced)
+        others = tuple(table.name for table in traced.sources if table.id != record.id)
     (row,) = statement.rows
     values = dict(zip(statement.columns, row.values, strict=True))
     if record.is_padded:
         del values[PRESENT]
-    return Slip(record, row.row, values, signers, custodian is not None, results, trust)
+    return Slip(record, row.row, values, signers, custodian is not None, results, trust, others)
 
 
 def check_signer(
@@ -141,7 +149,7 @@ def check_signer(
 
 
 def _results_from(record: DatasetRecord, traced: Trace) -> tuple[str, ...]:
-    """The names of the final tables. Each must descend from the record, or one honest receipt could be a decoy."""
+    """The names of the final and published tables. Each must descend from the record, or one could be a decoy."""
     for receipt in traced.receipts:
         if not receipt.verdict.ok:
             raise ReceiptError(f"{receipt.name} does not verify.", why=receipt.verdict.failure)
@@ -154,6 +162,7 @@ def _results_from(record: DatasetRecord, traced: Trace) -> tuple[str, ...]:
         table for fact in traced.order.facts if reached.isdisjoint(fact.inputs) for table in fact.inputs
     }
     final = names.keys() - {table for edge in traced.order.origins.values() for table in edge.inputs}
+    final |= {table.id for receipt in traced.receipts if (table := receipt.verdict.published)}
     strangers |= final - reached
     if strangers or record.id not in names:
         called = [fenced(name) for table, name in names.items() if table in strangers]
