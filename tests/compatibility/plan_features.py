@@ -65,6 +65,7 @@ def required(version: int) -> set[str]:
         *("function float_units", "function within_error"),  # Only for partitions: see the receipts of v5.
         "open output order" if version == 1 else "narrow",  # Only the other version has it.
         *(f"function {name}" for name in (*quantizing.FUNCTIONS, "checked", "shuffled") if version == 1),
+        *(["function crc32"] if version < 3 else []),
         *(["operator predict"] if version == 1 else []),
     }
 

@@ -9,6 +9,7 @@ from inspect import signature
 from typing import Final
 
 from zkp_nb.circuits.plans import functions, times
+from zkp_nb.circuits.plans.checksums import crc32
 from zkp_nb.circuits.plans.floats.functions import extreme
 from zkp_nb.circuits.plans.floats.units import float_units, within_error
 from zkp_nb.circuits.plans.functions import Function, apply, is_true
@@ -160,6 +161,7 @@ FUNCTIONS: Final[dict[str, Function]] = {
     "greatest": partial(_extreme, ">="),
     "map": _map,
     "shuffled": shuffled,
+    "crc32": crc32,
     "checked": _checked,
     "float_units": float_units,
     "within_error": within_error,

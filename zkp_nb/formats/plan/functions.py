@@ -101,6 +101,7 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "quantize_div": Function(4, discrete=True, keeps_null=True, settings=slice(2, None)),
     "quantize_sqrt": Function(3, discrete=True, keeps_null=True, settings=_AFTER_FIRST),
     "float_units": Function(3, discrete=True, keeps_null=True, settings=_AFTER_FIRST),
+    "crc32": Function(1, "int", template="crc32({})", discrete=True, keeps_null=True),
     # Real functions
     "within_error": Function(2, "float64", keeps_null=True, settings=_AFTER_FIRST),
     "sqrt": Function(1, "float64", sql="sqrt", numpy="sqrt", keeps_null=True),

@@ -138,6 +138,10 @@ def compare(function: str, a: Col, b: Col) -> Col:
 
 
 def _bitwise(function: str, a: Col, b: Col) -> Col:
+    if function == "and" and a.kind == b.kind == "int" and isinstance(b.expr, Literal):
+        modulus = int(b.expr.value) + 1
+        if modulus > 0 and modulus.bit_count() == 1:  # a mask of the low bits
+            return BINARY["mod"](a, constant(modulus))
     if "bool" not in (a.kind, b.kind) and "int" in (a.kind, b.kind):
         raise Unsupported("Bitwise operations on integers are not supported.")
     return logical(function, a, b)

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import re
+import zlib
 from collections.abc import Iterable, Sequence
 from datetime import date, datetime
 from functools import reduce
 from string import Formatter
 from typing import Any
+
+import numpy as np
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic, strings, times
@@ -97,4 +100,8 @@ def passed_to(self: Scalar | Row, function: Any, *args: Any, **options: Any) -> 
         return Scalar(times.to_datetime(self.col, format=args[1]))
     if function in (date, datetime) and len(args) == 3:
         return Scalar(c.computed("make_date", "time", *args))
+    if isinstance(function, type) and issubclass(function, np.number) and len(args) == 1:
+        return self.astype(function)
+    if function is zlib.crc32 and len(args) == 1 and isinstance(self, Scalar) and self.col.dtype == np.int64:
+        return Scalar(c.computed("crc32", "int", self))
     raise Unsupported(f"`{name}` is not supported here.")

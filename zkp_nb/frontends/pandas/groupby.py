@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import partial, reduce
 from typing import Any, Final
 
 import pandas as pd
@@ -23,7 +23,7 @@ from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.frequencies import Grouper, Intervals
 from zkp_nb.frontends.pandas.indexing import condition
-from zkp_nb.frontends.pandas.merging import concat, counter, listed_rows, stacked
+from zkp_nb.frontends.pandas.merging import concat, counter, listed_rows, merge, stacked
 from zkp_nb.frontends.pandas.reductions import REDUCTIONS, UNPROVEN, reduced
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.sequences import SEQUENTIAL
@@ -113,11 +113,22 @@ class GroupBy(Symbolic):
         return found if self.is_data is None else found.kept(self.is_data)
 
     def with_every_category(self) -> GroupBy:
-        """With a group for every category of its key, if it has one categorical key."""
-        key = self.by[0].col
-        if len(self.by) > 1 or key.categories is None:
+        """With a group for every combination of the keys' values, if some key is categorical."""
+        if all(key.col.categories is None for key in self.by):
             return self
-        return self.padded(lambda: listed_rows(self.whole, labels_index(c.categories(key))))
+        values = (self._key_values(key.col).to_frame(f"key {at}") for at, key in enumerate(self.by))
+        return self.padded(lambda: reduce(partial(merge, how="cross"), values))
+
+    def _key_values(self, key: Col) -> Series:
+        """The categories of a key, or else the values that occur."""
+        groups = self.whole.rows.group([key.expr])
+        observed = Series(groups, None, None, key.moved(groups.key[0]))
+        if key.categories is None:
+            return observed
+        values = listed_rows(self.whole, labels_index(c.categories(key)))
+        if key.nullable and not self.drops_nulls and len(self.by) > 1:
+            values = concat([values, observed.kept(c.is_null(observed.col))], ignore_index=True)
+        return values
 
     def padded(self, every_key: Callable[[], Table]) -> GroupBy:
         """With a group for each row of a table of keys, in case that some have no data."""
@@ -315,7 +326,8 @@ class GroupBy(Symbolic):
         wider = replace(
             self, by=[*self.by, *counted], as_index=True, drops_nulls=False, is_sorted=bool(self.by)
         )
-        found = wider.with_every_category().size()
+        has_categories = any(level.col.categories is not None for level in counted)
+        found = (wider.with_every_category() if has_categories else wider).size()
         keys = found.levels[: len(self.by)]
         tested = [*keys * self.drops_nulls, *found.levels[len(keys) :] * options.get("dropna", True)]
         found = found.but(

@@ -15,6 +15,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.scalars import Row, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
+from zkp_nb.frontends.pandas.times import to_datetime
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.rows import Rows
@@ -186,10 +187,27 @@ def join(
     return merge(self, other, how, None, on, None, on is None, True, sort, (lsuffix, rsuffix))
 
 
+def _with_parsed_times(cols: Sequence[Col]) -> Sequence[Col]:
+    """Reads strings as times if they are stacked with times, since a column of a plan has one type.
+
+    That anticipates a later `to_datetime`. Only the result can confirm it, so it is not done for unknown data.
+    """
+    has_times = any(col.kind == "time" or c.holds_dates(col) for col in cols)
+    has_strings = any(col.kind in c.TEXT and isinstance(col.first(), str) for col in cols)
+    if not (has_times and has_strings) or CONTEXT.get().spreads is not None:
+        return cols
+    dayfirst = not CONTEXT.get().guess("months come before days")
+    return [c.guarded(to_datetime, col, "coerce", dayfirst) if col.kind in c.TEXT else col for col in cols]
+
+
 def stacked(parts: Sequence[tuple[Rows, Sequence[Col]]], names: Sequence[Any]) -> tuple[Rows, list[Col]]:
     """The rows of one part after those of another."""
     columns, shapes = zip(
-        *(c.harmonised(each) for each in zip(*(cols for _, cols in parts), strict=True)), strict=True
+        *(
+            c.harmonised(_with_parsed_times(column))
+            for column in zip(*(cols for _, cols in parts), strict=True)
+        ),
+        strict=True,
     )
     records = [[col.expr for col in each] for each in zip(*columns, strict=True)]
     titles = ["value" if each is None else str(each) for each in names]

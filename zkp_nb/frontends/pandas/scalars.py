@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import date
 from functools import partial, reduce
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Final
 
 import numpy as np
 import pandas as pd
@@ -28,7 +28,7 @@ from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.pandas.values import Values, elementwise, labels_index
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.relations import combining
-from zkp_nb.frontends.symbolic import Result, Symbolic
+from zkp_nb.frontends.symbolic import CONTEXT, Result, Symbolic
 
 _FOLDED: dict[str, Callable[..., Any]] = {
     "+": operator.add,
@@ -39,6 +39,10 @@ _FOLDED: dict[str, Callable[..., Any]] = {
     "trunc": int,
 }
 _TYPES = {"int": int, "float": float, "bool": bool, "string": str, "time": pd.Timestamp}
+
+_FEW_PARTS: Final = 4
+_MAX_PARTS: Final = 10
+"""The turns to which a loop over the parts of a string is unrolled, in the first reading and in a later one."""
 
 
 class Scalar(Values):
@@ -194,13 +198,41 @@ class Parts(Symbolic):
     def __init__(
         self, wrap: Callable[[Col], Any], col: Col, separator: str | None, limit: int, *, reverse: bool
     ) -> None:
-        self._wrap, self._col, self._separator = wrap, col, separator
+        self._wrap, self._col, self._separator, self._limit = wrap, col, separator, limit
         self._part = partial(strings.part, col, separator, limit=limit, reverse=reverse)
 
     def __getitem__(self, at: int) -> Any:
         return self._wrap(self._part(at))
 
     get = __getitem__
+
+    def __iter__(self) -> Iterator[Scalar]:
+        """Branches on whether there is another part. The plan checks that no string has more than it reads."""
+        context = CONTEXT.get()
+        if self._wrap is not Scalar or self._limit >= 0 or context.spreads is not None:
+            raise Unsupported("This loop over the parts of a string is not supported.")
+        most = _FEW_PARTS if context.guess("strings have few parts") else _MAX_PARTS
+        if any(len(str(text).split(self._separator)) > most for text in self._col.values() or ()):
+            raise Unsupported(f"A loop over more than {_MAX_PARTS} parts of a string is not supported.")
+        for at in range(most):
+            part = c.once(self._part(at))
+            exists = c.not_null(part) if at else c.truth(part)
+            if at == most - 1:
+                exists = c.once(c.computed("checked", "bool", c.is_null(self._part(most)), exists))
+            if (at or not self._separator) and not Scalar(exists):
+                return
+            yield Scalar(c.present(part))
+
+    def __contains__(self, word: Any) -> Any:
+        separator = self._separator
+        is_simple = self._wrap is Scalar and self._limit < 0 and len(separator or " ") == 1
+        if not (is_simple and isinstance(word, str)):
+            return any(part == word for part in self)
+        if word.split(separator) != [word]:
+            return False
+        edge = re.escape(separator) if separator else r"\s"
+        padded = c.computed("concat", "string", separator or " ", self._col, separator or " ")
+        return Scalar(strings.applied("contains", padded, edge + re.escape(word) + edge, na=False))
 
     def len(self) -> Any:
         return self._wrap(strings.part_count(self._col, self._separator))

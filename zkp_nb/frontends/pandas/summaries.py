@@ -289,6 +289,10 @@ def _null_if_constant(col: Col, over: Over) -> Col:
     return c.case([(varies, col)], constant(None))
 
 
+def _z_score(over: Over, col: Col) -> Col:
+    return a.divide(a.subtract(col, reduced("mean", over, col)), reduced("std", over, col, ddof=0))
+
+
 def _by_groups(frame: DataFrame, name: str, method: str = "pearson") -> DataFrame:
     """The matrix with one group for each of its rows, so that the cells of a column share their constraints."""
     if method == "spearman" and not any(each.nullable for each in frame.cols):
@@ -298,6 +302,11 @@ def _by_groups(frame: DataFrame, name: str, method: str = "pearson") -> DataFram
             "Of so many columns, only the correlations of Pearson, and without nulls those of Spearman, are supported."
         )
     count, given = len(frame.cols), [c.number(each) for each in frame.cols]
+    # All groups share one error bound, which is tight only if the columns have one scale. With nulls the raw
+    # columns come first: a pair may be constant on its common rows, which only exact values can show.
+    by_products = name == "corr" and not any(col.nullable for col in given)
+    if by_products or (name == "corr" and not CONTEXT.get().guess("the columns have similar scales")):
+        given = [_z_score(frame.over(), col) for col in given]
     one = frame.rows.group(())
     places, (place,) = combining.union(["column"], [(one, [literal(at)]) for at in range(count)])
     named = [(str(label), col.expr) for label, col in zip(frame.columns, given, strict=True)]
@@ -309,7 +318,10 @@ def _by_groups(frame: DataFrame, name: str, method: str = "pearson") -> DataFram
     groups = rows.group([place])
     label = c.mapped(Col(groups.key[0], "int", False), dict(enumerate(frame.columns)))
     over = Over(groups.measure, (), label)
-    cells = [c.guarded(covariance, over, own, each, normalised=name == "corr") for each in cols]
+    if by_products:
+        cells = [reduced("mean", over, a.multiply(own, col)) for col in cols]
+    else:
+        cells = [c.guarded(covariance, over, own, col, normalised=name == "corr") for col in cols]
     return DataFrame(
         groups, [Level(frame.columns.name, replace(label, nullable=False, exact=True))], frame.columns, cells
     )

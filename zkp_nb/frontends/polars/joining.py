@@ -81,7 +81,10 @@ def join(
         {"cross": "inner"}.get(how, how), self.rows, sides[0], other.rows, sides[1], equal
     )
     if maintain_order in (None, "none") and how in ("inner", "right", "full"):
-        rows = Rows(rows.members)
+        # polars promises no order. It usually keeps that of the longer side, which is stated only if it holds.
+        is_swapped = how == "inner" and self.rows.count and self.rows.count <= (other.rows.count or 0)
+        start = len(self.rows.order) if is_swapped else 0
+        rows = Rows(rows.members, (*rows.order[start:], *rows.order[:start]), firm=0)
     first = _moved(self, left, nullable=how in ("right", "full"))
     second = _moved(other, right, nullable=how in ("left", "full"))
     merged = how != "full" if coalesce is None else coalesce

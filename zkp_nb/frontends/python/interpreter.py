@@ -109,7 +109,8 @@ class Interpreter:
                 scope.set(statement.name, self._class(statement, scope))
             case ast.Import(names=names):
                 for each in names:
-                    scope.set(each.asname or each.name.partition(".")[0], Library(each.name))
+                    package = each.name.partition(".")[0]
+                    scope.set(each.asname or package, Library(each.name if each.asname else package))
             case ast.ImportFrom(module=module, names=names):
                 for each in names:
                     scope.set(each.asname or each.name, Library(module or "").member(each.name))
@@ -145,7 +146,9 @@ class Interpreter:
         if isinstance(source, Symbolic) and source.is_over_rows():
             self._loop_over_rows(loop, source, scope)
             return
-        for item in self._evaluator.items(source):
+        # A stand-in may branch on whether it has another item, which a loop that ends early need not ask.
+        is_lazy = isinstance(source, Symbolic) and in_a_row_function()
+        for item in source if is_lazy else self._evaluator.items(source):
             self._evaluator.assign(loop.target, item, scope)
             if not self._turn(loop.body, scope):
                 return

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import builtins
+import calendar
 import re
 from collections.abc import Callable
 from importlib import import_module
@@ -15,12 +16,14 @@ from zkp_nb.frontends.symbolic import Source, Symbolic, Unknown
 FRONT_ENDS: Final = {
     "pandas": "pandas.api",
     "numpy": "numpy.api",
+    "numpy.random": "numpy.random_api",
     "math": "numpy.math_api",
     "scipy": "numpy.scipy_api",
     "urllib": "pandas.urls",
     "polars": "polars.api",
     "polars.selectors": "polars.selectors",
     "sklearn": "sklearn.api",
+    "statsmodels": "statsmodels.api",
     "xgboost": "sklearn.boosting_api",
     "lightgbm": "sklearn.boosting_api",
     "datasets": "datasets",
@@ -39,6 +42,7 @@ _PURE_MODULES: Final = {
     "operator": "add and_ eq ge gt itemgetter le lt mul ne or_ sub truediv",
     "re": "IGNORECASE I compile escape findall fullmatch match search split sub",
     "string": "ascii_letters ascii_lowercase ascii_uppercase digits punctuation",
+    "zlib": "crc32",
 }
 _PURE_TYPES: Final = ("builtins", "collections", "datetime", "decimal", "itertools", "numpy", "pandas", "re")
 _WRITES: Final = re.compile(
@@ -68,11 +72,15 @@ class Library:
         """A function, class or constant of it, or a submodule."""
         if name in _PURE_MODULES.get(self.name, "").split():
             return getattr(import_module(self.name), name)
+        if self.name == "calendar" and name in ("month_name", "month_abbr", "day_name", "day_abbr"):
+            return list(getattr(calendar, name))
         if self.name == "copy" and name in ("copy", "deepcopy"):
             return lambda value: value.clone() if "polars" in type(value).__module__ else value.copy()
         api = front_end(self.name)
         if api is not None and name in api.__all__:
             return getattr(api, name)
+        if (self.name, name) == ("numpy", "random"):
+            return Library("numpy.random")
         if self.name == "sklearn":
             return self if name.islower() else api.other_class(name)
         return Unknown(f"`{self.name}.{name}` is not supported.")

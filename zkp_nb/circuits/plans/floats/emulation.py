@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from decimal import ROUND_HALF_EVEN, ROUND_HALF_UP, Context, Decimal
 from typing import Any, Final
 
 from zkp_nb.circuits.plans.floats.decoding import floats_of
@@ -14,6 +15,8 @@ from zkp_nb.circuits.plans.values import Value
 from zkp_nb.formats.plan.functions import FUNCTIONS
 from zkp_nb.util.arrays import np
 
+ROUNDINGS: Final = {"round": ROUND_HALF_UP, "round_even": ROUND_HALF_EVEN}
+
 
 def _digits(constant: Integers) -> int:
     """The value of a constant vector, which is 0 on rows that are not live."""
@@ -23,6 +26,14 @@ def _digits(constant: Integers) -> int:
 def _round_away(x: Integers, digits: Integers) -> Integers:
     factor = 10.0 ** _digits(digits)
     return np.asarray(np.copysign(np.floor(np.abs(x * factor) + 0.5), x) / factor)
+
+
+def _round_unscaled(function: str, x: Integers, digits: Integers) -> Integers:
+    """Rounds the exact value of each float: 0.15 is a little less than it prints, and becomes 0.1."""
+    context = Context(prec=400, rounding=ROUNDINGS[function], traps=[])
+    step = context.scaleb(1, -_digits(digits))
+    results = [float(context.quantize(Decimal.from_float(cell), step)) for cell in x.tolist()]
+    return np.where(np.isfinite(x), results, x)
 
 
 def _case(*args: Integers) -> Integers:
@@ -58,13 +69,18 @@ def emulated(rows: Rows, value: Value, arithmetic: Arithmetic) -> Integers:
         return found.astype(np.float32) if arithmetic == "float32" else found
 
 
+def is_disputed(rows: Rows, function: str, args: tuple[Value, ...]) -> bool:
+    """Whether numpy and Python round some live row differently."""
+    scaled, unscaled = called(rows, function, args, "numpy"), called(rows, function, args, "python")
+    return not np.array_equal(scaled[rows.mask], unscaled[rows.mask], equal_nan=True)
+
+
 def called(rows: Rows, function: str, args: tuple[Value, ...], arithmetic: Arithmetic) -> Integers:
     """The floats of a call."""
     given = [emulated(rows, each, arithmetic) for each in args]
     with np.errstate(all="ignore"):
-        if function == "round_even" and arithmetic == "python":
-            digits = _digits(given[1])
-            return np.array([round(each, digits) for each in given[0].tolist()])
+        if function in ROUNDINGS and arithmetic == "python":
+            return _round_unscaled(function, *given)
         known = (ARITHMETIC | DECISIONS)[function]
         found = np.asarray((getattr(np, known) if isinstance(known, str) else known)(*given))
     return found if found.dtype.kind == "f" else found.astype(np.float64)

@@ -10,7 +10,7 @@ from math import inf
 from typing import Final, Literal, TypeAlias
 
 from zkp_nb.circuits.plans.floats import arithmetic, decisions, exponentials, reals
-from zkp_nb.circuits.plans.floats.emulation import ARITHMETIC, DECISIONS, called
+from zkp_nb.circuits.plans.floats.emulation import ARITHMETIC, DECISIONS, ROUNDINGS, called, is_disputed
 from zkp_nb.circuits.plans.floats.gadgets import sign_and_size
 from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
 from zkp_nb.circuits.plans.floats.reals import constant_of, error_of, fixed, origin_of, real
@@ -31,7 +31,7 @@ _FLOATS: Final = frozenset({"float64", "real"})
 
 
 def _guide(rows: Rows, function: str, *args: Value) -> Integers:
-    return called(rows, function, args, leeway_of(rows.circuit).arithmetic).astype(np.float64)
+    return called(rows, function, args, leeway_of(rows.circuit).current_arithmetic()).astype(np.float64)
 
 
 def _doubt(rows: Rows, function: str, args: Sequence[Value], result: Value) -> None:
@@ -162,7 +162,20 @@ def _to_float32(rows: Rows, value: Value) -> Value:
     return real(rows, value, "A cast to float32")
 
 
+def _distribution(name: str, rows: Rows, *args: Value) -> Value:
+    if not rows.circuit.is_resolved:
+        raise Unsupported(f"The function {name!r} is not supported.")
+    from zkp_nb.circuits.plans.floats import distributions
+
+    function: Function = getattr(distributions, name)
+    return function(rows, *args)
+
+
 FUNCTIONS: Final[dict[str, Function]] = {
+    "normal_sf": lambda rows, x: _distribution("normal_sf", rows, x),
+    "t_sf": lambda rows, x, df: _distribution("t_sf", rows, x, df),
+    "chi2_sf": lambda rows, x, df: _distribution("chi2_sf", rows, x, df),
+    "t_isf": lambda rows, p, df: _distribution("t_isf", rows, p, df),
     "sign": _sign,
     "trunc": partial(_to_integer, "trunc", "trunc"),
     "round_even": partial(_to_digits, "round_even", "even"),
@@ -240,6 +253,8 @@ def apply(rows: Rows, name: str, function: Function, args: Sequence[Value]) -> V
         _doubt(rows, name, args, found)
     elif may_jump:
         leeway_of(rows.circuit).doubts.append(lambda _: True)
+    if name in ROUNDINGS:
+        leeway_of(rows.circuit).roundings.append(lambda: may_jump and is_disputed(rows, name, tuple(args)))
     if name in ARITHMETIC and found.number.constant is None:
         found = replace(found, origin=Origin(found.number, found.unit, name, tuple(args)))
     return found

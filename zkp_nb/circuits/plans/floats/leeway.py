@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from itertools import combinations
 from typing import Annotated, Final, Literal, TypeAlias
 
 from pydantic import Field
@@ -17,8 +18,15 @@ from zkp_nb.formats.plan import expressions
 from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of
 from zkp_nb.util.arrays import np
 
-Arithmetic: TypeAlias = Literal["numpy", "python", "float32"]
-"""How the user's library may have computed. Python differs from numpy only in how it rounds to digits."""
+Arithmetic: TypeAlias = Literal["numpy", "python", "float32"] | tuple[int, ...]
+"""How the user's library may have computed.
+
+To round to digits, numpy first multiplies by a power of ten, while Python rounds the float itself. DuckDB does the
+former in `CAST` and the latter in `round`. A tuple lists the `Leeway.roundings` that follow Python, not numpy.
+"""
+
+_MAX_MIXED: Final = 4
+"""Roundings for which every mixture is tried. Each costs an evaluation of the plan."""
 
 Decision: TypeAlias = Literal["comparison", "rounding", "sign", "key", "order", "output order"]
 
@@ -91,9 +99,11 @@ class Leeway:
         relative: the relative ones, which add to those, each with a bound on the sum of both.
         margins: the largest of each kind of decision.
         doubts: for the prover, whether each decision or result could be another in some arithmetic.
+        roundings: for the prover, whether numpy and Python disagree on each rounding to digits so far.
         allows_compact: the gadgets for large tables may be used.
         is_compact: that has made a difference to the circuit. It is public.
         saw_float32: for the prover, whether the plan has met float32 values.
+        has_probabilities: the plan has a distribution function, whose error is absolute however small its value.
     """
 
     floating: bool = False
@@ -102,7 +112,9 @@ class Leeway:
     relative: dict[str, tuple[int, int]] = field(default_factory=dict)
     margins: dict[Decision, int] = field(default_factory=dict)
     doubts: list[Callable[[Arithmetic], bool]] = field(default_factory=list)
+    roundings: list[Callable[[], bool]] = field(default_factory=list)
     saw_float32: bool = False
+    has_probabilities: bool = False
     allows_compact: bool = False
     is_compact: bool = False
 
@@ -119,6 +131,19 @@ class Leeway:
         """The arithmetics that may give another result than this circuit has."""
         known: list[Arithmetic] = ["numpy", "python", "float32"] if self.saw_float32 else ["numpy", "python"]
         return (each for each in known if any(doubt(each) for doubt in self.doubts))
+
+    def mixtures(self) -> Iterator[Arithmetic]:
+        """The arithmetics in which some of the roundings so far follow numpy, and others Python."""
+        disputed = [at for at, differs in enumerate(self.roundings) if differs()]
+        if len(disputed) <= _MAX_MIXED:
+            for size in range(1, len(disputed)):
+                yield from combinations(disputed, size)
+
+    def current_arithmetic(self) -> Arithmetic:
+        """That of the call that is being lowered."""
+        if isinstance(self.arithmetic, tuple):
+            return "python" if len(self.roundings) in self.arithmetic else "numpy"
+        return self.arithmetic
 
     def terms(self) -> FloatTerms | None:
         """The float fields of the statement."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import partial
+from itertools import chain
 from typing import Any, Final, NamedTuple
 from weakref import WeakKeyDictionary, ref
 
@@ -102,11 +103,13 @@ def _evaluated(
     except StatementFalse as error:
         failure = error
     # The user's library computed in floating point, which may have decided a boundary case the other way.
-    for arithmetic in leeway_of(circuit).alternatives():
+    mixtures: list[Arithmetic] = []  # It grows, since an attempt may reach further roundings.
+    for arithmetic in chain(leeway_of(circuit).alternatives(), mixtures):
         try:
             return following(arithmetic)
         except StatementFalse as error:
             failure = error if error.column or not failure.column else failure
+            mixtures += [mixture for mixture in leeway_of(circuit).mixtures() if mixture not in mixtures]
         except StatementError:
             continue
     raise failure
