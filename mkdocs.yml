@@ -119,6 +119,7 @@ nav:
       - specification/operations.md
       - specification/meaning.md
       - specification/floats.md
+      - specification/distributions.md
       - specification/trees.md
       - specification/training.md
       - specification/strings.md

@@ -13,7 +13,7 @@ from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.floats import compact, reals
 from zkp_nb.circuits.plans.floats.decoding import codes, decoded, floats_of
 from zkp_nb.circuits.plans.floats.emulation import emulated
-from zkp_nb.circuits.plans.floats.gadgets import at_least_zero, flag, pick
+from zkp_nb.circuits.plans.floats.gadgets import at_least_zero, flag, pick, quotient
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.floats.reals import error_of
 from zkp_nb.circuits.plans.floats.relative import (
@@ -25,6 +25,7 @@ from zkp_nb.circuits.plans.floats.relative import (
     wants_relative,
 )
 from zkp_nb.circuits.plans.floats.tolerances import (
+    CANCELLED,
     EXPONENTS,
     LOOSEST,
     TEN,
@@ -36,7 +37,7 @@ from zkp_nb.circuits.plans.floats.tolerances import (
 )
 from zkp_nb.circuits.plans.leaks import LARGEST, Leak, either
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.terms import ONE, ZERO
+from zkp_nb.circuits.plans.terms import ONE, ZERO, lift
 from zkp_nb.circuits.plans.values import Addend, Value, as_number
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.errors import StatementFalse
@@ -44,6 +45,8 @@ from zkp_nb.util.arrays import np
 
 DIGITS: Final = 9
 """Digits of a column's magnitude that are proven by default."""
+
+_FINEST: Final = Fraction(1, 1 << 128)
 
 _ORDINARY: Final = "{subject} has finite values within 60 binary orders of magnitude"
 _NOT_ORDINARY: Final = "{subject} has only zeros, infinities, float32 values or a wide range of magnitudes"
@@ -102,6 +105,8 @@ def require_near(
     if committed.kind == "float64":
         with target.circuit.reading_output():
             shown, head = decoded(target, committed)
+        if leeway_of(target.circuit).has_probabilities and shown.unit < _FINEST < error_of(value):
+            shown = _coarsened(target, shown)
     else:
         shown, head = reals.real(target, as_number(committed, "A tolerance")), None
     if target.circuit.proving and target.values(shown.infinite - value.infinite).any():
@@ -126,6 +131,8 @@ def require_near(
             zeros = either("{subject} has only zeros", "{subject} has a nonzero value", committed.number)
             with target.circuit.reading_output():
                 is_zero = flag(target, lambda: not target.values(shown.number).any(), zeros, of_all=True)
+            if leeway_of(target.circuit).has_probabilities:
+                more.append(reals.as_addend(target, reals.constant(TEN ** (TIGHT + CANCELLED)), target))
             if is_zero:
                 # A column of zeros has no magnitude of its own.
                 target.zero(shown.number)
@@ -138,7 +145,7 @@ def require_near(
                 error,
                 head,
                 at_most,
-                len(more) if is_zero else 0,
+                len(more) if is_zero or leeway_of(target.circuit).has_probabilities else 0,
             )
             if exponent is None:
                 raise _false(column)
@@ -149,6 +156,14 @@ def require_near(
             require_small(target, excess, TEN ** absolute())
         else:
             require_relative(target, column.name, Deviation(excess, shown), absolute)
+
+
+def _coarsened(target: Rows, shown: Value) -> Value:
+    """Floats rounded down to `_FINEST`. In the unit of a tiny p-value, its tolerance would overflow the field."""
+    bits = shown.number.size.bit_length()
+    shift = min(int(_FINEST / shown.unit).bit_length() - 1, bits)
+    number = quotient(target, shown.number, lift(1 << shift), bits - shift + 1)
+    return reals.with_error(replace(shown, number=number, unit=_FINEST), _FINEST)
 
 
 def _is_compactly_near(target: Rows, value: Value, committed: Value, column: SourceColumn) -> bool:
