@@ -167,7 +167,7 @@ def test_a_label_from_the_senders_own_table_is_rewritten(sender):
 def test_a_label_may_be_computed_under_a_new_name(sender):
     sender.sql("scored", "SELECT *, CASE WHEN age > 40 THEN 1 ELSE 0 END AS old, 1 AS one FROM patients")
     sender.fact("scored", zkp.confusion("old", "guess"))
-    assert "old is computed by a step that the policy does not name" in str(sender.audit())
+    assert "The author chose the formula for the column old" in str(sender.audit())
     sender.needs()
     sender.fact("scored", zkp.confusion("one", "guess"))
     sender.needs(REWRITES)

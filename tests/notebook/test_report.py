@@ -173,6 +173,8 @@ scored.zkp.prove(zkp.accuracy("ill", "guess"))
         "Data",
         "Method",
         "Model",
+        "Rows",
+        "Selection",
         "Seed",
         "Sender",
     ]
@@ -185,8 +187,8 @@ scored.zkp.prove(zkp.accuracy("ill", "guess"))
     policy = {
         "trust": {"setups": [setup]},
         "tables": {"people": {"id": source}},
-        "models": {"model": {"id": model}},
-        "splits": [{"source": "people", "test": "scored", "seed": 7}],
+        "models": {"model": {"id": model, "fixed_before_test": True, "features": ["age"]}},
+        "splits": [{"source": "people", "test": "scored", "seed": 7, "test_size": 20}],
     }
     assert [risk.topic for risk in risks(zkp.audit(written, policy)) if risk.is_open] == ["Method", "Sender"]
 

@@ -9,7 +9,9 @@ from typing import Any, TypeVar
 
 import click
 
-from zkp_nb.cli.output import data_file, say
+from zkp_nb.cli.common import open_project
+from zkp_nb.cli.output import data_file, project_option, say
+from zkp_nb.errors import ZkpError
 from zkp_nb.util.files import save
 
 Command = TypeVar("Command", bound=Callable[..., Any])
@@ -116,3 +118,33 @@ def metrics(receipts: Sequence[Path], out: Path) -> None:
     from zkp_nb.integrations import metrics
 
     say(str(save(out, ".json", json.dumps(metrics(*receipts), indent=2).encode() + b"\n", "The metrics")))
+
+
+@export.command()
+@click.option(
+    "--witness",
+    "witnesses",
+    multiple=True,
+    required=True,
+    metavar="URL",
+    envvar="ZKP_NB_WITNESS",
+    help="A C2SP witness that knows this ledger's key. May be repeated.",
+)
+@_out("ledger.zkplog")
+@project_option
+def log(witnesses: Sequence[str], out: Path, folder: Path) -> None:
+    """Write the whole ledger, freshly cosigned, for a reader who asks for all evaluations.
+
+    It discloses every entry: the names, columns, queries and results of all tables, also of unrelated ones.
+    """
+    from zkp_nb.ledger.exporting import export_log
+    from zkp_nb.proving.project import is_project
+
+    if not is_project(folder):
+        raise ZkpError(f"There is no project in {folder}.", todo="Name one with --project.")
+    exported = export_log(open_project(folder).ledger, witnesses)
+    say(str(save(out, ".zkplog", exported.to_bytes(), "The log")))
+    say(
+        f"It discloses all {len(exported.entries):,} entries. Review them with `zkp log` before you send it.",
+        err=True,
+    )

@@ -9,7 +9,7 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.wording import count_of, name_of
-from zkp_nb.notebook.views.cards import quiet
+from zkp_nb.notebook.views.cards import quiet, warnings
 from zkp_nb.notebook.views.markup import Content, Element, bullets, element, prose, table
 from zkp_nb.notebook.views.published import first_values, is_cut, key_line, source_lines
 from zkp_nb.notebook.views.summary import key_figures
@@ -37,14 +37,14 @@ _MAX_LENGTH: Final = 240
 
 
 def verdict_banner(audit: Audit, *, has_reasons: bool = True) -> Element:
-    """Returns the outcome of an audit, and why. Only a pass without exceptions is green."""
+    """Returns the outcome of an audit, and why. Only a pass without exceptions or open risks is green."""
     reasons = [
         finding
         for finding in audit.failures or audit.findings
         if (finding.waived or not finding.ok or finding.rule == "unchecked")
         and not (audit.advice and finding.rule == "setup")
     ]
-    is_waived = any(finding.waived for finding in reasons)
+    is_waived = bool(audit.unaccounted) or any(finding.waived for finding in reasons)
     tone, shape = ("failed", "✗") if not audit.ok else ("waived", "!") if is_waived else ("passed", "✓")
     lines: list[Content] = [_reasons(reasons)] if reasons and has_reasons else []
     if audit.advice and has_reasons:
@@ -207,6 +207,7 @@ def audit_answer(audit: Audit, *, has_reasons: bool = True) -> Content:
     values = published_values(audit) if audit.trace.published else None
     return [
         [values, banner] if audit.ok else [banner, values],
+        warnings([risk.sentence for risk in audit.unaccounted]),
         proven_results(audit.trace),
         data_and_method(audit) if has_basis(audit) else None,
     ]
@@ -263,7 +264,7 @@ def who_could_cheat(audit: Audit) -> Content:
                 f"{'!' if risk.is_open else '✓'} {risk.topic}",
                 class_="zkp-mark-waived" if risk.is_open else "zkp-mark-true",
             ),
-            prose(risk.sentence),
+            prose(shorten(risk.sentence, 2 * _MAX_LENGTH, placeholder=" …")),
         )
         for risk in risks(audit)
     ]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from fractions import Fraction
+from functools import cached_property
 
 from zkp_nb.circuits.groups.rates import GroupRates
 from zkp_nb.circuits.models.roles import NOUNS, models_in
@@ -17,6 +18,9 @@ from zkp_nb.notebook.views.summary import summarize
 from zkp_nb.notebook.views.words import SHAPES, grade_of, grade_words, limits, origin_words, privacy_notes
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.util.text import printable
+from zkp_nb.verification.auditing.accounting import card_risks
+from zkp_nb.verification.edges import ordered, read
+from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.results import Result, Results
 from zkp_nb.verification.results.tables import tables_of
 
@@ -69,7 +73,23 @@ class ModelCard:
 
     def _warnings(self) -> list[str]:
         weak = dict.fromkeys(text for receipt in self.receipts for text in receipt.weaknesses)
-        return [*self.metrics.notes.unproven, *limits([*weak], ())]
+        return [*self.metrics.notes.unproven, *limits([*weak], ()), *self._risks]
+
+    @cached_property
+    def _risks(self) -> list[str]:
+        if self.model is None:  # The card already says that nothing ties the predictions to the data.
+            return []
+        # The ledger verified these receipts when it logged them.
+        files = [(str(receipt.index), receipt.file) for receipt in self.receipts]
+        records = {
+            table: record
+            for _, file in files
+            for table, record in file.records().items()
+            if table in file.spoken_of
+        }
+        names = names_of(records)
+        trace = Trace((), records, names, ordered(read(files, names), records, names))
+        return [f"Open risk ({risk.topic.lower()}): {risk.sentence}" for risk in card_risks(trace)]
 
     def _name(self, table: str) -> str:
         records = {record.id: record for receipt in self.receipts for record in receipt.datasets}

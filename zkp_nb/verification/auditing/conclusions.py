@@ -225,24 +225,22 @@ def _method(audit: Audit) -> Risk:
 
 
 def _models(audit: Audit) -> Iterator[Risk]:
-    trace = audit.trace
-    untrained = [model for model in trace.models if not _is_trained(model)]
-    if chosen := [fenced(model.name) for model in untrained if model.id not in audit.fixed]:
-        sentence = f"The author could have fitted {_some(chosen)} to the test labels: no policy pins the id."
-        yield Risk("Model", True, sentence)
-    elif untrained:
-        fixed = _some([fenced(model.name) for model in untrained])
+    # `_data` names every source that is not pinned.
+    yield from (risk for risk in audit.unaccounted if risk.topic != "Data")
+    models = audit.trace.models
+    if chosen := [fenced(model.name) for model in models if model.id not in audit.earlier_models]:
+        sentence = f"The author could have chosen {_some(chosen)} by the test results, among many candidates."
+        yield Risk("Selection", True, sentence)
+    elif models:
+        fixed = _some([fenced(model.name) for model in models])
         yield Risk(
-            "Model", False, f"The policy fixes {fixed}. That helps only if the test labels came later."
+            "Selection",
+            False,
+            f"The policy says that it fixed {fixed} before the author saw the test labels.",
         )
-    if trained := [
-        fenced(model.name) for model in trace.models if _is_trained(model) and model.id not in audit.fixed
-    ]:
-        sentence = (
-            f"The author chose the features and the penalty of {_some(trained)}. "
-            "A small penalty can leave some coefficients to the author too."
-        )
-        yield Risk("Training", True, sentence)
+    for finding in audit.findings:
+        if finding.rule == "evaluations":
+            yield Risk("Evaluations", finding.waived or not finding.ok, finding.detail)
 
 
 def _leakage(audit: Audit) -> Iterator[Risk]:
@@ -253,6 +251,8 @@ def _leakage(audit: Audit) -> Iterator[Risk]:
     for model in filter(_is_trained, audit.trace.models):
         name = name_of(audit.trace.names, model.id)
         if model.id in apart and not leaks:
+            if audit.unaccounted:  # The labels may have reached the model in one of those ways.
+                continue
             yield Risk("Leakage", False, f"{name} was not trained on the test rows: {apart[model.id]}")
         else:
             yield Risk("Leakage", True, f"No check shows that {name} was trained without the test rows.")
@@ -294,7 +294,7 @@ def seeds(trace: Trace) -> set[int]:
 
     statements = (edge.statement for edge in trace.order.changes)
     plans = (statement.plan for statement in statements if isinstance(statement, PlanStatement))
-    return {shuffle.seed for plan in plans for shuffle in shuffles_of(plan)}
+    return {shuffle.seed for plan in plans for shuffle in shuffles_of(plan) if shuffle.is_seeded}
 
 
 def _signatures(audit: Audit) -> Risk:

@@ -10,7 +10,7 @@ from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.util.text import printable
-from zkp_nb.verification.auditing.conclusions import outcomes
+from zkp_nb.verification.auditing.conclusions import Risk, outcomes
 from zkp_nb.verification.auditing.endorsements import Endorsement
 from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.provenance import Trace
@@ -38,6 +38,8 @@ Rule: TypeAlias = Literal[
     "method",
     "output",
     "file",
+    "accounted",
+    "evaluations",
     "unchecked",
 ]
 
@@ -87,6 +89,8 @@ class Audit:
         fixed_seeds: the seeds of the policy that are shown to draw rows from a table that it pins.
         method_endorsements: the signatures and timestamps on its `method`.
         required_signers: the keys of which one must have signed a table, by the table's id.
+        unaccounted: the open risks behind its metrics. They fail the audit only with `require.accounted`.
+        earlier_models: ids of the models that the policy says were fixed before the sender saw the test labels.
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
@@ -104,6 +108,8 @@ class Audit:
     fixed_seeds: frozenset[int] = frozenset()
     method_endorsements: tuple[Endorsement, ...] = ()
     required_signers: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    unaccounted: tuple[Risk, ...] = ()
+    earlier_models: frozenset[str] = frozenset()
 
     def __bool__(self) -> bool:
         return self.ok
@@ -144,6 +150,8 @@ class Audit:
         waived = sum(each.waived for each in self.findings)
         exceptions = f", {count_of(waived, 'exception')}" if waived else ""
         caveat = " Some files were NOT checked." if unchecked else ""
+        if self.unaccounted:
+            caveat += f" Its metrics have {count_of(len(self.unaccounted), 'open risk')}."
         return f"The audit passed{under}: {checks}{exceptions}.{caveat}"
 
     def _result_lines(self) -> Iterator[str]:
@@ -166,6 +174,8 @@ class Audit:
             steps = [step for step in finding.steps if not finding.ok or step not in shown]
             shown.update(steps[:_MOST_STEPS])
             yield from _items(steps, "step")
+        for risk in () if self.policy.require.accounted else self.unaccounted:
+            yield printable(f"! open risk  {risk.sentence}")
 
     def __str__(self) -> str:
         return "\n".join([*self.lines(), "", printable(self.summary)])
@@ -180,6 +190,7 @@ class Audit:
             **({"method": {"name": self.method.name, "id": self.method.id}} if self.method else {}),
             "published": [table.to_json() for table in self.trace.published.values()],
             "findings": [vars(each) | {"steps": [*each.steps]} for each in self.findings],
+            "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in self.unaccounted],
             "results": [
                 {
                     "table": outcome.table.id,

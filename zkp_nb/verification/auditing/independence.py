@@ -30,6 +30,8 @@ _KEY_FIELDS: Final = {
 }
 """The field that names the key of each input."""
 
+_HINT: Final = " To accept that, set allow."
+
 _NUMERIC: Final = ("prediction-errors", "regression")
 """Metrics of a numeric label, which a fact about floats has to round."""
 
@@ -73,12 +75,18 @@ class Independence:
             ]
             yield from self._findings("leakage", faults)
             if not faults and predicted:
-                yield Finding("leakage", True, self._origins(label_nodes, predicted))
+                names, called = listed(map(quoted, predictions)), listed(map(self._called, label_nodes))
+                detail = f"No step makes {names} or the choice of rows depend on the label {called}."
+                yield Finding("leakage", True, detail)
+
+    def faults(self, fact: ProvenanceEdge) -> list[str]:
+        """The sentences of the findings that fail, for a reader without a policy."""
+        return [finding.detail.rpartition(_HINT)[0] for finding in self.check(fact) if not finding.ok]
 
     def _findings(self, rule: Rule, faults: Iterable[_Fault]) -> Iterator[Finding]:
         for sentence, exception, steps in faults:
             allowed = getattr(self._allow, exception)
-            hint = "" if allowed else f" To accept that, set allow.{exception}."
+            hint = "" if allowed else f"{_HINT}{exception}."
             quotes = tuple(dict.fromkeys(step.description for step in steps))
             yield Finding(rule, allowed, sentence + hint, waived=allowed, steps=quotes)
 
@@ -191,25 +199,6 @@ class Independence:
             if graph.reach([one], operands).keys() & graph.reach([other], follow).keys():
                 return True
         return False
-
-    def _origins(self, labels: Sequence[Node], predictions: Sequence[Node]) -> str:
-        """The note on a passed check: where the label and the predictions originate, for the reader to judge."""
-        graph = self._graph
-        names, called = listed(quoted(node.column) for node in predictions), listed(map(self._called, labels))
-        words = [f"No step makes {names} or the choice of rows depend on the label {called}."]
-        for label in labels:
-            steps = self._steps(it for it in self._copied_from(label) if it.table not in self._known)
-            if not all(copies(node, step) for node, step in steps):
-                words.append(
-                    f"The label {quoted(label.column)} is computed by a step that the policy does not name."
-                )
-        reached = self._computed_from(predictions)
-        if free := sorted({it.table for it in reached if graph.is_source(it.table)} - self._known):
-            tables = listed(sorted(name_of(graph.trace.names, table) for table in free))
-            words.append(
-                f"Nothing shows how the sender made the values of {tables} that the predictions come from."
-            )
-        return " ".join(words)
 
     def _begins(self, table: str) -> bool:
         return table in self._known or self._graph.is_source(table)

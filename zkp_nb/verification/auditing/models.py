@@ -10,7 +10,7 @@ from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.auditing.flow.graph import FlowGraph
 from zkp_nb.verification.auditing.flow.model import Aspect, Flow, Node
-from zkp_nb.verification.auditing.independence import roles_of
+from zkp_nb.verification.auditing.independence import ALWAYS_CHECKED, roles_of
 from zkp_nb.verification.auditing.policy import Allowed, ModelRule
 from zkp_nb.verification.auditing.tables import steps_of
 from zkp_nb.verification.edges import ProvenanceEdge
@@ -23,6 +23,21 @@ def used_models(trace: Trace) -> dict[str, str]:
     steps = (step for step in trace.order.changes if step.proven)
     used = {table: model.kind for step in steps for table, model in step.models.items()}
     return used | {table.id: table.model for table in trace.models}
+
+
+def metrics_of(graph: FlowGraph, required: Collection[ProvenanceEdge]) -> dict[str, list[ProvenanceEdge]]:
+    """The facts that measure predictions, by table. A published table that comes from a model needs no fact."""
+    models = used_models(graph.trace).keys()
+    metrics = {
+        table: list[ProvenanceEdge]() for table in graph.trace.published if models & graph.ancestors(table)
+    }
+    for fact in (fact for fact in graph.trace.order.facts if fact.proven and fact.inputs):
+        is_checked = fact.kind in ALWAYS_CHECKED or (fact in required and fact.kind != "regression")
+        table = fact.inputs[0]
+        is_scored = table not in models and models & graph.ancestors(table)
+        if is_scored or (is_checked and roles_of(fact.kind, dict(fact.statement or ()))):
+            metrics.setdefault(table, []).append(fact)
+    return metrics
 
 
 def describe_models(trace: Trace, named: Collection[str] | None, fixed: Collection[str]) -> Iterator[Finding]:
@@ -86,8 +101,7 @@ def check_predictions(
         )
         if found := next(own, None):
             detail = (
-                f"{quoted(found[0])} of {name_of(names, table)} is the output of {name_of(names, found[1])}. "
-                "Only a query in the policy fixes its features, and the formula that is applied to its scores."
+                f"{quoted(found[0])} of {name_of(names, table)} is the output of {name_of(names, found[1])}."
             )
             edges = (step.edge for name in graph.ancestors(table) for step in graph.derivations(name))
             steps = tuple(edge.sentence for edge in edges if found[1] in edge.models)

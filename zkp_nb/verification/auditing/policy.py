@@ -13,7 +13,7 @@ from decimal import Decimal
 from difflib import get_close_matches
 from os import PathLike
 from pathlib import Path
-from typing import Annotated, Any, Final, Self, TypeAlias
+from typing import Literal, Annotated, Any, Final, Self, TypeAlias
 
 from cryptography import x509
 from pydantic import (
@@ -205,6 +205,12 @@ def _method(value: object, info: ValidationInfo) -> Method:
         raise ValueError(f"cannot be used. {error}") from None
 
 
+def _path(value: object, info: ValidationInfo) -> Path:
+    if not isinstance(value, (str, PathLike)):
+        raise ValueError("must be the path of a file.")
+    return Path(info.context or ".") / value
+
+
 def _output_rule(value: object) -> OutputRule:
     try:
         return OutputRule.read(value)
@@ -272,6 +278,7 @@ class Required(ErrorLimits):
     timestamp: bool = False
     logged_before: Moment | None = None
     no_legacy: bool = False
+    accounted: bool = False
 
 
 class Allowed(_Section):
@@ -288,6 +295,7 @@ class Allowed(_Section):
     rewritten_keys: bool = False
     unbound_sources: bool = False
     unchecked_files: bool = False
+    formulas: Names = ()
 
     def accepts(self, freedoms: Iterable[Freedom]) -> bool:
         """Whether a proven step may leave these choices to its prover."""
@@ -323,10 +331,14 @@ class ModelRule(_Section):
     signed_by: Signers = ()
     committed_before: Moment | None = None
     trained_on: Names = ()
+    features: Names = ()
+    fixed_before_test: bool = False
     max_gradient: Annotated[Decimal, PlainValidator(_unit)] | None = None
 
     @model_validator(mode="after")
     def _has_training(self) -> Self:
+        if self.fixed_before_test and not (self.id or self.committed_before):
+            raise ValueError("has fixed_before_test, which needs an id or committed_before.")
         if self.max_gradient is not None and not self.trained_on:
             raise ValueError("has max_gradient, which needs the tables in trained_on.")
         return self
@@ -376,6 +388,8 @@ class SplitRule(_Section):
     test: Name
     train: Names = ()
     seed: Annotated[int, Field(ge=0, lt=2**32)] | None = None
+    generator: Literal["RandomState", "default_rng"] = "RandomState"
+    stratify: Name | None = None
     test_size: Annotated[int | float, PlainValidator(_size)] | None = None
     test_start: Count | None = None
     unchanged_columns: Annotated[dict[str, str], PlainValidator(_copies)] = Field(default_factory=dict)
@@ -390,12 +404,22 @@ class MethodRule(_Section):
     timestamped_before: Moment | None = None
 
 
+class EvaluationsRule(_Section):
+    """`[evaluations]`: the sender's exported log, which must have no other evaluations on a table."""
+
+    table: Name
+    log: Annotated[Path, PlainValidator(_path)]
+    until: Moment | None = None
+    max_omitted: Count = 0
+
+
 class AuditPolicy(_Section):
     """What an audit demands. The empty policy is the strict default."""
 
     name: str = ""
     method: Annotated[MethodRule | None, BeforeValidator(_method_section)] = None
     output_rule: Annotated[OutputRule, PlainValidator(_output_rule)] | None = None
+    evaluations: EvaluationsRule | None = None
     trust: Trusted = Field(default_factory=Trusted)
     require: Required = Field(default_factory=Required)
     allow: Allowed = Field(default_factory=Allowed)
@@ -447,6 +471,10 @@ class AuditPolicy(_Section):
                     f"tables.{name} has max_rows, which any table meets after some filter. "
                     "Say how it is made, with query or with a claim about it."
                 )
+        if self.evaluations and not self.tables.get(self.evaluations.table, TableRule()).id:
+            raise ValueError("evaluations.table needs an id under [tables].")
+        if self.evaluations and not (len(self.trust.logs) == 1 and self.trust.witnesses):
+            raise ValueError("evaluations needs trust.witnesses, and exactly one key in trust.logs.")
         if both := self.tables.keys() & self.models.keys():
             raise ValueError(f"{min(both)} is in both tables and models.")
         dated = self.require.logged_before or any(each.committed_before for each in self.named.values())
@@ -501,6 +529,7 @@ AnyPolicy: TypeAlias = str | PathLike[str] | Mapping[str, Any] | AuditPolicy
 
 _SECTIONS: Final[Mapping[str, type[_Section]]] = {
     "method": MethodRule,
+    "evaluations": EvaluationsRule,
     "trust": Trusted,
     "require": Required,
     "allow": Allowed,

@@ -20,8 +20,9 @@ from zkp_nb.formats.methods.document import AnyMethod
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.srs import known_key
 from zkp_nb.verification.auditing.claims import check_claim
-from zkp_nb.verification.auditing.conclusions import setup_advice
+from zkp_nb.verification.auditing.conclusions import Risk, seeds, setup_advice
 from zkp_nb.verification.auditing.endorsements import Endorsement, Endorsements, time_text, witnessed
+from zkp_nb.verification.auditing.evaluations import check_evaluations
 from zkp_nb.verification.auditing.files import FileCheck
 from zkp_nb.verification.auditing.findings import Audit, Finding, Rule
 from zkp_nb.verification.auditing.flow.graph import FlowGraph
@@ -30,6 +31,7 @@ from zkp_nb.verification.auditing.models import (
     check_predictions,
     check_training,
     describe_models,
+    metrics_of,
     used_models,
 )
 from zkp_nb.verification.auditing.policy import (
@@ -115,6 +117,9 @@ class _Auditor:
         self._advice = ""
         self._fixed: set[str] = set()
         """The tables and models that the policy gives by id, or dates."""
+        self._of_agreed_method: set[str] = set()
+        self._fixed_splits: set[tuple[str, str]] = set()
+        self._model_rules: dict[str, ModelRule] = {}
         self._fixed_seeds: set[int] = set()
         self._required_signers: dict[str, tuple[str, ...]] = {}
         self._endorsements = Endorsements(policy)
@@ -153,12 +158,50 @@ class _Auditor:
         findings += self._check_files(paths)
         findings += self._models(required)
         findings += [*self._independence(required), *self._precision(required), *on_claims]
+        earlier = (
+            frozenset(model for model, named in self._model_rules.items() if named.fixed_before_test)
+            & self._fixed
+        )
+        unaccounted = self._unaccounted(required, earlier)
+        if self._policy.require.accounted:
+            refused = [Finding("accounted", False, risk.sentence) for risk in unaccounted]
+            findings += refused or [Finding("accounted", True, "No metric has an open risk.")]
+        if self._policy.evaluations:
+            findings.append(check_evaluations(self._policy.evaluations, self._policy, self._files.values()))
         advice = "" if self._policy.allow.untrusted_setup else self._advice
         return Audit(
             tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table,
             frozenset(self._fixed), advice, frozenset(self._fixed_seeds), self._of_method,
-            required_signers=self._required_signers,
+            required_signers=self._required_signers, unaccounted=unaccounted, earlier_models=earlier,
         )  # fmt: skip
+
+    def _unaccounted(
+        self, required: Collection[ProvenanceEdge], earlier: Collection[str]
+    ) -> tuple[Risk, ...]:
+        graph, models = self._graph, used_models(self._trace).keys()
+        if not (metrics := metrics_of(graph, required)):
+            return ()
+        # Imported on first use: building the classes of plans takes time.
+        from zkp_nb.verification.auditing.accounting import Accounting, Agreement
+
+        signed = {
+            table
+            for table, keys in self._required_signers.items()
+            if graph.is_source(table) and _is_signed(self._of_table.get(table, ()), keys)
+        }
+        tables = (self._pinned | signed) - models
+        named = self._approved | {
+            table for output in self._of_agreed_method for table in graph.ancestors(output)
+        }
+        for table in self._trace.tables:  # parents first
+            inputs = {parent for step in graph.derivations(table.id) for parent in step.edge.inputs}
+            if table.id in named and inputs and inputs <= tables | models:
+                tables.add(table.id)
+        renamed = (pair for rule in self._policy.splits for pair in rule.unchanged_columns.items())
+        agreed = Agreement(
+            tables, self._fixed_splits, self._policy.allow.formulas, {*renamed}, self._model_rules, earlier
+        )
+        return Accounting(graph, agreed).risks(metrics)
 
     def _check_method(self, required: Collection[ProvenanceEdge]) -> Iterator[Finding]:
         if rule := self._policy.method:
@@ -168,6 +211,7 @@ class _Auditor:
             check = MethodCheck(rule.file, self._policy, self._trace, self._called)
             yield from (*check_approval(rule, self._of_method), *check.findings(required))
             self._approved |= check.passed
+            self._of_agreed_method = check.passed
 
     def _check_output_rule(self) -> Iterator[Finding]:
         if self._policy.output_rule or self._trace.published:
@@ -197,6 +241,9 @@ class _Auditor:
                 drawn, *others = check_split(rule, self._graph, self._called, self._policy, self._pinned)
                 if drawn.ok and rule.seed is not None and self._called(rule.source).id in self._pinned:
                     self._fixed_seeds.add(rule.seed)
+                is_placed = rule.seed is not None or (rule.test_start is not None and not seeds(self._trace))
+                if drawn.ok and not drawn.waived and rule.test_size and is_placed:
+                    self._fixed_splits.add((self._called(rule.source).id, self._called(rule.test).id))
                 yield from (drawn, *others)
 
     def _as_split(self, rule: ClaimRule) -> list[Finding]:
@@ -492,6 +539,7 @@ class _Auditor:
                 )
                 continue
             named.append(model.id)
+            self._model_rules[model.id] = rule
             endorsed = [*self._endorsed(fenced(name), model, rule)]
             if rule.committed_before and all(finding.ok for finding in endorsed):
                 fixed.add(model.id)

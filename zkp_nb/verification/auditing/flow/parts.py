@@ -31,12 +31,14 @@ class Numbering:
     Attributes:
         order: it counts the rows in the order of this numbering, and then applies the `shuffle`.
         choice: identifies a numbering that the prover chose.
+        strata: the column of the root by which the shuffle is stratified.
     """
 
     domain: Part
     order: Numbering | None = None
     shuffle: Shuffle | None = None
     choice: Hashable = None
+    strata: str | None = None
 
     @cached_property
     def size(self) -> int:
@@ -90,6 +92,21 @@ class _Number(NamedTuple):
     offset: int = 0
 
 
+class _ByClass(NamedTuple):
+    """A window over the classes of a root's column, of which a stratified shuffle is made.
+
+    Attributes:
+        order: of the rows within a class; None for the `rank` of classes.
+        first: the classes are sorted by their first rows in this order, and otherwise by their labels.
+    """
+
+    function: str
+    domain: Part
+    column: str
+    order: Numbering | None = None
+    first: Numbering | None = None
+
+
 @dataclass(frozen=True)
 class View:
     """A table or a relation that has each row of a part, and no other.
@@ -108,6 +125,7 @@ class View:
     own: frozenset[str]
     is_once: bool = True
     tables: frozenset[str] = frozenset()
+    by_class: Mapping[str, _ByClass] = field(default_factory=dict)
 
     def renamed(self, old_names: Mapping[str, str]) -> View:
         """With only these columns, each under a new name."""
@@ -115,6 +133,7 @@ class View:
             self,
             numbers={new: self.numbers[old] for new, old in old_names.items() if old in self.numbers},
             copies={new: self.copies[old] for new, old in old_names.items() if old in self.copies},
+            by_class={new: self.by_class[old] for new, old in old_names.items() if old in self.by_class},
             own=frozenset(new for new, old in old_names.items() if old in self.own),
         )
 
@@ -128,9 +147,51 @@ class View:
                 return found and found._replace(offset=found.offset - step)
             case Call(function="shuffled", args=(arg, *settings)):
                 found, shuffle = self.number(arg), Shuffle.of(*settings)
+                if shuffle.classes:
+                    return self._stratified(shuffle, arg, settings[-1])
                 if found and not found.offset and shuffle.rows == len(found.numbering.domain):
                     return _Number(Numbering(found.numbering.domain, found.numbering, shuffle))
         return None
+
+    def _stratified(self, shuffle: Shuffle, position: Expr, rank: Expr) -> _Number | None:
+        match position, rank:
+            case Call(function="-", args=(Column(name=name), one)), Column(name=rank_name) if (
+                _integer(one) == 1
+            ):
+                number = self.by_class.get(name)
+                if (
+                    number
+                    and number.function == "row_number"
+                    and self.by_class.get(rank_name) == number._replace(function="rank", order=None)
+                    and number.first == (number.order if shuffle.folds else None)
+                    and shuffle.rows == len(number.domain)
+                ):
+                    return _Number(Numbering(number.domain, number.order, shuffle, strata=number.column))
+        return None
+
+    def class_window(self, measure: op.Measure, partition: tuple[Expr, ...]) -> _ByClass | None:
+        """What a measure contributes to a stratified shuffle, if anything."""
+        if not self.is_once or measure.frame != (None, None):
+            return None
+        match measure.function, partition, measure.order:
+            case "min", [Column(name=name)], [] if measure.arg and name in self.copies:
+                number = self.number(measure.arg)
+                return number and _ByClass("min", self.part, self.copies[name], first=number.numbering)
+            case "rank", [], [op.SortKey(expr=Column(name=name), descending=True, nulls_first=True)]:
+                order = None
+            case "row_number", [], [
+                op.SortKey(expr=Column(name=name), descending=False, nulls_first=False),
+                key,
+            ]:
+                if (order := self.ordering((key,))) is None:
+                    return None
+            case _:
+                return None
+        if (first := self.by_class.get(name)) and first[:2] == ("min", self.part):
+            return first._replace(function=measure.function, order=order)
+        return (
+            _ByClass(measure.function, self.part, self.copies[name], order) if name in self.copies else None
+        )
 
     def ordering(self, keys: tuple[op.SortKey, ...]) -> Numbering | None:
         """The numbering that sort keys follow."""
@@ -177,8 +238,24 @@ class Parts:
             views = (self._made(table, step) for step in self.graph.derivations(table) if step.edge.proven)
             rows = self.graph.trace.records[table].n_rows
             found = next((view for view in views if view and len(view.part) == rows), None)
-            self._views[table] = found and replace(found, is_once=True, tables=frozenset())
+            self._views[table] = found and replace(found, is_once=True, tables=frozenset(), by_class={})
         return self._views[table]
+
+    def align(self, table: str) -> None:
+        """Takes the rows of a table of the root's length for those of the root, by position."""
+        root = self._views[self.root]
+        self._views.setdefault(table, root and root.renamed({}))
+
+    def view_within(self, plan: op.Plan, whole: op.Plan, step: Derivation) -> View | None:
+        """The view of one operator of a step's plan."""
+        return _PlanReader(self, whole, step).view(plan)
+
+    def pairs_rows(self, join: op.Join, whole: op.Plan, step: Derivation) -> bool:
+        """Whether a join in a step's plan gives each left row its own row of the root, and no other."""
+        left, right = (self.view_within(side, whole, step) for side in (join.left, join.right))
+        if not (left and right and right.is_once and join.how in ("left", "inner")):
+            return False
+        return left.part.is_within(right.part) and _pairs_rows(join.on, left, right)
 
     def read_by(self, step: Derivation) -> list[tuple[str, Part | None]]:
         """The inputs of a step, each with the rows whose values can reach its output; None if that is unknown."""
@@ -274,6 +351,10 @@ class _PlanReader:
                 return self._project(plan, view)
             case op.Sort(limit=None, offset=0):
                 return replace(view, order=view.ordering(plan.keys))
+            case op.Sort() if view.is_once and (order := view.ordering(plan.keys)) and order.shuffle:
+                rows = range(len(view.part))[plan.offset :][: plan.limit]
+                part = view.part.selected(view.part.numbered(order), (1 << len(rows)) - 1 << rows.start)
+                return None if part is None else replace(view, part=part, order=order)
             case op.Predict():
                 return view
             case op.Window():
@@ -282,7 +363,13 @@ class _PlanReader:
                     view.ordering(it.order) for it in plan.measures
                 ):
                     self.expose(view)
-                return replace(view, numbers={**view.numbers, **numbers})
+                windows = {
+                    measure.name: view.class_window(measure, plan.partition) for measure in plan.measures
+                }
+                by_class = {name: window for name, window in windows.items() if window}
+                return replace(
+                    view, numbers={**view.numbers, **numbers}, by_class={**view.by_class, **by_class}
+                )
         return None
 
     def _project(self, plan: op.Project, view: View) -> View:

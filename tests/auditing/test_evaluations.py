@@ -1,0 +1,57 @@
+"""An exported log shows the evaluations that the receipts leave out."""
+
+import base64
+import time
+
+import pandas as pd
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+import zkp_nb as zkp
+from tests.auditing.services import answering, witness_vkey
+from zkp_nb.cli import run
+from zkp_nb.formats.endorsements import WitnessKey
+
+FRAME = pd.DataFrame({"ill": [0, 1, 1], "good": [0, 1, 1], "bad": [1, 0, 1]})
+KEY = Ed25519PrivateKey.generate()
+VKEY = witness_vkey("witness.example", KEY.public_key().public_bytes_raw())
+
+
+def cosign(request):
+    now, text = int(time.time()), request.split(b"\n\n")[1] + b"\n"
+    signature = KEY.sign(b"cosignature/v1\ntime %d\n" % now + text)
+    payload = base64.b64encode(WitnessKey.parse(VKEY).key_id + now.to_bytes(8) + signature)
+    return 200, f"— witness.example {payload.decode()}\n".encode()
+
+
+def test_the_best_of_two_cannot_be_sent_alone(project, tmp_path):
+    source, path = project.commit(FRAME, "test"), tmp_path / "ledger.zkplog"
+    bad, good = (project.prove(FRAME, [zkp.confusion("ill", guess)]) for guess in ("bad", "good"))
+    with answering(cosign) as url:
+        assert (
+            run(["export", "log", "--witness", url, "--out", str(path), "--project", str(project.folder)])
+            == 0
+        )
+
+    def refusal(*receipts, witness=VKEY, **keys):
+        policy = {
+            "allow": {"untrusted_setup": True},
+            "trust": {"logs": project.ledger.key, "witnesses": witness},
+            "require": {"witnesses": 0},
+            "tables": {"test": {"id": source.id}},
+            "evaluations": {"table": "test", "log": path} | keys,
+        }
+        return " ".join(finding.detail for finding in zkp.audit(receipts, policy).failures)
+
+    assert refusal(good, bad) == refusal(good, max_omitted=1) == ""
+    assert "2 evaluations on `test`. The receipts leave out 1" in refusal(good)
+    assert "Too few" in refusal(good, bad, until="2999-01-01")
+    stranger = Ed25519PrivateKey.generate().public_key().public_bytes_raw()
+    assert "Too few" in refusal(good, bad, witness=witness_vkey("witness.example", stranger))
+    assert "not in the exported log" in refusal(project.prove(FRAME, [zkp.sum("ill")]))
+
+    lines = path.read_bytes().splitlines()
+    lines[bad.index + 1] = lines[good.index + 1]
+    path.write_bytes(b"\n".join(lines))
+    assert "not those of its checkpoint" in refusal(good)
+    path.write_bytes(b"")
+    assert "cannot be read" in refusal(good)

@@ -1,0 +1,59 @@
+"""A whole log up to a cosigned checkpoint, as JSON lines: the checkpoint's notes, and then each entry."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from pydantic import TypeAdapter
+
+from zkp_nb.errors import LedgerError
+from zkp_nb.formats.merkle import leaf_hash, node_hash
+from zkp_nb.formats.note import Checkpoint, VerifierKey
+from zkp_nb.formats.records import Entry
+
+_MAX_BYTES: Final = 2**30
+
+
+class LogExport(NamedTuple):
+    """The notes of one checkpoint, one for each witness, and all entries under it."""
+
+    notes: Sequence[str]
+    entries: Sequence[Entry]
+
+    def to_bytes(self) -> bytes:
+        """The content of its file."""
+        return b"\n".join(
+            [json.dumps(self.notes).encode(), *(entry.canonical() for entry in self.entries), b""]
+        )
+
+    @classmethod
+    def read(cls, path: Path, key: str) -> LogExport:
+        """Returns the export in a file, if the log with this key signed exactly these entries.
+
+        Raises:
+            LedgerError: it did not, or the file cannot be read.
+        """
+        todo = "Ask for the file that `zkp export log` writes."
+        try:
+            if not path.is_file() or path.stat().st_size > _MAX_BYTES:
+                raise LedgerError(f"{path} is missing, or is not a file of at most 1 GiB.", todo=todo)
+            header, *lines = path.read_bytes().strip().splitlines()
+            notes = TypeAdapter(list[str]).validate_json(header)
+            entries = [*map(TypeAdapter[Entry](Entry).validate_json, lines)]
+        except (OSError, ValueError):
+            raise LedgerError(f"{path} cannot be read as a log.", todo=todo) from None
+        heads = [Checkpoint.open(note.encode(), VerifierKey.parse(key)) for note in notes]
+        hashes = [leaf_hash(entry.leaf()) for entry in entries]
+        if not hashes or {(head.size, head.root) for head in heads} != {(len(hashes), _root(hashes))}:
+            raise LedgerError(f"The entries in {path} are not those of its checkpoint.", todo=todo)
+        return cls(notes, entries)
+
+
+def _root(hashes: Sequence[bytes]) -> bytes:
+    if len(hashes) == 1:
+        return hashes[0]
+    half = 1 << (len(hashes) - 1).bit_length() - 1
+    return node_hash(_root(hashes[:half]), _root(hashes[half:]))
