@@ -121,6 +121,7 @@ nav:
       - specification/floats.md
       - specification/distributions.md
       - specification/trees.md
+      - specification/regression.md
       - specification/training.md
       - specification/strings.md
       - specification/facts.md

@@ -128,6 +128,9 @@ def _of_plan(plan: operators.Plan, tables: Mapping[str, Lineage]) -> Lineage:
         case operators.Window():
             partition = scope.read(columns_of(*plan.partition), "WINDOW")
             made = {each.name: measured(each, "WINDOW") | partition for each in plan.measures}
+        case operators.Regress():
+            reads = scope.read(columns_of(*operators.expressions_of(plan)), "AGGREGATION")
+            made = {output.name: reads for output in plan.outputs}
         case operators.Predict():
             model = tables[plan.model]
             reads = scope.read(columns_of(*plan.features), "TRANSFORMATION")

@@ -47,6 +47,8 @@ def split(plan: Plan, large: Sequence[str], schemas: Schemas) -> Split:
     scans = distribution.scans(plan)
     if any(isinstance(operator, op.Predict) and operator.model in large for operator in operators_of(plan)):
         raise unsupported("a tree model")
+    if any(isinstance(operator, op.Regress) for operator in operators_of(plan)):
+        raise unsupported("a regression")
     for operator in operators_of(plan):
         if isinstance(operator, op.Aggregate) and distribution.scans(operator) == scans:
             partial, final, distinct = _decomposed(operator, large[0])

@@ -102,6 +102,8 @@ class Circuit:
         """The prover takes no windows, and the full width of every range check."""
         self.withholds_choices = False
         """The prover takes the default of each choice that the data allow, so only the others reveal anything."""
+        self.has_float_defaults = True
+        """Whether that includes the choices about floats. No constraint depends on it."""
         self.default_strings = 0
         """The distinct strings for which the default sizes have room."""
         self._is_about_output = False
@@ -210,7 +212,8 @@ class Circuit:
         Args:
             allows: whether the data allow the default although another option is picked; by default if it is greater.
         """
-        if not self.withholds_choices or self._is_about_output:
+        has_default = self.withholds_choices and (self.has_float_defaults or subject is not Subject.FLOATS)
+        if not has_default or self._is_about_output:
             return self.choose(options, pick, reveals, subject, suitable)
         default = min(max(default, 0), options - 1)
 

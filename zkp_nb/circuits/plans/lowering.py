@@ -24,6 +24,7 @@ from zkp_nb.circuits.plans.placement import Placement
 from zkp_nb.circuits.plans.quantizing import quantized, require_quantized
 from zkp_nb.circuits.plans.relation import Relation, union
 from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.shuffles import check_shuffles
 from zkp_nb.circuits.plans.strings.encodings import choose_label_encoding
 from zkp_nb.circuits.plans.strings.order import Budget
 from zkp_nb.circuits.plans.ties import Site
@@ -43,7 +44,6 @@ from zkp_nb.formats.plan.expressions import (
 )
 from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of, names_of
 from zkp_nb.formats.plan.positions import top_sort
-from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.formats.plan.ties import numbered
 from zkp_nb.util.arrays import np
 
@@ -69,7 +69,7 @@ class Lowering:
         circuit.string_literals += [
             it.value for it in parts if isinstance(it, Literal) and it.type == "string"
         ]
-        shuffles_of(plan)  # Sentences and audits read every shuffle, even one that is not lowered.
+        check_shuffles(plan, circuit.version)
         self._needed: dict[Plan, set[str]] = {}
         self._shown: dict[Plan, dict[str, SourceColumn]] = {}
         self._readers: Counter[Plan] = Counter()
@@ -167,6 +167,8 @@ class Lowering:
             case op.Window():
                 read = (expr for each in plan.measures if each.name in needed for expr in each.exprs)
                 wanted = needed | columns_of(*plan.partition, *read)
+            case op.Regress():
+                wanted, shown = columns_of(*expressions_of(plan)), {}
             case op.Union():
                 for each in plan.inputs:
                     its = dict(zip(own, names_of(each, self._schemas), strict=True))
@@ -205,6 +207,10 @@ class Lowering:
                 return outer_join(plan.how, left, right, conjuncts(plan.on), needed)
             case op.Aggregate() | op.Window():
                 return self._aggregated(plan, needed)
+            case op.Regress():
+                from zkp_nb.circuits.plans.regression.estimates import regress  # On first use, like trees.
+
+                return regress(self._lower(plan.input), plan, needed)
             case op.Predict():
                 # Imported on first use: the verdict on other plans does not rest on it.
                 from zkp_nb.circuits.plans.trees.predicting import predicted

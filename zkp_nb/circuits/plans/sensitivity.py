@@ -78,6 +78,10 @@ def deviation_of(plan: op.Plan, tables: Mapping[str, Deviation]) -> Deviation:
                 for measure in plan.measures
             }
             return replace(inputs[0], columns=known | measures)
+        case op.Regress():
+            bound = EXACT if same_rows and _are_exact(op.expressions_of(plan), known) else UNLIMITED
+            columns = {output.name: EXACT if output.quantity == "term" else bound for output in plan.outputs}
+            return Deviation(columns, len(plan.features), same_rows)
         case op.Predict():
             model = tables[plan.model]
             is_same = model.same_rows and model.same_order and {*model.columns.values()} == {EXACT}

@@ -9,7 +9,13 @@ from zkp_nb.formats.methods.template import CATEGORY, FOR_EACH, CategoryRule, Te
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expression_text import Sql, identifier, printed
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, call
-from zkp_nb.formats.plan.measure_text import aggregate_text, direction, window_text
+from zkp_nb.formats.plan.measure_text import (
+    aggregate_text,
+    direction,
+    estimate_text,
+    regression_text,
+    window_text,
+)
 
 _JOINS: Final = {
     "inner": "Join {left} with {right} on {on}",
@@ -107,6 +113,9 @@ class _Writer:
                 return f"Sort by {keys}{offset}" + (
                     f", and keep the first {plan.limit}" if plan.limit else ""
                 )
+            case op.Regress():
+                estimates = _definitions((output.name, estimate_text(output)) for output in plan.outputs)
+                return f"For each term of {regression_text(plan, self._special)}, compute {estimates}"
             case op.Predict():
                 scores = (
                     (it.name, Sql("class" if it.score is None else f"score {it.score}"))

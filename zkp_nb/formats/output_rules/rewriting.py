@@ -26,6 +26,10 @@ class Rewrite:
 
     def __init__(self, plan: op.Plan, rule: OutputRule, schemas: op.Schemas, only: str | None = None) -> None:
         op.names_of(plan, schemas)  # refuses unknown and repeated columns
+        if any(isinstance(operator, op.Regress) for operator in op.operators_of(plan)):
+            raise OutputRuleError(
+                "No rule covers the estimates of a regression.", todo="Publish counts, sums or means."
+            )
         self._rule, self._schemas, self._only = rule, schemas, only
         self._uses = Uses(plan, rule, schemas).by_aggregate
         self._functions: dict[frozenset[str], str] = {}

@@ -73,6 +73,8 @@ def _origins(plan: Plan, schemas: Schemas, uses: Uses) -> dict[str, Origin | Non
             return {**kept, **dict.fromkeys(measure.name for measure in plan.measures)}
     for expr in op.expressions_of(plan):
         read(expr)
+    if isinstance(plan, op.Regress):
+        return dict.fromkeys(output.name for output in plan.outputs)
     if isinstance(plan, op.Predict):
         return known | dict.fromkeys(output.name for output in plan.outputs)
     uses.has_outer_join |= isinstance(plan, op.Join) and plan.how in ("left", "right", "full")

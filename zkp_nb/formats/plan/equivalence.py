@@ -125,6 +125,15 @@ class Forms:
                     )
                     for each in plan.measures
                 }
+            case op.Regress():
+                operands = (self._expr(expr, columns) for expr in op.expressions_of(plan))
+                rows = self._instance(
+                    "regress", rows, plan.family, plan.covariance, len(plan.features), *operands
+                )
+                columns = {
+                    output.name: self._stored(self._number("estimate", rows, output.quantity, output.term))
+                    for output in plan.outputs
+                }
             case op.Predict():
                 model = plan.model, plan.forest, *(self._expr(feature, columns) for feature in plan.features)
                 columns = columns | {

@@ -71,6 +71,9 @@ class Tracer:
             case op.Window():
                 measures = {each.name: self.measured(plan, each, both) for each in plan.measures}
                 return Lineage({**both.columns, **measures}, both.rows)
+            case op.Regress():
+                read = both.of(*op.expressions_of(plan))
+                return Lineage({output.name: read for output in plan.outputs}, both.rows)
             case op.Predict():
                 model = {(plan.model, name) for name in (ORDER, *self.schemas[plan.model])}
                 predicted = dict.fromkeys((it.name for it in plan.outputs), both.of(*plan.features) | model)

@@ -75,7 +75,7 @@ class Usage:
             case op.Union():
                 self._refuse_inner(value for columns in inputs for value in columns.values())
                 return {}
-            case op.Aggregate():
+            case op.Aggregate() | op.Regress():
                 return {}
             case op.Join(how="semi" | "anti"):
                 return inputs[0]

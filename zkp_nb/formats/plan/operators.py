@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Annotated, Any, Final, Literal, TypeAlias, TypeVar, cast
+from typing import Annotated, Any, Final, Literal, Self, TypeAlias, TypeVar, cast
 
-from pydantic import Field
+from pydantic import Field, model_validator
 
 from zkp_nb.errors import ColumnMissing, StatementError
 from zkp_nb.formats.plan import expressions
@@ -164,6 +164,55 @@ class Predict(Node):
     outputs: tuple[Prediction, ...]
 
 
+Family: TypeAlias = Literal["linear", "logit", "poisson"]
+Covariance: TypeAlias = Literal["classical", "HC0", "HC1", "HC2", "HC3", "cluster"]
+Quantity: TypeAlias = Literal[
+    "term", "coefficient", "standard_error", "statistic", "t_p_value", "normal_p_value", "degrees_of_freedom"
+]
+
+MAX_TERMS: Final = 20
+"""Of a regression. Its constraints grow with the square of their number."""
+
+
+class Estimate(Node):
+    """An output column of a regression.
+
+    Attributes:
+        term: gives every row the coefficient of this term, whose error bound is then its own and not its column's.
+    """
+
+    name: str
+    quantity: Quantity
+    term: Annotated[int, Field(ge=0)] | None = None
+
+
+class Regress(Node):
+    """One row for each feature, with its maximum-likelihood estimates. Rows with a null operand are skipped."""
+
+    op: Literal["regress"] = "regress"
+    input: Plan
+    family: Family
+    target: Expr
+    features: Annotated[tuple[Expr, ...], Field(min_length=1, max_length=MAX_TERMS)]
+    weight: Expr | None = None
+    covariance: Covariance = "classical"
+    cluster: Expr | None = None
+    outputs: tuple[Estimate, ...]
+
+    @model_validator(mode="after")
+    def _check_fields(self) -> Self:
+        if (self.covariance == "cluster") != (self.cluster is not None):
+            raise ValueError("a cluster key and the covariance `cluster` need each other")
+        if self.family != "linear" and (self.weight or self.covariance in ("HC2", "HC3")):
+            raise ValueError("weights, HC2 and HC3 need the family `linear`")
+        for output in self.outputs:
+            if output.term is not None and (
+                output.quantity != "coefficient" or output.term >= len(self.features)
+            ):
+                raise ValueError("only a coefficient can name a term, and that term must exist")
+        return self
+
+
 class Join(Node):
     """A join of inputs that share no column name. `semi` and `anti` yield only the left columns."""
 
@@ -192,7 +241,8 @@ class Sort(Node):
 
 
 Plan: TypeAlias = Annotated[
-    Scan | Filter | Project | Aggregate | Window | Predict | Join | Union | Sort, Field(discriminator="op")
+    Scan | Filter | Project | Aggregate | Window | Predict | Regress | Join | Union | Sort,
+    Field(discriminator="op"),
 ]
 
 AnyPlan = TypeVar("AnyPlan", bound=Plan)
@@ -224,6 +274,8 @@ def expressions_of(plan: Plan) -> list[Expr]:
             return [*(each.expr for each in plan.keys), *(it for each in plan.measures for it in each.exprs)]
         case Window():
             return [*plan.partition, *(it for each in plan.measures for it in each.exprs)]
+        case Regress():
+            return [plan.target, *plan.features, *filter(None, (plan.weight, plan.cluster))]
         case Predict():
             return [*plan.features]
         case Join():
@@ -315,6 +367,8 @@ def names_of(plan: Plan, schemas: Schemas, free: set[str] | None = None) -> tupl
             names = (*(each.name for each in plan.keys), *(each.name for each in plan.measures))
         case Window():
             names = (*known, *(each.name for each in plan.measures))
+        case Regress():
+            names = tuple(output.name for output in plan.outputs)
         case Predict():
             names = (*known, *(output.name for output in plan.outputs))
         case Union():

@@ -71,6 +71,8 @@ def _is_key(plan: Plan, names: Collection[str], schemas: Schemas, steps: Iterato
     match plan:
         case op.Scan():
             return plan.position in names
+        case op.Regress():
+            return any(output.quantity == "term" and output.name in names for output in plan.outputs)
         case op.Sort(limit=1):
             return True
         case op.Project():

@@ -57,6 +57,8 @@ def _visible(plan: op.Plan, scanned: set[str]) -> set[str]:
             return {key.name for key in plan.keys} | {measure.name for measure in plan.measures}
         case op.Window():
             return known | {measure.name for measure in plan.measures}
+        case op.Regress():
+            return {output.name for output in plan.outputs}
         case op.Predict():
             return known | {output.name for output in plan.outputs}
         case op.Union() | op.Join(how="semi" | "anti"):

@@ -9,6 +9,7 @@ from itertools import count
 
 from zkp_nb.formats.plan.expression_text import Sql, identifier, printed
 from zkp_nb.formats.plan.expressions import Column, columns_of
+from zkp_nb.formats.plan.measure_text import estimate_text, regression_text
 from zkp_nb.formats.plan.operators import (
     Aggregate,
     Filter,
@@ -17,6 +18,7 @@ from zkp_nb.formats.plan.operators import (
     Plan,
     Predict,
     Project,
+    Regress,
     Scan,
     Sort,
     Union,
@@ -108,6 +110,11 @@ class _Printer:
                 branches = [*map(self._select, plan.inputs)]
                 text = " UNION ALL ".join(f"({it.text()})" if it.order else it.text() for it in branches)
                 return Select(f"({text})", union=text)
+            case Regress():
+                table = regression_text(plan, {}, self._select(plan.input).nested().first)
+                return Select(
+                    table, star=False, columns={output.name: estimate_text(output) for output in plan.outputs}
+                )
             case Predict():
                 return predicted(plan, identifier(self._names[plan.model]), self._select(plan.input))
             case Project(input=Sort() as sort) if not self._is_step(sort):
@@ -180,7 +187,7 @@ def _with_named_scans(plan: Plan, read: set[str] | None) -> Plan:
             return plan.model_copy(
                 update={"inputs": tuple(_with_named_scans(it, None) for it in plan.inputs)}
             )
-        case Project() | Aggregate():
+        case Project() | Aggregate() | Regress():
             return plan.model_copy(update={"input": _with_named_scans(plan.input, own)})
         case Filter() | Window() | Predict() | Sort():
             below = None if read is None else read.difference(_added(plan)) | own
@@ -215,6 +222,8 @@ def _outputs(plan: Plan) -> list[str] | None:
             return [each.name for each in plan.columns]
         case Aggregate():
             return [*(each.name for each in plan.keys), *(each.name for each in plan.measures)]
+        case Regress():
+            return [output.name for output in plan.outputs]
         case Join(how="inner" | "left" | "right" | "full"):
             left, right = _outputs(plan.left), _outputs(plan.right)
             return None if left is None or right is None else left + right

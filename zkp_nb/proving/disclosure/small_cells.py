@@ -141,6 +141,8 @@ class _Counting:
                 return _Counted(
                     plan, {**first.cells, **second.cells}, _combine("least", [first.row, second.row])
                 )
+            case op.Regress():
+                return self._regress(plan, first)
             case op.Predict():
                 return _Counted(
                     plan, {**first.cells, **{out.name: first.row for out in plan.outputs}}, first.row
@@ -171,6 +173,21 @@ class _Counting:
         # Ranks, shifts and running totals tell single rows apart.
         cells |= {measure.name: source.row for measure in plan.measures if measure.order}
         return _Counted(wider, {**source.cells, **cells}, source.row)
+
+    def _regress(self, plan: op.Regress, source: _Counted) -> _Counted:
+        """All estimates count as resting on the fewest rows in which a term is not 0, as for a rare category."""
+        is_skipped = call("or", *(call("is_null", expr) for expr in op.expressions_of(plan)))
+        absent = (call("or", is_skipped, call("=", feature, _ZERO)) for feature in plan.features)
+        sums = self._columns_for(_unless(condition, source.row) for condition in absent)
+        measures = tuple(
+            op.Measure(name=column.name, function="sum", arg=part) for part, column in sums.items()
+        )
+        counts, fewest = (
+            op.Aggregate(input=source.plan, measures=measures),
+            _combine("least", [*sums.values()]),
+        )
+        cells = {output.name: fewest for output in plan.outputs}
+        return _Counted(op.Join(how="inner", left=plan, right=counts), cells, fewest)
 
     def _union(self, inputs: list[_Counted]) -> _Counted:
         supports = zip(*([*source.cells.values(), source.row] for source in inputs), strict=True)

@@ -54,13 +54,16 @@ def pruned(plan: Plan, needed: Collection[str], schemas: Schemas) -> Plan:
             if not measures and isinstance(plan, op.Window):
                 return pruned(plan.input, needed, schemas)
             plan = plan.model_copy(update={"measures": measures})
+        case op.Regress():
+            estimates = tuple(output for output in plan.outputs if output.name in needed)
+            plan = plan.model_copy(update={"outputs": estimates})
         case op.Predict():
             outputs = tuple(output for output in plan.outputs if output.name in needed)
             if not outputs:
                 return pruned(plan.input, needed, schemas)
             plan = plan.model_copy(update={"outputs": outputs})
     wanted = columns_of(*expressions_of(plan)).union(
-        () if isinstance(plan, (op.Project, op.Aggregate)) else needed
+        () if isinstance(plan, (op.Project, op.Aggregate, op.Regress)) else needed
     )
     return with_inputs(plan, [pruned(each, wanted, schemas) for each in inputs_of(plan)])
 
@@ -87,7 +90,7 @@ def with_ranked_flags(plan: Plan, private: Collection[Literal], schemas: Schemas
     with a public test are not ranked, so that the plan does not show where a private one sorts among them.
     """
     plan = with_inputs(plan, [with_ranked_flags(source, private, schemas) for source in inputs_of(plan)])
-    if not isinstance(plan, op.Project | op.Aggregate):
+    if not isinstance(plan, op.Project | op.Aggregate | op.Regress):
         return plan
     tested: dict[Expr, dict[Literal, Expr]] = {}
     for part in (part for expr in expressions_of(plan) for part in walk(expr)):
@@ -117,7 +120,7 @@ def column_names(plan: Plan) -> Iterator[str]:
     for operator in op.operators_of(plan):
         for _, value in operator:
             parts = value if isinstance(value, tuple) else ()
-            yield from (part.name for part in parts if isinstance(part, Named | op.Measure))
+            yield from (part.name for part in parts if isinstance(part, Named | op.Measure | op.Estimate))
         if isinstance(operator, op.Scan) and operator.position:
             yield operator.position
 

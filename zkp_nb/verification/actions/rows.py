@@ -12,7 +12,7 @@ from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Column, Expr, Literal, all_of, call, conjuncts
-from zkp_nb.formats.plan.measure_text import aggregate_text, window_text
+from zkp_nb.formats.plan.measure_text import aggregate_text, estimate_text, window_text
 from zkp_nb.formats.plan.select_text import prediction_text
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.verification.actions.formulas import GAP, MAX_TEXT, Formulas, Leaf, few, shortened
@@ -101,6 +101,8 @@ class Reader:
                 return self._aggregate(plan)
             case op.Window():
                 return self._window(plan)
+            case op.Regress():
+                return self._regress(plan)
             case op.Predict():
                 return self._predict(plan)
             case op.Join():
@@ -311,6 +313,34 @@ class Reader:
             marks=frozenset([mark, *(token for token in rows.marks if isinstance(token, Leaf))]),
             is_grouped=True,
             is_single=not keys,
+        )
+
+    def _regress(self, plan: op.Regress) -> Relation:
+        rows = self.read(plan.input)
+        exprs = [self.formulas.inlined(expr, rows.columns) for expr in op.expressions_of(plan)]
+        target, *others = (few(self.formulas.codes(expr)) for expr in exprs)
+        count, reads, mark = len(plan.features), self.formulas.leaves(*exprs), object()
+        model = f"a {plan.family} regression of {target} on {few(others[:count])}"
+        model += f", weighted by {others[count]}" if plan.weight else ""
+        model += (
+            f", clustered by {others[-1]}" if plan.cluster else f", with {plan.covariance} standard errors"
+        )
+        model += self._notes(rows, *exprs)
+        meaning, scopes = f"of {model}, over {rows.phrase}", frozenset([mark])
+        columns = {
+            output.name: self.formulas.add(
+                Leaf(estimate_text(output).text, scopes=scopes, meaning=meaning, reads=reads)
+            )
+            for output in plan.outputs
+        }
+        return replace(
+            rows.after(f"fitted {model}"),
+            columns=columns,
+            own={},
+            order=(),
+            marks=scopes,
+            is_grouped=True,
+            is_single=False,
         )
 
     def _predict(self, plan: op.Predict) -> Relation:

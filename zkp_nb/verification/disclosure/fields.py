@@ -51,7 +51,7 @@ _FIELDS: Final = {
         Lowered.version Lowered.max_proof Lowered.hides_magnitudes PlanStatement.withholds_choices
         PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded
         Forest.exponent Forest.float32 Forest.groups Forest.rounds Forest.strings Forest.values Prediction.score
-        Objective.intercept Objective.targets Parsing.packed
+        Estimate.term Objective.intercept Objective.targets Parsing.packed
         Bucket.count Bucket.keys Bucket.nulls Bucket.number Exchanged.sides Exchanged.table
         Proof.checksums Proof.claim Proof.sides Proof.totals Quotient.digits Rank.descending
         Replace.keep_others Root.digits RowsChecksum.copied RowsChecksum.factors RowsChecksum.types Rule.nullable
@@ -66,7 +66,7 @@ _FIELDS: Final = {
     Role.CHOICE: """Filter.near FloatTerms.compact FloatTerms.floating FloatTerms.margins
         FloatTerms.relative FloatTerms.tolerances Part.choices Part.narrow Part.width PlanStatement.choices
         PlanStatement.narrow PlanStatement.ties PlanStatement.total_order PlanStatement.width Quotient.narrow
-        Trained.tolerance Fact.decimals _Summed.floats""",
+        Trained.slack Trained.tolerance Fact.decimals _Summed.floats""",
     Role.LABEL: """Across.value Compare.value Flag.value IsIn.values OneHot.others Parsed.missing Replacement.old
         Row.values Rule.allowed Rule.high Rule.low Within.high Within.low""",
     Role.NUMBER: """AsofJoin.tolerance Between.high Between.low Clipped.high Clipped.low Constant.value Cut.edges

@@ -74,6 +74,8 @@ def _is_grouped(plan: op.Plan, aggregates: Container[str]) -> bool:
             return plan.table in aggregates
         case op.Aggregate() if plan.measures or len(plan.keys) < 2:  # Distinct records are still records.
             return True
+        case op.Regress():
+            return True
         case op.Join(how="semi" | "anti"):
             return _is_grouped(plan.left, aggregates)
     return all(_is_grouped(source, aggregates) for source in op.inputs_of(plan))

@@ -117,6 +117,8 @@ class _Resolver:
                     )
                 if self._partitioned is not None:
                     columns = _stored_columns(columns)
+            case op.Regress():
+                columns = {output.name: LogicalType(sources=frozenset({""})) for output in plan.outputs}
             case op.Predict():
                 columns |= {output.name: LogicalType(sources=frozenset({""})) for output in plan.outputs}
             case op.Join():

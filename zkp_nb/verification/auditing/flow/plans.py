@@ -79,6 +79,9 @@ def _flow(plan: op.Plan, tables: Mapping[str, DatasetRecord]) -> Flow:
                 if any(node.aspect is Aspect.DUPLICATES for node in groups):
                     measures[name] = replace(measures[name], first=groups)
             return replace(flow, columns={**flow.columns, **measures}, row_wise=False)
+        case op.Regress():
+            estimate = computed([_column(flow, expr) for expr in op.expressions_of(plan)], flow.rows)
+            return Flow({output.name: estimate for output in plan.outputs}, flow.rows, carried=())
         case op.Predict():
             model = _scan(tables[plan.model], None)
             read = [*model.columns.values(), *(_column(flow, feature) for feature in plan.features)]

@@ -1,0 +1,1 @@
+"""The operator `regress`. docs/specification/regression.md derives its error bounds."""

@@ -1,0 +1,102 @@
+"""The variances of a fit's coefficients, before the correction for degrees of freedom."""
+
+from __future__ import annotations
+
+from fractions import Fraction
+from typing import NamedTuple
+
+from zkp_nb.circuits.plans.floats import arithmetic, reals
+from zkp_nb.circuits.plans.floats.reals import constant, error_of
+from zkp_nb.circuits.plans.keys import Groups
+from zkp_nb.circuits.plans.regression.fitting import SLACK, Fit, check_small
+from zkp_nb.circuits.plans.regression.vectors import (
+    BITS,
+    dot,
+    exact,
+    product,
+    root_above,
+    round_down,
+    spread,
+    stack,
+    total,
+    upper_bound,
+)
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.values import Value
+from zkp_nb.formats.plan.operators import Covariance
+
+
+class Deviations(NamedTuple):
+    """Standard deviations with one row for each term, and a bound that adds to their own error."""
+
+    value: Value
+    error: Fraction
+
+
+def classical(fit: Fit, terms: Rows, *, is_linear: bool) -> Deviations:
+    """From the inverse Hessian, times the residual sum of squares for a linear model."""
+    roots = root_of(terms, stack(terms, fit.row_squares))
+    if not is_linear:
+        return Deviations(roots, fit.gram_error)
+    (squares,) = spread(Groups.of(terms, None), [fit.residual_squares])
+    error = fit.gram_error * fit.residual_norm + SLACK * fit.residual_error
+    return Deviations(reals.finite_product(terms, roots, root_of(terms, squares)), error)
+
+
+def sandwich(fit: Fit, terms: Rows, covariance: Covariance, clusters: Groups | None) -> Deviations:
+    """From the influence of each row, or of each cluster, on each coefficient."""
+    rows, residual, residual_error = fit.rows, fit.residual, fit.residual_error
+    if covariance in ("HC2", "HC3"):
+        residual, residual_error = _inflate_residuals(fit, covariance)
+    heads = clusters.heads if clusters else rows
+
+    def by_cluster(value: Value) -> Value:
+        return total(clusters, value) if clusters else value
+
+    def largest_norm(squares: Value, what: str) -> Fraction:
+        return root_above(
+            upper_bound(heads, [by_cluster(squares)], f"the largest {what} of a row or cluster", 4)
+        )
+
+    weights = round_down(rows, [dot(row, fit.whitened[place:]) for place, row in enumerate(fit.matrix)])
+    influences = round_down(heads, [by_cluster(product(weight, residual)) for weight in weights])
+    squares = [total(Groups.of(heads, None), product(influence, influence)) for influence in influences]
+    rounding = weights[0].unit * fit.root_of_rows
+    weight_error = fit.whitened_error + fit.gram_error * fit.whitened_norm + rounding
+    error = (
+        weight_error * (largest_norm(product(residual, residual), "squared residual") + residual_error)
+        + (largest_norm(fit.leverage, "leverage") + rounding) * residual_error
+        + influences[0].unit * fit.root_of_rows
+    )
+    return Deviations(root_of(terms, stack(terms, squares)), error)
+
+
+def root_of(rows: Rows, squares: Value) -> Value:
+    """The square root of an exact number that is known not to be negative."""
+    number = squares.number.within(0, squares.number.high)
+    return arithmetic.sqrt(rows, reals.made(number, squares.unit, reals.EXACT, unsigned=True))
+
+
+def _inflate_residuals(fit: Fit, covariance: Covariance) -> tuple[Value, Fraction]:
+    """The residuals divided by `1 - leverage` or by its root, and a bound on the norm of their errors."""
+    rows = fit.rows
+    (leverage,) = round_down(rows, [fit.leverage])
+    leverage_error = fit.row_norm * (fit.gram_error * fit.row_norm + 2 * fit.row_error) + leverage.unit
+    factor = reals.fixed(
+        rows, arithmetic.divide(rows, constant(1), reals.subtract(rows, constant(1), leverage)), BITS
+    )
+    if rows.circuit.proving and rows.values(factor.null).any():
+        check_small(Fraction(1))
+    rows.zero(factor.null)
+    largest = upper_bound(rows, [factor], "the largest 1 / (1 - leverage)") + error_of(factor)
+    check_small(largest * leverage_error)
+    error = error_of(factor) + SLACK * largest**2 * leverage_error
+    largest += error
+    if covariance == "HC2":
+        factor = root_of(rows, exact(factor.number, factor.unit))
+        error += error_of(factor)
+    (residual,) = round_down(rows, [product(fit.residual, factor)])
+    return (
+        residual,
+        largest * fit.residual_error + error * fit.residual_norm + residual.unit * fit.root_of_rows,
+    )
