@@ -31,6 +31,8 @@ class Cause(StrEnum):
     """A tolerance is not small relative to each value."""
     MEANING = "meaning"
     """An earlier version of the lowering let the prover's choices decide what a constant means."""
+    SLACK = "slack"
+    """The bound on a trained model's gradient is too wide to tell its fit from a fit to further rows."""
     ASSERTED = "asserted"
     """Some columns are not proven."""
 

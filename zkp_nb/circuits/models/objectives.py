@@ -36,9 +36,15 @@ _SPREAD_FLOOR: Final = _number("1e-16")
 
 
 class Component(NamedTuple):
-    """One component of the gradient, and the square of its standard error."""
+    """One component of the gradient, and the squares of the units in which it is bounded.
+
+    Attributes:
+        nominal: that of `tolerance`. Rare flags and the prover's own residuals can make it far too large.
+        variance: that of `slack`, the standard error. It is never the larger one.
+    """
 
     gradient: Expr
+    nominal: Expr
     variance: Expr
 
 
@@ -81,6 +87,11 @@ class Objective(DocumentModel):
         return Decimal(self.strength.value) > 0
 
     @property
+    def has_flags(self) -> bool:
+        """Whether a feature is 0 or 1 by its form."""
+        return any(_is_flag(column.expr) for column in self.rows.columns[: self.features])
+
+    @property
     def strength(self) -> expressions.Literal:
         """The number in the penalty: scikit-learn's `alpha`, or its `C` where the penalty is an inverse."""
         return _strength(self.penalty)
@@ -104,14 +115,16 @@ class Objective(DocumentModel):
     def _intercepts(self) -> list[str]:
         return [f"intercept_{at}" for at in range(self.targets)]
 
-    def plan(self, tolerance: str) -> Plan:
-        """The model's row if its gradient is within this many standard errors of zero, and otherwise no row."""
-        sums, components = self.gradient()
-        square = _number(str(Decimal(tolerance) ** 2))
-        conditions = [
-            *(call("=", Column(name=f"count {at}"), Column(name="count")) for at in range(self.targets)),
-            *(call("<", _squared(it.gradient), call("*", square, it.variance)) for it in components),
+    def plan(self, tolerance: str, slack: str | None = None) -> Plan:
+        """The model's row if its gradient is within both bounds, and otherwise no row."""
+        sums, components = self.gradient(has_slack=slack is not None)
+        conditions: list[Expr] = [
+            call("=", Column(name=f"count {at}"), Column(name="count")) for at in range(self.targets)
         ]
+        if slack != tolerance:  # An equal slack implies it.
+            conditions += (_is_within(part.gradient, tolerance, part.nominal) for part in components)
+        if slack is not None:
+            conditions += (_is_within(part.gradient, slack, part.variance) for part in components)
         # A projection keeps the statistics out of the join that the conditions belong to.
         found: Plan = selected(Filter(input=sums, predicate=all_of(conditions)), self._fitted)
         if self.statistics:
@@ -134,9 +147,13 @@ class Objective(DocumentModel):
     def _fitted(self) -> list[str]:
         return [*self._coefficients, *(self._intercepts if self.intercept else ())]
 
-    def gradient(self) -> tuple[Plan, list[Component]]:
-        """A plan of one row, and the gradient as expressions over it."""
-        sums = Aggregate(input=self._residuals(), measures=tuple(self._measures()))
+    def gradient(self, *, has_slack: bool = True) -> tuple[Plan, list[Component]]:
+        """A plan of one row, and the gradient as expressions over it. `Component.variance` needs `has_slack`."""
+        spreads = (
+            Measure(name=f"target variance {at}", function="var_pop", arg=Column(name=f"y {at}"))
+            for at in range(self.targets if has_slack and self.intercept else 0)
+        )
+        sums = Aggregate(input=self._residuals(), measures=(*self._measures(), *spreads))
         model = selected(Scan(table=self.model_table), self._fitted)
         components = [it for target in range(self.targets) for it in self._components(target)]
         return Join(how="inner", left=sums, right=model), components
@@ -191,21 +208,30 @@ class Objective(DocumentModel):
 
     def _components(self, target: int) -> Iterator[Component]:
         total, squares = Column(name=f"r {target}"), Column(name=f"rr {target}")
-        noise = call("+", squares, call("*", _RESIDUAL_FLOOR, Column(name=f"yy {target}")))
+        baseline: Expr = Column(name=f"yy {target}")
+        floor = call("*", _RESIDUAL_FLOOR, baseline)
         if self.intercept:
-            yield Component(total, noise)
+            baseline = call("*", Column(name="count"), Column(name=f"target variance {target}"))
+        # The prover's coefficients decide the residuals, so those of a constant prediction cap them.
+        noise, capped = call("+", squares, floor), call("+", call("least", squares, baseline), floor)
+        if self.intercept:
+            yield Component(total, noise, capped)
         for at in range(self.features):
             gradient: Expr = Column(name=f"rx {at} {target}")
             if self.intercept:
                 # Centred, so that a feature far from 0 does not loosen the bound.
                 gradient = call("-", gradient, call("*", Column(name=f"mean {at}"), total))
-            variance = noise if _is_flag(self.rows.columns[at].expr) else call("*", noise, self._spread(at))
+            nominal = noise if _is_flag(self.rows.columns[at].expr) else call("*", noise, self._spread(at))
+            variance = call("*", capped, self._spread(at))
             if self.is_penalized:
                 coefficient = Column(name=f"coef_{target * self.features + at}")
                 gradient = call("+", gradient, call("*", self.penalty, coefficient))
-                of_a_row = _ONE if self.loss == "logistic" else call("/", noise, Column(name="count"))
-                variance = call("+", variance, call("*", self.penalty, of_a_row))
-            yield Component(gradient, variance)
+                nominal, variance = self._add_penalty(nominal, noise), self._add_penalty(variance, capped)
+            yield Component(gradient, nominal, variance)
+
+    def _add_penalty(self, variance: Expr, noise: Expr) -> Call:
+        of_a_row = _ONE if self.loss == "logistic" else call("/", noise, Column(name="count"))
+        return call("+", variance, call("*", self.penalty, of_a_row))
 
     def _spread(self, feature: int) -> Expr:
         offset = _squared(Column(name=f"mean {feature}"))
@@ -215,6 +241,10 @@ class Objective(DocumentModel):
 
 def _squared(expr: Expr) -> Expr:
     return call("*", expr, expr)
+
+
+def _is_within(gradient: Expr, bound: str, variance: Expr) -> Expr:
+    return call("<", _squared(gradient), call("*", _number(str(Decimal(bound) ** 2)), variance))
 
 
 def _is_flag(expr: Expr) -> bool:

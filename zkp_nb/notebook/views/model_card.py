@@ -9,6 +9,7 @@ from functools import cached_property
 
 from zkp_nb.circuits.groups.rates import GroupRates
 from zkp_nb.circuits.models.roles import NOUNS, models_in
+from zkp_nb.circuits.models.training import Trained
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import count_of, listed, name_of, names_of
 from zkp_nb.notebook.views.cards import card, head, quiet, warnings
@@ -125,9 +126,9 @@ class ModelCard:
 
     def _training(self, steps: list[tuple[Statement, Receipt]], is_trees: bool) -> str:
         for step, _ in steps:
-            if self.model and step.kind == "trained" and self.model.id in step.outputs:
-                bound, tables = dict(step)["tolerance"], listed(map(self._name, step.inputs))
-                return f"Its gradient is within {bound} standard errors of zero on rows drawn from {tables}."
+            if self.model and isinstance(step, Trained) and self.model.id in step.outputs:
+                bound, tables = step.bound_text(), listed(map(self._name, step.inputs))
+                return f"Its gradient is {bound} on rows drawn from {tables}."
         reason = "The training of trees is not proven." if is_trees else "Not proven."
         reason = (self.model and self.model.omitted) or reason
         return f"{reason} Unless the model was fixed before its owner knew the test labels, it can have memorized them."

@@ -102,7 +102,7 @@ def _training(step: Trained, reader: Reader, model: str) -> Iterator[str]:
         computed = f"{count_of(len(part), 'value')} computed from {few(sources or ['constants'])} {GAP}"
         texts.append(few(sources) if is_plain else computed)
     yield f"trained {model}, {step.model_text()}, to predict {texts[0]} from {texts[1]}"
-    yield f"its gradient is within {step.tolerance} standard errors of zero"
+    yield f"its gradient is {step.bound_text()}"
     if step.objective.statistics:
         yield f"it also holds {count_of(len(step.objective.statistics.columns), 'statistic')} for preprocessing {GAP}"
 

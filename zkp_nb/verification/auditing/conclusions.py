@@ -250,7 +250,10 @@ def _leakage(audit: Audit) -> Iterator[Risk]:
     leaks = any(found.rule == "leakage" and (found.waived or not found.ok) for found in audit.findings)
     for model in filter(_is_trained, audit.trace.models):
         name = name_of(audit.trace.names, model.id)
-        if model.id in apart and not leaks:
+        freedoms = (freedom for step in model.steps for freedom in step.freedoms)
+        loose = [freedom.sentence for freedom in freedoms if freedom.cause is Cause.SLACK]
+        yield from (Risk("Training", True, sentence) for sentence in loose)
+        if model.id in apart and not leaks and not loose:
             if audit.unaccounted:  # The labels may have reached the model in one of those ways.
                 continue
             yield Risk("Leakage", False, f"{name} was not trained on the test rows: {apart[model.id]}")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from decimal import Decimal
+from typing import TYPE_CHECKING, cast
 
 from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.wording import listed, name_of, quoted
@@ -16,6 +17,9 @@ from zkp_nb.verification.auditing.tables import steps_of
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.provenance.words import model_caveat
+
+if TYPE_CHECKING:
+    from zkp_nb.circuits.models.training import Trained
 
 
 def used_models(trace: Trace) -> dict[str, str]:
@@ -72,12 +76,15 @@ def check_training(
     elif not answer.ok or not all(allow.accepts(step.freedoms) for step in steps):
         reason = answer.sentence
     else:
-        tolerance = Decimal(dict(training.statement)["tolerance"])
-        bound = f"within {tolerance:f} standard errors of zero"
-        if rule.max_gradient is None or tolerance <= rule.max_gradient:
-            detail = f"{called} was trained on {origin} alone: its gradient is {bound}."
+        statement = cast("Trained", training.statement)
+        bound = statement.bound_text()
+        limits = ((rule.max_gradient, statement.tolerance), (rule.max_slack, statement.slack or "inf"))
+        missed = [limit for limit, proven in limits if limit is not None and Decimal(proven) > limit]
+        if not missed:
+            verb = "is only weakly shown to be" if training.weakness else "was"
+            detail = f"{called} {verb} trained on {origin} alone: its gradient is {bound}."
             return Finding("model", True, detail, steps=(training.description,))
-        reason = f"Its gradient is proven only to be {bound}, and the policy demands {rule.max_gradient:f}."
+        reason = f"Its gradient is proven only to be {bound}, and the policy demands {missed[0]:f} standard errors."
     detail = f"{called} is not shown to be trained on {origin} alone. {reason}"
     return Finding("model", False, detail, steps=(training.description,) if training else ())
 

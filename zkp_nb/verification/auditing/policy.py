@@ -13,7 +13,7 @@ from decimal import Decimal
 from difflib import get_close_matches
 from os import PathLike
 from pathlib import Path
-from typing import Literal, Annotated, Any, Final, Self, TypeAlias
+from typing import Annotated, Any, Final, Literal, Self, TypeAlias
 
 from cryptography import x509
 from pydantic import (
@@ -300,6 +300,7 @@ class Allowed(_Section):
     def accepts(self, freedoms: Iterable[Freedom]) -> bool:
         """Whether a proven step may leave these choices to its prover."""
         own = {Cause.SPLIT: self.weak or self.chosen_splits, Cause.ASSERTED: self.asserted}
+        own[Cause.SLACK] = True  # It is an open risk, and `max_slack` limits it.
         return all(own.get(freedom.cause, self.weak) for freedom in freedoms)
 
 
@@ -334,13 +335,15 @@ class ModelRule(_Section):
     features: Names = ()
     fixed_before_test: bool = False
     max_gradient: Annotated[Decimal, PlainValidator(_unit)] | None = None
+    max_slack: Annotated[Decimal, PlainValidator(_unit)] | None = None
 
     @model_validator(mode="after")
     def _has_training(self) -> Self:
         if self.fixed_before_test and not (self.id or self.committed_before):
             raise ValueError("has fixed_before_test, which needs an id or committed_before.")
-        if self.max_gradient is not None and not self.trained_on:
-            raise ValueError("has max_gradient, which needs the tables in trained_on.")
+        for key in ("max_gradient", "max_slack"):
+            if getattr(self, key) is not None and not self.trained_on:
+                raise ValueError(f"has {key}, which needs the tables in trained_on.")
         return self
 
 

@@ -421,7 +421,12 @@ class _Auditor:
                 accepted.add(self._called(name).id)
         pinned = [table.id for table in trace.tables if table.id in self._pinned]
         trained = (model.id for model in trace.models if model.steps and pinned)
-        return accepted | {model for model in trained if trace.came_from(model, *pinned).exact}
+        for model in trained:
+            answer = trace.came_from(model, *pinned)
+            causes = {freedom.cause for step in steps_of(answer) for freedom in step.freedoms}
+            if answer.exact or (answer.ok and causes == {Cause.SLACK}):
+                accepted.add(model)
+        return accepted
 
     def _who_and_when(self) -> Iterator[Finding]:
         trust, require, quorum = self._policy.trust, self._policy.require, self._policy.quorum

@@ -76,7 +76,10 @@ DESCRIPTIONS: Final[Mapping[str, Callable[[Any], Iterable[str]] | None]] = {
     "PlanStatement.total_order": None,  # follows from `choices`
     "PlanStatement.width": _width,
     "Quotient.narrow": _if_set("all divisors and quotients fit 32 bits"),
-    "Trained.tolerance": lambda bound: [f"the gradient is within {bound} standard errors of zero"],
+    "Trained.slack": lambda bound: (
+        [f"the gradient is within {bound} standard errors of zero"] if bound else []
+    ),
+    "Trained.tolerance": lambda bound: [f"the gradient is within {bound} nominal standard errors of zero"],
     "_Summed.floats": _float_sums,
 }
 """The clauses for each field with the role `CHOICE`. Those for `choices` and `narrow` come from the circuit."""

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
+from itertools import chain, repeat
 from math import inf, sqrt
 
 from zkp_nb.circuits.models.objectives import Objective
-from zkp_nb.circuits.models.training import TOLERANCES, Trained
+from zkp_nb.circuits.models.training import SLACKS, TOLERANCES, Slack, Tolerance, Trained
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
 from zkp_nb.circuits.plans.floats import reals
+from zkp_nb.circuits.plans.floats.tolerances import Imprecise
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.statement import stated_of_tables
 from zkp_nb.circuits.programs.builder import Builder
@@ -16,12 +19,12 @@ from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan.expressions import Expr
 from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.proving.bound_table import BoundTable, records_of
-from zkp_nb.proving.statements.plans.statement import evaluation_of
+from zkp_nb.proving.statements.plans.statement import Evaluation, evaluation_of
 from zkp_nb.proving.statements.witness_tables import WitnessTables
 
 
 def state_training(objective: Objective, tables: Mapping[str, BoundTable], model: BoundTable) -> Trained:
-    """The statement with the least tolerance that holds. Commits its witness tables.
+    """The statement with the least bounds that hold. Commits its witness tables.
 
     Raises:
         StatementFalse: the gradient is beyond every tolerance, or the statistics are not those of the rows.
@@ -29,17 +32,8 @@ def state_training(objective: Objective, tables: Mapping[str, BoundTable], model
     """
     inputs = {name: tables[name] for name in tables_of(objective.rows)}
     scanned = inputs | {objective.model_table: model}
-    distance = gradient_of(objective, scanned)
-    tolerance = next((it for it in TOLERANCES if distance < 0.99 * float(it)), None)
-    if tolerance is None:
-        raise StatementFalse(
-            f"The gradient at the coefficients is {distance:.2g} standard errors from zero, "
-            f"and at most {TOLERANCES[-1]} can be proven.",
-            why="The model was fitted to other rows or with weights, or its solver stopped early.",
-            todo='For a logistic regression, pass solver="newton-cholesky" and tol=1e-8.',
-        )
-    plan, witnesses = objective.plan(tolerance), WitnessTables(model)
-    found = evaluation_of(plan, scanned, model)
+    tolerance, slack, found = _evaluate_least_bounds(objective, scanned, model)
+    plan, witnesses = objective.plan(tolerance, slack), WitnessTables(model)
     for number, table in enumerate(found.witnesses, 1):
         witnesses.add(table, f"{model.name[:150]}: witness {number}")
     sources = {name: table.source for name, table in scanned.items()}
@@ -49,13 +43,33 @@ def state_training(objective: Objective, tables: Mapping[str, BoundTable], model
         witnesses=witnesses.ids,
         objective=objective,
         tolerance=tolerance,
+        slack=slack,
         **stated_of_tables(plan, sources, model.source) | found.fields,
     )
     return witnesses.committed(statement, *inputs.values())
 
 
-def gradient_of(objective: Objective, tables: Mapping[str, BoundTable]) -> float:
-    """The largest component of the gradient, in standard errors. The tables include the model.
+def _evaluate_least_bounds(
+    objective: Objective, tables: Mapping[str, BoundTable], model: BoundTable
+) -> tuple[Tolerance, Slack | None, Evaluation]:
+    nominal, distance = gradient_of(objective, tables)
+    tolerances = [bound for bound in TOLERANCES if nominal < 0.99 * float(bound)]
+    if not tolerances:
+        raise StatementFalse(
+            f"The gradient at the coefficients is at least {nominal:.2g} standard errors from zero, "
+            f"and at most {TOLERANCES[-1]} can be proven.",
+            why="The model was fitted to other rows or with weights, or its solver stopped early.",
+            todo='For a logistic regression, pass solver="newton-cholesky" and tol=1e-8.',
+        )
+    slacks = [bound for bound in SLACKS if distance < 0.99 * float(bound)]
+    for tolerance, slack in zip(tolerances, chain(slacks, repeat(None)), strict=False):
+        with suppress(Imprecise):  # A bound that holds can be finer than the circuit's rounding.
+            return tolerance, slack, evaluation_of(objective.plan(tolerance, slack), tables, model)
+    return tolerances[0], None, evaluation_of(objective.plan(tolerances[0]), tables, model)
+
+
+def gradient_of(objective: Objective, tables: Mapping[str, BoundTable]) -> tuple[float, float]:
+    """The largest component of the gradient, in nominal and in real standard errors. The tables include the model.
 
     Raises:
         StatementFalse: a component has no standard error.
@@ -71,10 +85,13 @@ def gradient_of(objective: Objective, tables: Mapping[str, BoundTable]) -> float
         rows = relation.rows
         return float(reals.nearest_floats(rows, reals.real(rows, relation.value(expr)))[rows.mask][0])
 
-    pairs = [(value(gradient), value(variance)) for gradient, variance in components]
-    if not all(0 < variance < inf for _, variance in pairs):
+    values = [[*map(value, component)] for component in components]
+    if not all(0 < nominal < inf for _, nominal, _ in values):
         raise StatementFalse(
             "A feature is 0 in all training rows, so they do not determine its coefficient.",
             todo="Drop that feature, or use a penalty.",
         )
-    return max(abs(gradient) / sqrt(variance) for gradient, variance in pairs)
+    return (
+        max(abs(gradient) / sqrt(nominal) for gradient, nominal, _ in values),
+        max(abs(gradient) / sqrt(variance) if variance > 0 else inf for gradient, _, variance in values),
+    )
