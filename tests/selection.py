@@ -89,6 +89,7 @@ RULES: dict[str, dict[str, int]] = {
         "end_to_end/": 8,
         "notebook/test_marimo.py": NONE,
         "notebook/test_model_accounting.py": 2,
+        "notebook/test_honest_models.py": NONE,
         "notebook/test_model_audits.py": NONE,
         "notebook/test_model_workflows.py": NONE,
         "notebook/test_tracking_in_notebooks.py": NONE,

@@ -14,6 +14,7 @@ import pandas as pd
 
 from zkp_nb.errors import StatementError
 from zkp_nb.frontends.python.files import called_name, statements_of
+from zkp_nb.frontends.python.slicing import analyzed_statements
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import FromCode, remember_layout
 from zkp_nb.notebook.shell import cells, current_shell, variables
@@ -65,6 +66,30 @@ class Arguments:
             return None
         return session.variable_of(self._values[parameter]) or self._typed.get(parameter)
 
+    def untransformed(self, parameter: str) -> str | None:
+        """The variable of the table from which `transform` calls made an argument.
+
+        Returns "" if no variable holds that table any more, and None if the code shows no such call.
+        """
+        code = self.code_of(parameter)
+        if code is None:
+            return None
+        *earlier, running = [(), *map(analyzed_statements, cells())]
+        history = [statement for cell in earlier for statement in cell]
+        history += (statement for statement in running if statement.node.lineno <= self._moment.line)
+        expression, overwritten = ast.parse(code, mode="eval").body, set[str]()
+        source = _transformed_variable(expression)
+        for statement in reversed(history):
+            overwritten |= statement.writes
+            if (name := source or code) in statement.writes:
+                previous = _transformed_variable(_assigned_value(statement.node, name))
+                if previous is None:
+                    break
+                if previous in overwritten:
+                    return ""
+                source = previous
+        return source
+
     def table(self, parameter: str, frame: Any, code: str | None, name: str) -> Dataset:
         """The dataset of a frame, with a proof that it is what the code gives. Expressions call it `_parameter`."""
         has_parents = code is not None and bool(self.parents(code))
@@ -78,8 +103,8 @@ class Arguments:
         remember_layout(self._moment._replace(name=f"_{parameter}"), frame)
         return dataset
 
-    def prove(self, frame: Any, codes: Sequence[str], name: str) -> Receipt:
-        """Commits a frame, and proves that it is what one of the codes gives."""
+    def prove(self, frame: Any, codes: Sequence[str], name: str, public: Sequence[object] = ()) -> Receipt:
+        """Commits a frame, and proves that it is what one of the codes gives. Plans may name the `public` values."""
         parents = [self.parents(code) for code in codes]
         known = {**variables(), "_pd": pd, "_np": np, "_model": self._values.get("model")}
         until = self._moment.cell, self._moment.line
@@ -93,7 +118,7 @@ class Arguments:
             frame,
             name=name,
             parents=[*map(workspace.recorder.dataset, records)],
-            written=self._written(codes[0]),
+            written=self._written(codes[0]).with_values(public),
             derivation=_Alternatives(readings),
             progress=self._progress,
         )
@@ -128,8 +153,32 @@ def _is_table(value: object) -> bool:
     return is_followed(value) or is_of(value, "pandas", "Series")
 
 
+def _is_matrix(value: object) -> bool:
+    if isinstance(value, np.ndarray):
+        return value.ndim == 2
+    return isinstance(value, pd.DataFrame) or is_of(value, "polars", "DataFrame")
+
+
 def _names(code: ast.AST) -> list[str]:
     return [*dict.fromkeys(node.id for node in ast.walk(code) if isinstance(node, ast.Name))]
+
+
+def _assigned_value(statement: ast.AST, name: str) -> ast.AST:
+    """The variable's own part of an assignment such as `a, b = f(), g()`; otherwise the whole statement."""
+    match statement:
+        case ast.Assign(targets=[ast.Tuple(elts=targets)], value=ast.Tuple(elts=values)):
+            return dict(zip(map(ast.unparse, targets), values, strict=False)).get(name, statement)
+    return statement
+
+
+def _transformed_variable(code: ast.AST) -> str | None:
+    """The variable that the code passes to scikit-learn's transformers, if there is exactly one."""
+    names = set[str]()
+    for node in ast.walk(code):
+        match node:
+            case ast.Call(func=ast.Attribute(attr="transform" | "fit_transform"), args=[table, *_]):
+                names.update(name for name in _names(table) if _is_matrix(variables().get(name)))
+    return names.pop() if len(names) == 1 else None
 
 
 def _typed_arguments(function: str, positional: Sequence[str], line: int) -> dict[str, str]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from os import PathLike
@@ -17,11 +17,12 @@ from zkp_nb.circuits.wording import count_of, quoted
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.frontends.sklearn.feature_names import find_features, order_features
 from zkp_nb.frontends.sklearn.fitted import ModelUnclear
-from zkp_nb.frontends.sklearn.reference import run_model
+from zkp_nb.frontends.sklearn.reference import booster_classes, run_model
 from zkp_nb.notebook import session
 from zkp_nb.notebook.arguments import Arguments
 from zkp_nb.notebook.models import find_or_commit_model
 from zkp_nb.notebook.reporting import lineage_receipts
+from zkp_nb.notebook.shell import variables
 from zkp_nb.notebook.views.model_card import ModelCard
 from zkp_nb.progress import Progress
 from zkp_nb.proving import claims
@@ -44,7 +45,7 @@ class Evaluation(ModelCard):
         overlap: the receipt that no test row is a training row; None without `train`.
         receipts: all that an auditor needs, back to the sources. Other results about the same tables are left out.
         predictions: the rows of `dataset`, for further claims.
-        cautions: signs of a mistake in the arguments. The card shows them, and no receipt does.
+        cautions: why a step is not proven, and signs of a mistake in the arguments. Only the card shows them.
 
     Examples:
         >>> from sklearn.tree import DecisionTreeClassifier
@@ -114,6 +115,7 @@ def evaluate(
             without the index.
         features: the model's input columns; by default those that it was fitted on, or else all but the label.
         positive: the class of the rates by group; by default the second of two, or else each class.
+            For a native booster that returns one probability, it selects classes in place of probabilities.
         name: the public name of the table of predictions; by default the model's, as in "forest predictions".
         quiet: hide the progress bar.
 
@@ -138,8 +140,9 @@ def evaluate(
         raise StatementError("`key` compares `test` with `train`, which is not given.", todo="Pass train=.")
     inputs = _features(model, table, label, features, is_matrix=test is not table)
     # The committed predictions are the library's own, so a plan that misreads the model does not fit them.
-    predicted = _predicted(model, test if test is not table and features is None else table[inputs])
-    classes = _classes(model, positive)
+    rows = test if test is not table and features is None else table[inputs]
+    predicted, labels, method = _predict(model, rows, wants_classes=positive is not None)
+    classes = _classes(labels, positive)
     cautions = [
         f"`{parameter}` has the index of `test` in another order. Its values were matched by position."
         for parameter, given in wanted.items()
@@ -159,10 +162,14 @@ def evaluate(
         project.workspace.gate.check_scope()
         values = {"model": model, "test": test, "label": label, "train": train, "by": by}
         arguments = Arguments("evaluate", ("model", "test", "label"), values, progress)
+        originals = (
+            [] if training is None or key is not None else _commit_originals(arguments, values, cautions)
+        )
         tested, overlap = _commit_table(arguments, "test", test, table), None
         if training is not None:
             _commit_table(arguments, "train", train, training)
-            overlap = _prove_disjoint(table, training, key, progress)
+            ours, theirs = originals or (table, training)
+            overlap = _prove_disjoint(ours, theirs, key, progress)
 
         columns: dict[str, Any] = {}
         codes: dict[str, str] = {}
@@ -175,22 +182,27 @@ def evaluate(
                 codes[called] = code
         scored = pd.DataFrame(columns | {_PREDICTION: predicted})
 
+        actual, *groups = columns
+        # The confusion matrix publishes these classes, so plans need not hide them.
+        public = [value for value in labels if scored[[actual, _PREDICTION]].isin([value]).to_numpy().any()]
         committed: Dataset | None = None
-        with suppress(ModelUnclear):  # The card says that its predictions are not proven.
-            committed = find_or_commit_model(model, None, progress)
+        unsupported = ""
+        try:
+            committed = find_or_commit_model(model, None, progress, public)
+        except ModelUnclear as error:
+            unsupported = f"{error.what} {error.todo}".strip()
         variable = session.variable_of(model)
         name = name or f"{committed.name if committed else variable or 'model'} predictions"
         # The code that built the model is needed only for steps of the user's own, and is wrong in some loops.
         models = ["_model", *filter(None, [arguments.code_of("model") if hasattr(model, "steps") else None])]
         fields = "".join(f"{called!r}: {code}, " for called, code in codes.items())
-        frames = [
-            f"_pd.DataFrame({{{fields}{_PREDICTION!r}: {it}.predict(_test[{inputs!r}])}})" for it in models
-        ]
-        arguments.prove(scored, frames, name)
-
-        actual, *groups = columns
+        calls = (f"{code}.{method}(_test[{inputs!r}])" for code in models)
+        frames = [f"_pd.DataFrame({{{fields}{_PREDICTION!r}: {call}}})" for call in calls]
+        step = arguments.prove(scored, frames, name, public)
         metrics = project.prove(scored, _metrics(actual, groups, classes), name=name, progress=progress)
         dataset = project.commit(scored, name)
+    if metrics.notes.unproven:
+        cautions[:0] = [unsupported] if unsupported else filter(None, [step.reason, *step.notes.withheld])
     receipts = tuple(lineage_receipts(dataset, result=metrics))
     return Evaluation(committed, dataset, metrics, overlap, receipts, scored, tuple(cautions))
 
@@ -254,17 +266,24 @@ def _features(
     return fitted or [name for name in table.columns if not (isinstance(label, str) and name == label)]
 
 
-def _predicted(model: object, inputs: object) -> Any:
+def _predict(model: object, inputs: object, *, wants_classes: bool) -> tuple[Any, list[Any], str]:
+    """The predictions, the model's classes, and the method of its stand-in that gives them."""
     todo = "Pass a fitted estimator, and name its input columns with features=."
     predicted = run_model(model, "predict", inputs, table="test", todo=todo)
+    if classes := booster_classes(model):
+        if predicted.ndim == 2:
+            return predicted.argmax(axis=1), classes, "predict_class"
+        if wants_classes and len(classes) == 2:
+            return (predicted > 0.5).astype(int), classes, "predict_class"
+        if len(classes) > 2:
+            return predicted.astype(int), classes, "predict"
     if predicted.ndim != 1:
         raise StatementError("The model predicts a matrix.", todo="Fit it to one target, given as a vector.")
-    return predicted
+    return predicted, np.asarray(getattr(model, "classes_", ())).tolist(), "predict"
 
 
-def _classes(model: Any, positive: object) -> list[Any] | None:
+def _classes(classes: list[Any], positive: object) -> list[Any] | None:
     """The classes whose rates are proven by group; None for a regression."""
-    classes = np.asarray(getattr(model, "classes_", ())).tolist()
     if positive is not None and positive not in classes:
         raise StatementError("`positive` is not a class of the model.", todo="Name one of `model.classes_`.")
     if positive is not None:
@@ -272,8 +291,30 @@ def _classes(model: Any, positive: object) -> list[Any] | None:
     return classes[1:] if len(classes) == 2 else classes or None
 
 
-def _commit_table(arguments: Arguments, parameter: str, value: Any, table: Any) -> Dataset:
-    code = arguments.code_of(parameter)
+def _commit_originals(arguments: Arguments, values: Mapping[str, Any], cautions: list[str]) -> list[Any]:
+    """The test and training tables before a transformer outside the model; empty if they are not known.
+
+    Scaled copies of one row can differ by rounding, so only the originals show that there is no overlap.
+    """
+    names = {parameter: arguments.untransformed(parameter) for parameter in ("test", "train")}
+    originals = {parameter: variables()[name] for parameter, name in names.items() if name}
+    if any(len(originals.get(parameter, ())) != len(values[parameter]) for parameter in names):
+        if "" in names.values():
+            cautions.append(
+                "The overlap is checked on transformed columns, which an audit refuses as keys. "
+                "Assign the transformer's output to new variables, or use a Pipeline."
+            )
+        return []
+    tables = {parameter: _as_table(value, parameter) for parameter, value in originals.items()}
+    for parameter, table in tables.items():
+        _commit_table(arguments, f"original_{parameter}", originals[parameter], table, names[parameter])
+    return [*tables.values()]
+
+
+def _commit_table(
+    arguments: Arguments, parameter: str, value: Any, table: Any, code: str | None = None
+) -> Dataset:
+    code = code or arguments.code_of(parameter)
     if code and value is not table:
         code = f"_pd.DataFrame({code}, columns={[*table.columns]!r})"
     return arguments.table(parameter, table, code, session.variable_of(value) or parameter)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import from_code
 from zkp_nb.notebook.session import at_this_moment, project, variable_of, watched, written_for
@@ -34,15 +36,21 @@ def commit_model(model: object, name: str | None = None, *, quiet: bool = False)
         return find_or_commit_model(model, name, progress)
 
 
-def find_or_commit_model(model: object, name: str | None, progress: Progress | None) -> Dataset:
-    """As `commit_model`, for a caller that holds the lock. Without a name, an earlier commitment is reused."""
+def find_or_commit_model(
+    model: object, name: str | None, progress: Progress | None, public: Sequence[object] = ()
+) -> Dataset:
+    """As `commit_model`, for a caller that holds the lock. Without a name, an earlier commitment is reused.
+
+    Args:
+        public: the classes that the proof of its training may name.
+    """
     from zkp_nb.frontends.sklearn.tables import table_of  # It needs pandas.
 
     variable, derivation, written = variable_of(model), None, None
     if variable is not None:
         made_from = project().parentage.nearest(at_this_moment(variable))
         derivation = from_code(variable, at_this_moment(variable), made_from, None)
-        written = written_for(variable, made_from)
+        written = written_for(variable, made_from).with_values(public)
     if name is None and project().dataset(table_of(model)) is None:
         name = variable
     return project().commit_model(model, name, written=written, derivation=derivation, progress=progress)

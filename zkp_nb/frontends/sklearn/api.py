@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from zkp_nb.frontends.sklearn import boosting_api, composing, custom, encoding, models, scaling, splitting
 from zkp_nb.frontends.sklearn.base import Estimator
+from zkp_nb.frontends.sklearn.wrappers import WRAPPERS, Wrapper
 
 _CLASSES: Final[dict[str, type[Estimator]]] = {
     **{
@@ -15,6 +16,7 @@ _CLASSES: Final[dict[str, type[Estimator]]] = {
         if isinstance(each, type) and each.__module__ == module.__name__ and not name.startswith("_")
     },
     **{name: type(name, (base,), {"__module__": base.__module__}) for name, base in models.LINEAR.items()},
+    **{name: type(name, (Wrapper,), {"__module__": Wrapper.__module__}) for name in WRAPPERS},
 }
 _MEMBERS: Final[dict[str, Any]] = {
     **_CLASSES,
@@ -60,4 +62,6 @@ def of_real(real: Any) -> Any:
             if not isinstance(each[1], str) and len(each[2])
         )
         found.parts = [(called, of_real(step), columns) for called, step, columns in parts]
+        if "transformers_" in attributes:
+            found.set_params(transformers=found.parts, remainder="drop")
     return found.set_output(transform=attributes.get("_sklearn_output_config", {}).get("transform"))

@@ -65,6 +65,7 @@ class Estimator(Symbolic):
         target: what it was fitted to predict.
         trees: the table of a tree ensemble, once it is an input of the plan.
         locate: gives its real counterpart where no variable holds it, as inside a pipeline.
+        wrapper: the parameter search or the like for which it predicts.
     """
 
     defaults: ClassVar[dict[str, Any]] = {}
@@ -76,6 +77,7 @@ class Estimator(Symbolic):
         self.training: DataFrame | None = None
         self.locate: Callable[[], Any] = lambda: None
         self.received: Callable[[DataFrame], Any] = container_of(None)
+        self.wrapper: Estimator | None = None
         self._output: str | None = None
         self.target: Any = None
         self.trees: tuple[ModelTable, Source] | None = None
@@ -118,9 +120,10 @@ class Estimator(Symbolic):
         return attributes[name]
 
     def table_name(self) -> str:
-        """What the table of what it learned is committed as: its variable, or that of its pipeline."""
-        real = self._whole().real()
-        return CONTEXT.get().name_of(real) or f"{type(real).__name__} parameters"
+        """What the table of what it learned is committed as: its variable, or that of its pipeline or wrapper."""
+        whole = self._whole()
+        names = (CONTEXT.get().name_of(model.real()) for model in (whole, whole.wrapper) if model is not None)
+        return next(filter(None, names), f"{type(whole.real()).__name__} parameters")
 
     def table(self) -> tuple[Parameters, Source]:
         """What the real estimator learned, as an input of the plan."""

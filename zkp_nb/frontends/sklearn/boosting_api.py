@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Any, Final
 
-from zkp_nb.frontends.sklearn.models import Model
+from zkp_nb.frontends.sklearn.models import Model, best_class
+from zkp_nb.frontends.sklearn.reference import booster_classes
 from zkp_nb.frontends.symbolic import ignore
 
 
@@ -19,6 +20,10 @@ class Boosted(Model):
         return self.decision_function(X) if raw_score or output_margin else super().predict(X)
 
     inplace_predict = predict
+
+    def predict_class(self, X: Any) -> Any:
+        """The likeliest class of a native booster. Only the code that `zkp.evaluate` generates calls it."""
+        return best_class(booster_classes(self.real()), self.decision_function(X))
 
 
 def _data(data: Any, label: Any = None, **options: Any) -> Any:

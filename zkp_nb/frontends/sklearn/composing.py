@@ -113,11 +113,12 @@ class Pipeline(Estimator):
     def _of_last_step(self, method: str, X: Any, *args: Any) -> Any:
         last, frame = self.steps_of()[-1], features(X)
         # A linear model is one table, with its coefficients and with what its steps learned.
-        if not isinstance(last, Regressor):
+        is_linear = any(isinstance(leaf, Regressor) for leaf in last.leaves())
+        if not is_linear:
             found = whole_output(self, "predict" if method == "score" else method, frame)
             if found is not None:
                 return default_score(args[0], found) if method == "score" else found
-        with self.as_whole() if isinstance(last, Regressor) else nullcontext():
+        with self.as_whole() if is_linear else nullcontext():
             return getattr(last, method)(self._prepared(frame), *args)
 
     def leaves(self) -> list[Estimator]:

@@ -6,7 +6,7 @@ from collections.abc import Hashable, Sequence
 
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.frontends.sklearn.fitted import attributes_of
+from zkp_nb.frontends.sklearn.fitted import attributes_of, unwrap
 
 _FIX = "Name its input columns with features=, in the order in which it was fitted."
 
@@ -70,10 +70,8 @@ def _fitted_names(estimator: object) -> list[str]:
 
 def _first_step(model: object) -> object:
     """The estimator that receives the frame in a pipeline or a parameter search."""
-    attributes = attributes_of(model)
-    if "best_estimator_" in attributes:
-        return _first_step(attributes["best_estimator_"])
-    for _, step in attributes["steps"] if type(model).__name__ == "Pipeline" else ():
+    model = unwrap(model)
+    for _, step in attributes_of(model)["steps"] if type(model).__name__ == "Pipeline" else ():
         if step is not None and not isinstance(step, str):
             return _first_step(step)
     return model

@@ -65,7 +65,7 @@ def parts_of(model: object) -> tuple[object, list[Feature]]:
             f"No statement covers what a `{type(model).__name__}` predicts.",
             todo="Take a model of scikit-learn.",
         )
-    model = attributes_of(model).get("best_estimator_", model)
+    model = unwrap(model)
     *before, last = _steps(model)
     names = input_names(model)
     if not names:
@@ -75,8 +75,15 @@ def parts_of(model: object) -> tuple[object, list[Feature]]:
 
 def input_names(model: object) -> list[str]:
     """The columns that a model of scikit-learn was fitted on; empty if they had no names."""
-    model = attributes_of(model).get("best_estimator_", model)
+    model = unwrap(model)
     return next(filter(None, map(_names, (model, *_steps(model)))), [])
+
+
+def unwrap(model: object) -> object:
+    """The estimator that predicts for a parameter search or a `FrozenEstimator`; any other model itself."""
+    attribute = "estimator" if type(model).__name__ == "FrozenEstimator" else "best_estimator_"
+    inner = attributes_of(model).get(attribute)
+    return model if inner is None else unwrap(inner)
 
 
 def attributes_of(estimator: object) -> dict[str, Any]:

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import numpy as np
 
-from zkp_nb.formats.plan.expressions import Literal, Unsupported, call, columns_of, sum_of, walk
+from zkp_nb.formats.plan.expressions import Literal, call, columns_of, sum_of, walk
 from zkp_nb.frontends.numpy.arrays import Array, as_array, matrix_of
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -17,7 +17,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.reductions import across
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
-from zkp_nb.frontends.sklearn.fitted import ModelUnclear, classes_of, parts_of
+from zkp_nb.frontends.sklearn.fitted import ModelUnclear, classes_of, parts_of, unwrap
 from zkp_nb.frontends.sklearn.parameters import Parameters
 from zkp_nb.frontends.sklearn.predictions import prediction
 from zkp_nb.frontends.sklearn.training import note_objective
@@ -30,7 +30,8 @@ _NOT_LINEAR: Final = (
 )
 
 
-def _array(frame: DataFrame, cols: list[Col]) -> Any:
+def array_of(frame: DataFrame, cols: list[Col]) -> Any:
+    """Columns over the rows of a frame, as a vector or a matrix."""
     found = holding(frame, enumerate(cols))
     return as_array(found, Array) if len(cols) == 1 else matrix_of(found)
 
@@ -114,7 +115,9 @@ def published_output(model: Estimator, method: str, frame: DataFrame) -> Any:
     classes = classes_of(parts_of(real)[0]) if method == "predict" else None
     inputs = {name: c.once(cols[name]).expr for name in sorted(columns_of(expr))}
     output = Col(prediction(real, method, inputs), constant(classes[0]).kind if classes else "float")
-    return _array(frame, [a.subtract(constant(1), output), output] if method == "predict_proba" else [output])
+    return array_of(
+        frame, [a.subtract(constant(1), output), output] if method == "predict_proba" else [output]
+    )
 
 
 def whole_output(model: Estimator, method: str, frame: DataFrame) -> Any:
@@ -122,7 +125,7 @@ def whole_output(model: Estimator, method: str, frame: DataFrame) -> Any:
     if (published := published_output(model, method, frame)) is not None:
         return published
     cols = tree_output(model, method, frame)
-    return None if cols is None else _array(frame, cols)
+    return None if cols is None else array_of(frame, cols)
 
 
 class Model(Estimator):
@@ -132,7 +135,18 @@ class Model(Estimator):
 
     def _predicted(self, method: str, frame: DataFrame, count: int = 1) -> Any:
         found = whole_output(self, method, frame)
-        return _array(frame, [c.opaque(_NOT_LINEAR, "float")] * count) if found is None else found
+        return (
+            array_of(frame, [c.opaque(self._why_opaque(method), "float")] * count) if found is None else found
+        )
+
+    def _why_opaque(self, method: str) -> str:
+        if (real := self.real()) is None:
+            return "It is what a model predicts. Keep a fitted linear model or tree ensemble in a variable."
+        try:
+            prediction(real, method)
+        except ModelUnclear:
+            return f"It is what a `{type(unwrap(real)).__name__}` predicts, which is not supported."
+        return _NOT_LINEAR
 
     def predict(self, X: Any) -> Any:
         return self._predicted("predict", features(X))
@@ -148,9 +162,6 @@ class Model(Estimator):
 
     def fit_predict(self, X: Any, y: Any = None) -> Any:
         return self.fit(X, y).predict(X)
-
-    def transformed(self, frame: DataFrame) -> DataFrame:
-        raise Unsupported("This transformer is not supported.")
 
 
 class _Rows(list[Any]):
@@ -202,11 +213,26 @@ class Regressor(Model):
 
     def _output_of(self, X: Any, finish: Callable[[list[Col]], list[Col]]) -> Any:
         frame = features(X)
-        return _array(frame, finish(self._margins(frame)))
+        return array_of(frame, finish(self._margins(frame)))
 
     def predict(self, X: Any) -> Any:
         found = self._output_of(X, list)
         return matrix_of(found) if np.ndim(self.learned("coef_")) > 1 else found
+
+
+def best_class(classes: list[Any], scores: Any) -> Any:
+    """The class of the first largest score in each row. A single score picks the second class if it is positive."""
+    frame = features(scores)
+    margins = frame.cols
+    if len(margins) == 1:
+        is_second = a.compare(">", margins[0], constant(0))
+        return array_of(frame, [c.case([(is_second, constant(classes[1]))], constant(classes[0]))])
+    # Each is compared with the later ones alone: the winner would be in a near tie with the overall maximum.
+    rival, branches = margins[-1], list[tuple[Col, Col]]()
+    for label, margin in zip(classes[-2::-1], margins[-2::-1], strict=True):
+        branches.insert(0, (a.compare(">=", margin, rival), constant(label)))
+        rival = c.once(across("max", (), [margin, rival]))
+    return array_of(frame, [c.case(branches, constant(classes[-1]))])
 
 
 class Classifier(Regressor):
@@ -219,17 +245,7 @@ class Classifier(Regressor):
         self.learned("coef_")  # raises if the real estimator is not known
         classes = classes_of(self.real()) or []
         CONTEXT.get().computed |= classes != list(range(len(classes)))
-
-        def best(margins: list[Col]) -> list[Col]:
-            if len(margins) > 1:
-                return [across("idxmax", classes, margins)]
-            return [
-                c.case(
-                    [(a.compare(">", margins[0], constant(0)), constant(classes[1]))], constant(classes[0])
-                )
-            ]
-
-        return self._output_of(X, best)
+        return best_class(classes, self.decision_function(X))
 
     def predict_proba(self, X: Any) -> Any:
         def probabilities(margins: list[Col]) -> list[Col]:

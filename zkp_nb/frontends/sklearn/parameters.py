@@ -11,7 +11,7 @@ import pandas as pd
 from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.sklearn.fitted import attributes_of
+from zkp_nb.frontends.sklearn.fitted import attributes_of, unwrap
 from zkp_nb.frontends.symbolic import Source
 
 _NUMBERS: Final[Mapping[str, tuple[str, ...]]] = {
@@ -86,10 +86,9 @@ def is_linear(real: object, classes: Container[str]) -> bool:
 
 def _leaves(real: object) -> Iterator[object]:
     """The estimators that pipelines, column transformers and parameter searches consist of."""
+    real = unwrap(real)
     attributes = attributes_of(real)
-    if "best_estimator_" in attributes:
-        yield from _leaves(attributes["best_estimator_"])
-    elif type(real).__name__ in ("Pipeline", "ColumnTransformer"):
+    if type(real).__name__ in ("Pipeline", "ColumnTransformer"):
         for _, step, *_ in attributes.get("steps") or attributes.get("transformers_") or [("", None)]:
             yield from _leaves(step)
     else:

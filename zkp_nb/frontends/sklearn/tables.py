@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zkp_nb.frontends.sklearn.fitted import ModelUnclear
+from zkp_nb.frontends.sklearn.fitted import ModelUnclear, unwrap
 from zkp_nb.frontends.sklearn.models import LINEAR
 from zkp_nb.frontends.sklearn.parameters import Parameters, is_linear
 from zkp_nb.frontends.trees.table import model_table
@@ -19,6 +19,6 @@ def table_of(model: object) -> object:
     if trees := model_table(model):
         return trees.frame
     raise ModelUnclear(
-        f"This `{type(model).__name__}` is not a fitted linear model or tree ensemble.",
-        todo="Fit it first. docs/models.md lists the models that are supported.",
+        f"This `{type(unwrap(model)).__name__}` is not a fitted linear model or tree ensemble.",
+        todo="Fit one of the models that docs/models.md lists.",
     )

@@ -12,7 +12,7 @@ import pandas as pd
 
 from zkp_nb.circuits.plans.trees import layout
 from zkp_nb.formats.plan.operators import MAX_SCORES, Forest
-from zkp_nb.frontends.sklearn.fitted import ModelUnclear, attributes_of
+from zkp_nb.frontends.sklearn.fitted import ModelUnclear, attributes_of, unwrap
 from zkp_nb.frontends.trees import from_lightgbm, from_sklearn, from_xgboost
 from zkp_nb.frontends.trees.ensemble import Array, Ensemble, Link, Tree
 from zkp_nb.frontends.trees.preprocessing import NotFoldable, Prepared, prepared
@@ -54,9 +54,9 @@ def model_table(model: object) -> ModelTable | None:
     Raises:
         ModelUnclear: it is a tree model that is not supported.
     """
-    model, before = attributes_of(model).get("best_estimator_", model), list[Any]()
+    model, before = unwrap(model), list[Any]()
     while type(model).__name__ == "Pipeline":
-        *steps, model = (step for _, step in attributes_of(model)["steps"])
+        *steps, model = (unwrap(step) for _, step in attributes_of(model)["steps"])
         before += steps
     read = _READERS.get(type(model).__module__.partition(".")[0])
     if read is None:

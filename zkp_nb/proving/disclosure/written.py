@@ -74,6 +74,10 @@ class Written:
         arguments = (argument for each in texts for argument in (each, *embedded(each)))
         return replace(cls.of(arguments), closed=True)
 
+    def with_values(self, values: Iterable[object]) -> Written:
+        """The same, as if the code had these literals too."""
+        return replace(self, values=self.values.union(*map(keys_of, values)))
+
     def __contains__(self, value: object) -> bool:
         return not self.values.isdisjoint(keys_of(value))
 
