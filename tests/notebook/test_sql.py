@@ -10,6 +10,7 @@ import polars as pl
 import pyarrow as pa
 import pytest
 
+import zkp_nb as zkp
 from zkp_nb.errors import StatementError
 from zkp_nb.notebook.session import reveal
 from zkp_nb.notebook.sql.calls import with_tables
@@ -219,3 +220,11 @@ def test_an_asof_join_is_exact_without_ties(notebook, join, times, exact):
     assert receipt.exact is exact
     assert ("depends on the order of tied rows" in " ".join(receipt.weaknesses)) is not exact
     assert ("is a possible result" in receipt.sentence) is not exact
+
+
+@pytest.mark.usefixtures("shop")
+def test_float_prices_are_cast_to_integers_as_floats():
+    prices = pd.DataFrame({"price": [0.5, 1.5, 2.5, 2.99]})
+    receipt = zkp.sql("SELECT CAST(price AS INTEGER) AS whole FROM prices", prices=prices).zkp.prove()
+    assert receipt.exact
+    assert "round_even(price, 0)" in receipt.sentence

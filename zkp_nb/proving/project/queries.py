@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from zkp_nb.errors import StatementError
 from zkp_nb.proving.disclosure.written import EMBEDDED
 
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.operators import Plan
     from zkp_nb.frontends.masking import Mask
+    from zkp_nb.frontends.sql import Kinds
     from zkp_nb.frontends.sql.categories import Orders
     from zkp_nb.proving.project.derivations import Inputs, Reading
 
@@ -49,14 +52,22 @@ class Query:
             name: {it.name: it.type.kind for it in inputs.tables[name].table.columns} for name in schemas
         }
 
-        def plan_of(dialect: Mapping[str, bool], mask: Mask | None = None) -> Plan:
+        def plan_of(dialect: Mapping[str, bool], kinds: Kinds, mask: Mask | None = None) -> Plan:
             text = EMBEDDED.sub(partial(_masked, mask), self.text) if mask else self.text
             plan = translated(text, schemas, kinds, **dialect)[0]
             # The labels of categories come from the data, so a masked translation has none.
             return plan if mask else with_category_order(plan, schemas, self.orders)
 
-        dialects = {plan_of(dialect): dialect for dialect in _DIALECTS}
-        return [Reading(plan, masked=partial(plan_of, dialect)) for plan, dialect in dialects.items()]
+        plans = {plan_of(dialect, kinds): partial(plan_of, dialect, kinds) for dialect in _DIALECTS}
+        # Floats with few digits are committed as decimals, but the engine casts them to integers as floats.
+        floats = {
+            table: {name: "float64" if kind == "decimal" else kind for name, kind in columns.items()}
+            for table, columns in kinds.items()
+        }
+        for dialect in _DIALECTS if floats != kinds else ():
+            with suppress(StatementError):
+                plans.setdefault(plan_of(dialect, floats), partial(plan_of, dialect, floats))
+        return [Reading(plan, masked=masked) for plan, masked in plans.items()]
 
 
 def _masked(mask: Mask, token: re.Match[str]) -> str:
