@@ -65,6 +65,8 @@ RULES: dict[str, dict[str, int]] = {
         "partitions/test_facts.py": 4,
         "partitions/test_fact_forgeries.py": 3,
         "soundness/test_partition_fact_search.py::test_a_missing": NONE,
+        "frontends/test_significance.py": 5,
+        "statements/plans/test_distributions.py::test_no_lie": NONE,
         "statements/facts/": 6,
         "statements/": 3,
         "verifiers/test_pairing.py::test_products_are_those_of_py_ecc": NONE,

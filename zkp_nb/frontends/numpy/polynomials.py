@@ -8,24 +8,13 @@ from typing import Any, Final
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.numpy.arrays import as_array
+from zkp_nb.frontends.numpy.significance import paired, pearsonr
 from zkp_nb.frontends.pandas import arithmetic as a
-from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
-from zkp_nb.frontends.pandas.scalars import Row, Scalar
-from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.scalars import Row
 from zkp_nb.frontends.relations.deferred import Computed, define
-from zkp_nb.frontends.symbolic import refusal
 
 _MAX_DEGREE: Final = 5
-
-
-def _paired(x: Any, y: Any) -> tuple[Any, Any]:
-    """Two columns over the same rows, paired by position."""
-    for values in (x, y):
-        if not isinstance(values, Series):
-            raise refusal(values, "A fit is supported only for two columns of committed tables.")
-    x = as_array(x).each(c.number)
-    return x, x.holding(c.number(x.brought(as_array(y)).col))
 
 
 def _named(col: Col) -> Col:
@@ -37,7 +26,7 @@ def polyfit(x: Any, y: Any, deg: int) -> Row:
     """The coefficients, the highest power first, from the polynomials that are orthogonal on the rows."""
     if not 0 <= deg <= _MAX_DEGREE:
         raise Unsupported(f"`polyfit` is supported up to the degree {_MAX_DEGREE}.")
-    x, y = _paired(x, y)
+    x, y = map(as_array, paired(x, y))
     fit: list[Any] = [y.mean()]
     # An orthogonal polynomial has values, and coefficients from the lowest power on, without the last, which is 1.
     values, coefficients = x - x.mean(), [-x.mean()]
@@ -71,7 +60,7 @@ def poly1d(coefficients: Sequence[Any]) -> Any:
 
 def linregress(x: Any, y: Any) -> Row:
     """The least-squares line and its statistics."""
-    x, y = _paired(x, y)
+    x, y = map(as_array, paired(x, y))
     slope, intercept = polyfit(x, y, 1)
     of_x, of_y = x.var(ddof=0), y.var(ddof=0)
     root = partial(a.real, "sqrt")
@@ -79,7 +68,7 @@ def linregress(x: Any, y: Any) -> Row:
         "slope": slope,
         "intercept": intercept,
         "rvalue": slope * (of_x / of_y).each(root),
-        "pvalue": Scalar(c.opaque("The p-value of `linregress` is not supported.", "float")),
+        "pvalue": pearsonr(x, y)[1],
         "stderr": ((of_y / of_x - slope * slope) / (x.count() - 1 - 1)).each(root),
     }
     return Row(results, (scalar.col for scalar in results.values()))

@@ -1,4 +1,4 @@
-"""Stands for the functions of `scipy` that transform a column or fit a line."""
+"""Stands for the functions of `scipy` that transform a column, fit a line or test a hypothesis."""
 
 from __future__ import annotations
 
@@ -6,10 +6,21 @@ from typing import Any
 
 from zkp_nb.frontends.numpy import api
 from zkp_nb.frontends.numpy.polynomials import linregress
+from zkp_nb.frontends.numpy.significance import (
+    chi2_contingency,
+    pearsonr,
+    spearmanr,
+    ttest_1samp,
+    ttest_ind,
+    ttest_rel,
+)
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.python.libraries import Library
 
-__all__ = ["boxcox1p", "expit", "linregress", "logit", "special", "stats", "zscore"]
+__all__ = [
+    "boxcox1p", "chi2_contingency", "expit", "linregress", "logit", "pearsonr", "spearmanr", "special", "stats",
+    "ttest_1samp", "ttest_ind", "ttest_rel", "zscore",
+]  # fmt: skip
 
 special = stats = Library("scipy")
 

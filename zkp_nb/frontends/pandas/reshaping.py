@@ -9,7 +9,7 @@ from typing import Any, Final
 
 import pandas as pd
 
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import Expr, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conversions
@@ -240,6 +240,10 @@ def crosstab(
         data, "value", keys[0], keys[1], aggfunc or "size", fill, margins, dropna, margins_name
     )
     if normalize is False:
+        if values is None and dropna and not margins and len(keys[0]) == len(keys[1]) == 1:
+            pair = [side[0].col for side in keys]
+            counted = base.kept(c.logic("and", map(c.not_null, pair))).rows
+            found.__dict__["crossed"] = found.rows, [*found.cols], (counted, [key.expr for key in pair])
         return found
     if normalize is True or normalize == "all":
         return found / (found.sum().sum() / 4 if margins else found.sum().sum())
@@ -248,6 +252,13 @@ def crosstab(
         return found.div(found.sum(axis=1), axis=0)
     found = found.drop(margins_name) if margins else found
     return found / found.sum()
+
+
+def crossed_keys(table: Table) -> tuple[Rows, list[Expr]] | None:
+    """The rows that `crosstab` counted and their two keys, unless the table has changed since."""
+    rows, cols, crossed = table.__dict__.get("crossed", (None, (), None))
+    is_same = rows is table.rows and [col.expr for col in cols] == [col.expr for col in table.cols]
+    return crossed if is_same else None
 
 
 def _label_parts(label: Any) -> list[Col]:
