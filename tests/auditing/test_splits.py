@@ -53,7 +53,8 @@ class Sender:
 
 @pytest.fixture
 def sender(notebook):  # noqa: F811
-    return Sender(notebook)
+    yield Sender(notebook)
+    notebook.run("%zkp_track off")
 
 
 def test_a_seeded_split_passes_a_strict_policy_and_nothing_else_does(sender):
@@ -176,6 +177,48 @@ def test_a_chosen_split_keeps_features_and_labels_together(sender, split):
     audit = sender.audit(allow=["chosen_splits"], **policy)
     assert audit.ok, audit
     assert "The policy demands" in sender.failures(["chosen_splits"], seed=0)
+
+
+def test_a_seed_fixes_the_generator_and_its_state(sender):
+    sender.run(
+        "import numpy as np\nrng = np.random.default_rng(7)",
+        "at = np.arange(len(patients))\nrng.shuffle(at)\nscored = patients.iloc[at[:6]]",
+        "later = X.iloc[rng.permutation(len(X))[:6]]",
+    )
+    assert sender.receipt("later").exact
+    assert not sender.failures(seed=7, generator="default_rng", test_size=6)
+    assert 'demands generator = "RandomState"' in sender.failures(seed=7)
+    assert "demands the first shuffle" in sender.failures(seed=7, generator="default_rng", test="later")
+    rule = {"source": "patients", "test": "scored", "seed": 7, "generator": "default_rng"}
+    pinned = {"patients": {"id": sender.receipt("patients").file.entry.record.id}}
+    assert "Seed" in open_risks(sender.audit(splits=[rule], tables=pinned))
+
+
+def test_a_stratified_split_is_exact_only_with_public_class_sizes(sender):
+    sender.run("_, private = train_test_split(patients, stratify=y, random_state=1)")
+    assert not sender.receipt("private").exact
+    sender.run(
+        "zkp.set_disclosure(publish=['class-sizes'])",
+        "X_train, X_test, y_train, y_test = train_test_split(X, y, stratify=y, random_state=7)",
+        "scored = X_test.assign(label=y_test, guess=(X_test.age > 100 * y_train.mean()).astype(int))",
+    )
+    assert "classes 12 12" in str(sender.receipt("X_test").disclosed)
+    assert not sender.failures(seed=7, stratify="ill", train="X_train", unchanged_columns={"label": "ill"})
+    assert "demands no stratification" in sender.failures(seed=7)
+    assert "demands stratification by age" in sender.failures(stratify="age")
+    audit = sender.audit(sender.shell.run("scored.zkp.prove(zkp.confusion('label', 'guess'))"))
+    assert [finding.ok for finding in audit.findings if finding.rule == "leakage"] == [True]
+
+    sender.run(
+        "import numpy as np\nfrom sklearn.model_selection import StratifiedKFold",
+        "by_place = y_test.to_frame().assign(guess=np.arange(len(y_test)) % 2)",
+        "by_label = X_test.assign(ill=y_test, guess=(y_test > y_train.mean()).astype(int))",
+        "fold = patients.iloc[list(StratifiedKFold(3).split(X, y))[1][1]]",
+    )
+    assert not sender.failures(test="fold", stratify="ill")
+    for table in ("by_place", "by_label"):
+        audit = sender.audit(sender.shell.run(f"{table}.zkp.prove(zkp.confusion('ill', 'guess'))"))
+        assert "leakage" in [finding.rule for finding in audit.failures]
 
 
 def test_a_seed_from_the_data_stays_private(sender):

@@ -5,12 +5,13 @@ from __future__ import annotations
 import ast
 import copy
 import warnings
+from dataclasses import replace
 
 from tests.statements.frames import committed
 from zkp_nb.errors import StatementError
 from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, translate
-from zkp_nb.notebook.derivations import Layout, source_of
+from zkp_nb.notebook.derivations import Layout, class_sizes, source_of
 from zkp_nb.proving.planner.search import Search
 from zkp_nb.table import from_frame
 from zkp_nb.table.frames import as_frame
@@ -32,10 +33,15 @@ class Followed:
             exec(f"{IMPORTS}\n{code}", variables)  # noqa: S102
         self.real = variables[name]
         self.tables = {key: committed(each, key) for key, each in frames.items()}
-        sources = {key: source_of(key, self.tables[key].table, Layout.of(each)) for key, each in frames.items()}
+        sources = {
+            key: source_of(key, self.tables[key].table, Layout.of(each)) for key, each in frames.items()
+        }
         anchors = [Anchor(key, Moment(2, 0), each) for key, each in sources.items()]
         session = Code(
             [IMPORTS, code], Moment(3, 0), variables, anchors, result_rows=len(as_frame(self.real))
+        )
+        session = replace(
+            session, class_sizes=lambda table, name: class_sizes(self.tables[table].table, name)
         )
         self.readings = translate(session, name, list(as_frame(self.real).columns), self._added)
 

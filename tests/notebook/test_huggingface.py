@@ -41,7 +41,7 @@ def sales(notebook: Notebook, monkeypatch: pytest.MonkeyPatch) -> Notebook:
     [
         ("sales.filter(lambda row: row['n'] > 3 and row['city'] != 'Ulm')", "city != 'Ulm'"),
         ("sales.filter(lambda n, price: n * price > 9, input_columns=['n', 'price'])", "with n * price > 9"),
-        ("sales.shuffle(seed=4)", "exactly the rows of `sales` in any order"),
+        ("sales.shuffle(seed=4)", "the owner chose the seed 4"),
         ("sales.sort('price', reverse=True).take(9)", "ORDER BY price DESC, rowid LIMIT 9"),
         ("sales.rename_column('n', 'items').remove_columns('city')", "buyer, price, n AS items"),
         ("sales.map(lambda row: {'total': row['price'] * row['n']})", "n, price * n AS total"),
@@ -55,9 +55,10 @@ def sales(notebook: Notebook, monkeypatch: pytest.MonkeyPatch) -> Notebook:
             "sales.filter(lambda row: row['city'].startswith('K') or 'lm' in row['city'])",
             "starts_with(city, 'K') OR ",
         ),
+        ("sales.train_test_split(0.2, seed=1)['test']", "the owner chose the seed 1"),
         ("sales.filter(is_large)", "with n * price > 99"),
         ('zkp.sql("SELECT * FROM sales WHERE n > 3")', "exactly the rows of `sales` with n > 3"),
-        ("datasets.concatenate_datasets([sales, sales.shuffle(seed=1)])", "begins with the rows of `sales`"),
+        ("datasets.concatenate_datasets([sales, sales.shuffle(seed=1)])", "the owner chose the seed 1"),
         (
             "sales.train_test_split(0.2, seed=1)",
             "Each row of `sales` is in exactly one of `made['train']` and",

@@ -9,6 +9,7 @@ from typing import Any, Final, Self
 import polars as pl
 
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
@@ -16,6 +17,7 @@ from zkp_nb.frontends.pandas.values import by_cases
 from zkp_nb.frontends.polars import api as polars
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.python import branches
+from zkp_nb.frontends.relations.drawing import Draw, count_of, seeded, split_draws, split_sizes
 from zkp_nb.frontends.symbolic import Source, ignore
 
 __all__ = ["Dataset", "concatenate_datasets"]
@@ -106,9 +108,30 @@ class Dataset(Table):
         )
 
     def select(self, indices: Any) -> Self:
+        if isinstance(indices, Draw):
+            return self.with_rows(indices.of(self.rows))
         if not isinstance(indices, range):
-            raise Unsupported("`select` is supported only with a range.")
+            raise Unsupported("`select` is supported only with a range or a seeded draw.")
         return self.sliced(indices)
+
+    def _permutation(self, seed: object, generator: object) -> Shuffle:
+        if seed is None and generator is None:
+            raise Unsupported("Which rows are drawn can be proven only with `seed` or `generator`.")
+        return seeded(count_of(self), generator if seed is None else seed, generator="default_rng")
+
+    def shuffle(self, seed: object = None, generator: object = None, **options: Any) -> Self:
+        ignore(options, _HARMLESS)
+        order = self._permutation(seed, generator)
+        return self.select(Draw(order.rows, order, 0, order.rows))
+
+    def train_test_split(
+        self, test_size: object = None, train_size: object = None, shuffle: bool = True, *, seed: object = None,
+        generator: object = None, **options: Any,
+    ) -> dict[str, Self]:  # fmt: skip
+        ignore(options, _HARMLESS)
+        total, order = count_of(self), self._permutation(seed, generator) if shuffle else None
+        train, test = split_draws(total, order, *split_sizes(total, train_size, test_size, 0.25))
+        return {"train": self.select(train), "test": self.select(test)}
 
     def take(self, n: int) -> Self:
         return self.head(n)

@@ -6,6 +6,7 @@ stand-in has the methods of the real object, and builds a plan instead of comput
 
 from __future__ import annotations
 
+import ast
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
@@ -180,9 +181,12 @@ class Context:
         disclosed: the constants of the published models that the code uses.
         objectives: see `Result`.
         name_of: the variable that holds a real object, or "".
+        evaluate: follows an expression from a string, in the scope of the current call with further variables.
         assigned: the real values of the variables into which the current statement unpacks.
         result_rows: of the frame that is being explained, for code that makes up rows; 0 if they are not known.
         spreads: gives the labels of pivots and dummies, if the translation must hold for any data.
+        generator: numpy's global generator, once the code has seeded it.
+        class_sizes: counts the values of a table's column; None unless the counts may be public.
     """
 
     def __init__(
@@ -203,9 +207,12 @@ class Context:
         self.disclosed: set[Expr] = set()
         self.objectives: dict[str, Objective | str] = {}
         self.name_of: Callable[[object], str] = lambda _: ""
+        self.evaluate: Callable[[ast.expr, dict[str, Any]], Any] = lambda *_: Unknown("No code is running.")
         self.assigned: list[Any] = []
         self.result_rows = 0
         self.spreads: Spreads | None = None
+        self.generator: Symbolic | None = None
+        self.class_sizes: Callable[[str, str], Mapping[object, int]] | None = None
         self._numbers = count(1)
 
     def fresh(self, stem: str) -> str:

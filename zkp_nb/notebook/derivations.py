@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -103,11 +103,20 @@ class FromCode:
             name, bound = inputs.added(frame, name)
             return source_of(name, bound.table, Layout.of(frame))
 
-        anchors = [
-            Anchor(at.name, Moment(at.cell, at.line), committed(each, _layouts[at]))
-            for at, each in self.parents.items()
-            if at in _layouts
-        ]
+        def anchors_of(held: Mapping[VariableAt, str]) -> list[Anchor]:
+            return [
+                Anchor(at.name, Moment(at.cell, at.line), committed(dataset_id, _layouts[at]))
+                for at, dataset_id in held.items()
+                if at in _layouts
+            ]
+
+        def other_anchors(is_wanted: Callable[[str, Moment], bool]) -> list[Anchor]:
+            held = inputs.held().items()
+            return anchors_of(
+                {at: table for at, table in held if is_wanted(at.name, Moment(at.cell, at.line))}
+            )
+
+        anchors = anchors_of(self.parents)
         captured: dict[str, list[Source]] = {}
         for site, layout, each in self.captured:
             captured.setdefault(site, []).append(committed(each, layout))
@@ -121,7 +130,11 @@ class FromCode:
             None,
             inputs.published,
         )
-        code = replace(code, result_rows=self.rows)
+        code = replace(code, result_rows=self.rows, other_anchors=other_anchors)
+        if inputs.publishes_class_sizes:
+            code = replace(
+                code, class_sizes=lambda table, name: class_sizes(inputs.tables[table].table, name)
+            )
         # A followed script writes values from run time into its cells, where they look like literals.
         run_time = any(RUN_TIME in cell for cell in self.cells)
         files = [committed(each, _layouts[at]) for each, at in self.files.items() if at in _layouts]
@@ -186,6 +199,15 @@ def _first(table: Table, name: str) -> object:
     null = table.column(name).null
     row = 0 if null is None else int(null.argmin())
     return (_distinct(table.select([name]).take([row]), name) or [None])[0] if table.n_rows else None
+
+
+def class_sizes(table: Table, name: str) -> dict[object, int]:
+    """The number of rows with each value of a column, in the order of their first rows; none if it has nulls."""
+    values = _distinct(table, name)
+    if values is None or None in values:
+        return {}
+    _, firsts, counts = np.unique(table.column(name).data[0], return_index=True, return_counts=True, axis=0)
+    return dict(zip(values, counts[np.argsort(firsts)].tolist(), strict=True))
 
 
 def _distinct(table: Table, name: str) -> list[object] | None:

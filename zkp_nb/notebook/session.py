@@ -168,7 +168,7 @@ def set_disclosure(
         label_rows: a value that occurs in at least this many rows counts as a label and may be published.
         publish: "code" logs the full source of asserted steps; "values" allows private cell values in statements and
             names; "rows" leaves sources unpadded under `outputs_only`, and "properties" accepts the properties of
-            the data that a proof cannot withhold there.
+            the data that a proof cannot withhold there; "class-sizes" makes stratified splits exact.
         outputs_only: log only padded sources and whole outputs; see docs/safe-outputs.md. By default it stays as it is.
 
     Examples:

@@ -3,6 +3,7 @@
 import numpy as np
 import pandas as pd
 import pytest
+from sklearn.model_selection import RepeatedStratifiedKFold, StratifiedShuffleSplit
 
 from tests.statements.plans.building import K, P, T, X, number, ordered, select, where
 from tests.statements.plans.checking import check
@@ -12,7 +13,8 @@ from zkp_nb.circuits.plans import output
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.circuits.programs import families
 from zkp_nb.errors import StatementFalse, ZkpError
-from zkp_nb.formats.plan.expressions import Unsupported, call
+from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported, call
+from zkp_nb.formats.plan.operators import Measure, SortKey, Window
 from zkp_nb.formats.plan.shuffles import MAX_DRAWN, MAX_ROWS, Shuffle, check_limits
 from zkp_nb.verification.verifiers import verify_all
 
@@ -40,6 +42,8 @@ def test_the_places_are_those_of_numpy(seed):
         [Shuffle(MAX_ROWS, 1), Shuffle(1, 2)],
         [Shuffle(1024, 1, MAX_DRAWN // 1024)],
         [Shuffle(1, 1, 10**6)],
+        [Shuffle(1, 1, skip=MAX_DRAWN)],
+        [Shuffle(202, 1, folds=2, classes=(2,) * 101)],
     ],
 )
 def test_the_work_of_the_verifier_is_limited(shuffles):
@@ -127,3 +131,99 @@ def test_a_malformed_call_that_nothing_reads_is_refused():
     plan = select(select(T, X, unread=call("shuffled", P, X, X)), X)
     with pytest.raises(Unsupported):
         Forger(plan, ROWS, ROWS["t"], version=2)
+
+
+def order_of(shuffle):
+    return np.argsort(shuffle.places()).tolist()
+
+
+@pytest.mark.parametrize("seed", [0, 42, 2**32 - 1])
+def test_the_draws_are_those_of_default_rng(seed):
+    for rows, size in [
+        (1, 1),
+        (2, 2),
+        (9, 4),
+        (257, 257),
+        (10_000, 300),
+        (10_001, 200),
+        (10_001, 201),
+        (10_001, 10_001),
+    ]:
+        permuting, choosing = np.random.default_rng(seed), np.random.default_rng(seed)
+        for draw in range(2):
+            shuffle = Shuffle(rows, seed, draw, "default_rng")
+            assert order_of(shuffle) == permuting.permutation(rows).tolist()
+            assert (
+                order_of(shuffle._replace(choice=size))[:size] == choosing.choice(rows, size, False).tolist()
+            )
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_stratified_draws_are_those_of_scikit_learn(seed):
+    classes = tuple(np.random.default_rng(seed).choice([5, 5, 10, 15, 49], 2 + seed % 5).tolist())
+    labels, rows = np.repeat(range(len(classes)), classes), sum(classes)
+    test, train = rows // 3, rows - rows // 3 - seed % 3
+    splits = StratifiedShuffleSplit(3, test_size=test, train_size=train, random_state=seed).split(
+        labels, labels
+    )
+    for draw, (kept, held) in enumerate(splits):
+        shuffle = Shuffle(rows, seed, draw, test=test, train=train, classes=classes)
+        assert order_of(shuffle)[: test + train] == [*held, *kept]
+    folds = RepeatedStratifiedKFold(n_splits=4, n_repeats=2, random_state=seed).split(labels, labels)
+    orders = [
+        row for draw in range(2) for row in order_of(Shuffle(rows, seed, draw, folds=4, classes=classes))
+    ]
+    assert orders == [row for _, held in folds for row in held]
+
+
+@pytest.mark.parametrize(
+    "recipe",
+    ["", "RandomState", "unshuffled", "RandomState choice 2", "default_rng choice 6", "default_rng skip 01",
+     "RandomState folds 2", "RandomState classes 2 3", "RandomState folds 2 classes 5",
+     "RandomState folds 2 classes 2 2",
+     "RandomState test 3 train 3 classes 2 3", "RandomState test 2 train 3 folds 2 classes 2 3"],
+)  # fmt: skip
+@pytest.mark.parametrize("rank", [(), (P,)])
+def test_malformed_recipes_are_refused(recipe, rank):
+    with pytest.raises(Unsupported):
+        Shuffle.of(number(5), number(0), number(0), Literal(type="string", value=recipe), *rank)
+
+
+def test_a_recipe_binds_and_needs_version_3():
+    shuffle = Shuffle(5, 0, generator="default_rng", skip=3)
+    plan, honest = select(ordered(T, P), place=shuffle.applied(P)), table(place=shuffle.places())
+    assert Forger(plan, ROWS, honest, version=3).violated() == []
+    other = shuffle.places()[::-1]
+    assert Forger(plan, ROWS, table(place=other), {"_listed 0": other}, version=3).violated() == [Balance]
+    with pytest.raises(Unsupported, match="version 3"):
+        Forger(plan, ROWS, honest, version=2)
+
+
+def stratified(classes, lies=()):
+    """A plan that claims these class sizes of a table whose classes have 2 and 3 rows, and its witness."""
+    shuffle = Shuffle(sum(classes), 0, test=2, train=3, classes=classes)
+    measures = (
+        Measure(name="number", function="row_number", order=(SortKey(expr=K), SortKey(expr=P))),
+        Measure(name="rank", function="rank", order=(SortKey(expr=K, descending=True),)),
+    )
+    place = shuffle.applied(call("-", Column(name="number"), number(1)), Column(name="rank"))
+    plan = select(ordered(Window(input=T, measures=measures), P), place=place)
+    return plan, Forger(
+        plan, {"t": table(k=[7, 7, 8, 8, 8])}, table(place=shuffle.places()[:5]), lies, version=3
+    )
+
+
+@pytest.mark.parametrize("classes", [(3, 2), (2, 2, 1), (2, 4), (2, 3, 2)])
+def test_false_class_sizes_have_no_witness(classes):
+    assert stratified((2, 3))[1].violated() == []
+    assert stratified(classes)[1].violated() == [Zero]
+    true_ranks = dict(enumerate([4, 4, 1, 1, 1]))
+    assert stratified(classes, {"_listed 1": true_ranks})[1].violated() == [Balance]
+
+
+@pytest.mark.parametrize("verifier", ["native", "reference"])
+def test_both_verifiers_check_class_sizes(verifier, monkeypatch):
+    verify_all(*proven(*stratified((2, 3)), monkeypatch), verifier=verifier)
+    forged = stratified((3, 2), {"_listed 1": [4, 4, 1, 1, 1]})
+    with pytest.raises(ZkpError):
+        verify_all(*proven(*forged, monkeypatch), verifier=verifier)

@@ -56,10 +56,12 @@ def meaning_freedoms(
 
 def shuffle_notes(plan: Plan) -> list[str]:
     """What the owner chose of a plan's shuffles. That is public or committed, so it does not make the step weak."""
-    seeds = [*dict.fromkeys(str(shuffle.seed) for shuffle in shuffles_of(plan))]
+    seeds = [*dict.fromkeys(str(shuffle.seed) for shuffle in shuffles_of(plan) if shuffle.is_seeded)]
     if not seeds:
         return []
     chosen = f"the {'seed' if len(seeds) == 1 else 'seeds'} {listed(seeds)} of numpy's shuffle"
+    if any(shuffle.skip for shuffle in shuffles_of(plan)):
+        chosen += ", the draws before this one"
     return [f"the owner chose {chosen}, and the order of the source's rows unless that was pinned before"]
 
 

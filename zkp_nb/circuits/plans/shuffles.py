@@ -11,7 +11,8 @@ from zkp_nb.circuits.plans.terms import ONE, Term
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.formats.plan.shuffles import Shuffle, check_limits
+from zkp_nb.formats.plan.operators import Plan
+from zkp_nb.formats.plan.shuffles import Shuffle, check_limits, shuffles_of
 from zkp_nb.util.arrays import np
 
 
@@ -19,13 +20,15 @@ def shuffled(rows: Rows, position: Value, *settings: Value) -> Value:
     """The place that a seeded shuffle gives each position. One that is null or out of range has no proof."""
     if rows.circuit.version == 1:
         raise Unsupported("The function 'shuffled' is not supported.")
-    if position.kind != "number" or position.unit != 1 or position.divisor != ONE:
+    keys = [position, *settings[4:]]
+    if any(key.kind != "number" or key.unit != 1 or key.divisor != ONE for key in keys):
         raise Unsupported("The function 'shuffled' takes a row number.")
     rows.circuit.check_whole()
     shuffle = Shuffle.of(*(setting.literal for setting in settings))
-    table, place = _listed(rows.circuit, shuffle)
-    rows.zero(position.null)
-    if position.number == table.space.index:
+    table, (place, *rank) = _listed(rows.circuit, shuffle)
+    for key in keys:
+        rows.zero(key.null)
+    if position.number == table.space.index and not rank:
         return Value("number", place)
 
     def positions() -> Places:
@@ -34,20 +37,32 @@ def shuffled(rows: Rows, position: Value, *settings: Value) -> Value:
             raise StatementFalse("The plan shuffles more rows than its shuffle has.")
         return np.where(rows.mask, numbers.astype(np.int64), -1)
 
-    (found,) = look_up(rows, [position.number], table, [table.space.index], [place], positions)
+    found, *listed_rank = look_up(
+        rows, [position.number], table, [table.space.index], [place, *rank], positions
+    )
+    if rank:
+        rows.zero(listed_rank[0] - keys[1].number)
     return Value("number", found)
 
 
-def _listed(circuit: Circuit, shuffle: Shuffle) -> tuple[Rows, Term]:
-    """A row for each position, and its place."""
-    known = circuit.once("shuffles", dict[Shuffle, tuple[Rows, Term]])
+def check_shuffles(plan: Plan, version: int) -> None:
+    """Refuses a malformed shuffle. Sentences and audits read every one, even if it is not lowered."""
+    if any(shuffle.recipe for shuffle in shuffles_of(plan)) and version < 3:
+        raise Unsupported("A shuffle with a recipe needs version 3 of plans.")
+
+
+def _listed(circuit: Circuit, shuffle: Shuffle) -> tuple[Rows, list[Term]]:
+    """A row for each position, with its place and, if the shuffle is stratified, the rank of its class."""
+    known = circuit.once("shuffles", dict[Shuffle, tuple[Rows, list[Term]]])
     if shuffle not in known:
         check_limits(*known, shuffle)
-        rows, places = Rows(circuit.space(shuffle.rows)), shuffle.places()
-        place = rows.space.word(0, shuffle.rows - 1, lambda: np.array(places))
-        circuit.add(
-            Balance((rows.side([rows.space.index, place]),), PublicRows.uncached([*enumerate(places)]))
-        )
-        rows.note_key([place])
-        known[shuffle] = rows, place
+        rows, lists = Rows(circuit.space(shuffle.rows)), [shuffle.places()]
+        columns = [rows.space.word(0, shuffle.rows - 1, lambda: np.array(lists[0]))]
+        if shuffle.classes:
+            lists.append(shuffle.class_ranks())
+            columns.append(rows.space.word(0, shuffle.rows, lambda: np.array(lists[1])))
+        public = PublicRows.uncached([*zip(range(shuffle.rows), *lists, strict=True)])
+        circuit.add(Balance((rows.side([rows.space.index, *columns]),), public))
+        rows.note_key(columns[:1])
+        known[shuffle] = rows, columns
     return known[shuffle]

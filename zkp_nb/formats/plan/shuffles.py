@@ -1,11 +1,12 @@
-"""Seeded shuffles: the function `shuffled` of plans, and the permutations of numpy's legacy generator."""
+"""Seeded shuffles: the function `shuffled` of plans."""
 
 from __future__ import annotations
 
 import re
-from random import Random
+from itertools import islice
 from typing import Final, NamedTuple
 
+from zkp_nb.formats.plan import generators
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Unsupported, call, columns_of, walk
 from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of
@@ -16,55 +17,126 @@ MAX_ROWS: Final = 2**18
 MAX_DRAWN: Final = 2**22
 """Rows that the verifier may have to shuffle for one plan, including the earlier draws that it discards."""
 
-_STATE_WORDS: Final = 624
+MAX_CLASSES: Final = 100
+
+_RECIPE: Final = re.compile(
+    "(RandomState|default_rng|unshuffled)(?: skip (N))?(?: choice (N))?(?: test (N) train (N))?(?: folds (N))?"
+    "(?: classes((?: N)+))?".replace("N", "[1-9][0-9]{0,9}")
+)
+_COUNTS: Final = ("skip", "choice", "test", "train", "folds")
 
 
 class Shuffle(NamedTuple):
-    """The result of `numpy.random.RandomState(seed).permutation(rows)`, after `draw` earlier calls of it."""
+    """By default, the result of `numpy.random.RandomState(seed).permutation(rows)` after `draw` earlier calls of it.
+
+    Attributes:
+        generator: "RandomState", "default_rng", or "unshuffled" for stratified folds without a seed.
+        skip: the outputs of the generator that other draws have used.
+        choice: the size of a sample by `Generator.choice`.
+        test, train: the sizes of the parts of a stratified split.
+        folds: the number of stratified folds.
+        classes: the size of each class, if it is stratified.
+    """
 
     rows: int
     seed: int
     draw: int = 0
+    generator: str = "RandomState"
+    skip: int = 0
+    choice: int = 0
+    test: int = 0
+    train: int = 0
+    folds: int = 0
+    classes: tuple[int, ...] = ()
 
     @classmethod
     def of(cls, *args: object) -> Shuffle:
         """The shuffle that `shuffled` has as its arguments after the position."""
-        digits = [arg.value for arg in args if isinstance(arg, Literal) and arg.type == "number"]
-        if not 2 <= len(digits) == len(args) <= 3 or not all(
-            re.fullmatch("[0-9]{1,10}", it) for it in digits
-        ):
+        digits = [arg.value for arg in args[:3] if isinstance(arg, Literal) and arg.type == "number"]
+        if not 2 <= len(digits) == len(args[:3]) or not all(re.fullmatch("[0-9]{1,10}", it) for it in digits):
             raise Unsupported(
                 "The seed and the row count of a shuffle must be public whole numbers.",
                 todo="Write the seed as a literal to publish it.",
             )
-        return cls(*map(int, digits))
+        rows, seed, draw, *_ = *map(int, digits), 0
+        match args[3:]:
+            case []:
+                return cls(rows, seed, draw)
+            case [Literal(type="string", value=text), *rank] if recipe := _RECIPE.fullmatch(text):
+                skip, choice, test, train, folds = map(int, recipe.groups("0")[1:-1])
+                classes = tuple(map(int, (recipe[7] or "").split()))
+                shuffle = cls(rows, seed, draw, recipe[1], skip, choice, test, train, folds, classes)
+                if shuffle.recipe and len(rank) == bool(classes):
+                    check_limits(shuffle)
+                    return shuffle
+        raise Unsupported("The recipe of a shuffle is malformed, or is not public.")
 
-    def applied(self, position: Expr) -> Call:
-        """The place that the shuffle gives the row at this position."""
-        numbers = self if self.draw else self[:2]
-        return call("shuffled", position, *(Literal(type="number", value=str(number)) for number in numbers))
+    @property
+    def recipe(self) -> str:
+        """The argument that states the fields after `draw`; "" if they have their defaults."""
+        words = [
+            self.generator,
+            *(f"{name} {getattr(self, name)}" for name in _COUNTS if getattr(self, name)),
+        ]
+        words += ["classes", *map(str, self.classes)] if self.classes else []
+        return "" if words == ["RandomState"] else " ".join(words)
+
+    @property
+    def is_seeded(self) -> bool:
+        """Whether it reads a generator."""
+        return self.generator != "unshuffled"
+
+    def applied(self, position: Expr, *rank: Expr) -> Call:
+        """The place that the shuffle gives the row at this position. A stratified one also takes its `class_ranks`."""
+        numbers = self[:3] if self.draw or self.recipe else self[:2]
+        settings = [Literal(type="number", value=str(number)) for number in numbers]
+        settings += [Literal(type="string", value=self.recipe)] if self.recipe else []
+        return call("shuffled", position, *settings, *rank)
+
+    def words(self) -> generators.Words:
+        """The outputs of its generator after the skipped ones."""
+        start = generators.pcg64 if self.generator == "default_rng" else generators.mt19937
+        return islice(start(self.seed), self.skip, None)
+
+    def draw_from(self, words: generators.Words) -> list[int]:
+        """The rows that one draw takes, in their order."""
+        if self.folds:
+            return generators.fold_classes(words if self.is_seeded else None, self.classes, self.folds)
+        if self.test:
+            return generators.split_classes(words, self.classes, self.test, self.train)
+        if self.choice:
+            return generators.choose(words, self.rows, self.choice)
+        return generators.permute(words, range(self.rows))
 
     def places(self) -> list[int]:
-        """The place of each row, which is the inverse of the permutation."""
-        next_word, order = _generator(self.seed).getrandbits, list[int]()
-        for _ in range(self.draw + 1):
-            order = [*range(self.rows)]
-            for last in reversed(range(1, self.rows)):
-                mask = (1 << last.bit_length()) - 1
-                while (other := next_word(32) & mask) > last:
-                    pass
-                order[last], order[other] = order[other], order[last]
+        """The place of each row, which is the inverse of the permutation. Rows that are not drawn come last."""
+        words = self.words()
+        for _ in range(self.draw):
+            self.draw_from(words)
+        order = [*dict.fromkeys([*self.draw_from(words), *range(self.rows)])]
         return sorted(range(self.rows), key=order.__getitem__)
 
+    def class_ranks(self) -> list[int]:
+        """For rows that are sorted by class, `rank() OVER (ORDER BY class DESC)`. It determines every class size."""
+        return [
+            self.rows - members.stop + 1 for members in generators.class_ranges(self.classes) for _ in members
+        ]
 
-def _generator(seed: int) -> Random:
-    """MT19937 after `init_genrand`, which numpy uses for an integer. `Random(seed)` would use `init_by_array`."""
-    state = [seed]
-    for index in range(1, _STATE_WORDS):
-        state.append((1812433253 * (state[-1] ^ state[-1] >> 30) + index) % 2**32)
-    generator = Random(0)
-    generator.setstate((3, (*state, _STATE_WORDS), None))
-    return generator
+
+def _is_consistent(shuffle: Shuffle) -> bool:
+    if max(shuffle.choice, shuffle.test + shuffle.train, shuffle.folds) > shuffle.rows:
+        return False
+    if not shuffle.is_seeded and (not shuffle.folds or shuffle.seed or shuffle.draw or shuffle.skip):
+        return False
+    if not shuffle.classes:
+        return not shuffle.choice or shuffle.generator == "default_rng"
+    has_one_scheme = bool(shuffle.test) != bool(shuffle.folds) and not shuffle.choice
+    return has_one_scheme and sum(shuffle.classes) == shuffle.rows and shuffle.generator != "default_rng"
+
+
+def _work(shuffle: Shuffle) -> int:
+    passes = 2 if shuffle.classes or shuffle.choice else 1
+    return shuffle.skip + passes * max(shuffle.rows, generators.STATE_WORDS) * (shuffle.draw + 1)
 
 
 def check_limits(*shuffles: Shuffle) -> None:
@@ -73,7 +145,14 @@ def check_limits(*shuffles: Shuffle) -> None:
         raise Unsupported("A shuffle needs at least one row, and a seed from 0 to 2^32 - 1.")
     if sum(shuffle.rows for shuffle in shuffles) > MAX_ROWS:
         raise Unsupported(f"A step can prove the shuffles of at most {MAX_ROWS:,} rows.")
-    if sum(max(shuffle.rows, _STATE_WORDS) * (shuffle.draw + 1) for shuffle in shuffles) > MAX_DRAWN:
+    if any(
+        (shuffle.test or shuffle.folds) and not 2 <= len(shuffle.classes) <= MAX_CLASSES
+        for shuffle in shuffles
+    ):
+        raise Unsupported(f"An exact stratified split needs 2 to {MAX_CLASSES} classes.")
+    if not all(map(_is_consistent, shuffles)):
+        raise Unsupported("The recipe of a shuffle does not fit its rows or its generator.")
+    if sum(map(_work, shuffles)) > MAX_DRAWN:
         raise Unsupported(f"Repeated shuffles can be proven up to {MAX_DRAWN:,} rows in all.")
 
 

@@ -16,7 +16,7 @@ from zkp_nb.frontends.pandas.reductions import across
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
-from zkp_nb.frontends.relations.drawing import Draw, count_of, seeded
+from zkp_nb.frontends.relations.drawing import count_of, draw_sample
 
 
 def _keys(self: Table, labels: Any) -> list[Col]:
@@ -181,9 +181,11 @@ def sample(
     try:
         total = count_of(self)
         size = round(frac * total) if frac is not None else 1 if n is None else n
-        rows = Draw(total, seeded(total, random_state), 0, operator.index(size)).of(self.rows)
-    except Unsupported:
+        rows = draw_sample(total, random_state, operator.index(size)).of(self.rows)
+    except Unsupported as error:
         if frac != 1:
             raise
-        rows = self.rows.sort(sort_keys([c.opaque("The order of shuffled rows cannot be proven.")]))
+        rows = self.rows.sort(
+            sort_keys([c.opaque(f"The order of shuffled rows cannot be proven. {error.what}")])
+        )
     return self.with_rows(rows).renumbered(ignore_index)

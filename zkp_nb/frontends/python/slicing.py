@@ -17,6 +17,11 @@ _CHANGES_OWNER: Final = re.compile(
     "|resize|reverse|scatter|setdefault|sort|subtract|.*update"
 )
 _CHANGES_ARGUMENT: Final = re.compile("copyto|fill_diagonal|heap.*|insort.*|place|put.*|shuffle")
+_DRAWS_ROWS: Final = re.compile("sample|shuffle|permutation|train_test_split")
+
+# Among the reads of a statement, these mark its use of random generators. No variable can have such a name.
+_DRAWS: Final = "draws rows"
+_SEEDS: Final = "seeds a generator"
 
 
 class Moment(NamedTuple):
@@ -75,13 +80,30 @@ def needed(
             ):
                 bodies.setdefault(name, set()).update(each.reads)
     wanted, found = _with_bodies(names, bodies), set[int]()
+    first_seed = next((place for place, statement in enumerate(history) if _SEEDS in statement.reads), None)
     for place in reversed(range(len(history))):
         each = history[place]
         wanted.difference_update(known_after.get(place, ()))
-        if wanted & (each.writes | (each.may_change - imported)):
+        # A draw depends on the state that the seeds and draws before it have left.
+        moves_generator = (
+            _DRAWS in wanted
+            and first_seed is not None
+            and place >= first_seed
+            and {_DRAWS, _SEEDS} & _with_bodies(each.reads, bodies)
+        )
+        if moves_generator or wanted & (each.writes | (each.may_change - imported)):
             found.add(place)
             wanted = (wanted - each.writes if each.defines else wanted) | _with_bodies(each.reads, bodies)
     return found
+
+
+def last_shared_draw(history: Sequence[Statement], places: Collection[int]) -> int:
+    """The last of some places that draws rows, if a seed and another draw are among them; otherwise 0."""
+    bodies = {
+        name: {*it.reads} for it in history if isinstance(it.node, ast.FunctionDef) for name in it.writes
+    }
+    draws = [place for place in places if _DRAWS in _with_bodies(history[place].reads, bodies)]
+    return max(draws) if draws[1:] and any(_SEEDS in history[place].reads for place in places) else 0
 
 
 def _is_lambda(statement: Statement) -> bool:
@@ -107,6 +129,29 @@ def _reads(statement: ast.stmt) -> Iterator[str]:
                 yield name
             case ast.Constant(value=str(text)) if re.search(r"@|\bfrom\b", text, re.IGNORECASE):
                 yield from re.findall(r"\w+", text)
+            case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name)):
+                if name in ("seed", "default_rng", "RandomState"):
+                    yield _SEEDS
+                elif _may_share_generator(name, node):
+                    yield _DRAWS
+
+
+def draws_rows(statement: ast.stmt) -> bool:
+    """Whether it may draw rows from a generator that another statement has seeded."""
+    return _DRAWS in _reads(statement)
+
+
+def _may_share_generator(name: str, call: ast.Call) -> bool:
+    """Whether a call looks like a draw of rows without a literal seed of its own."""
+    options = {word.arg: word.value for word in call.keywords}
+    seed = options.get("random_state", options.get("seed"))
+    if isinstance(seed, ast.Constant) and seed.value is not None:
+        return False
+    if name == "choice":
+        return "replace" in options or len(call.args) > 2
+    if name == "split":  # A splitter takes a table, and a string takes a separator.
+        return bool(call.args) and not isinstance(call.args[0], ast.Constant)
+    return bool(_DRAWS_ROWS.fullmatch(name))
 
 
 def _outside_functions(node: ast.AST) -> Iterator[ast.AST]:

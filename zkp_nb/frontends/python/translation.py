@@ -16,7 +16,8 @@ from zkp_nb.frontends.masking import Mask
 from zkp_nb.frontends.python.evaluator import Evaluator, Site
 from zkp_nb.frontends.python.interpreter import Interpreter
 from zkp_nb.frontends.python.libraries import stand_in
-from zkp_nb.frontends.python.slicing import Moment, Statement, analyzed_statements, needed
+from zkp_nb.frontends.python.scopes import Scope
+from zkp_nb.frontends.python.slicing import Moment, Statement, analyzed_statements, last_shared_draw, needed
 from zkp_nb.frontends.symbolic import CONTEXT, Context, Result, Source, Symbolic, Unknown
 
 _GUESSES: Final = ((), (False,), (True, False), (False, False))
@@ -41,8 +42,9 @@ class Code:
         variables: the real global variables.
         captured: the tables that cells read from files, by the number of the cell.
         any_file: a table to try for reads that nobody saw.
-        published, result_rows: see `Context`.
+        published, result_rows, class_sizes: see `Context`.
         spreads: makes `Context.spreads` for each reading.
+        other_anchors: selects among all committed variables. Earlier draws from a generator need their row counts.
     """
 
     cells: Sequence[str]
@@ -54,6 +56,8 @@ class Code:
     published: Container[str] = ()
     result_rows: int = 0
     spreads: Callable[[], Spreads] | None = None
+    other_anchors: Callable[[Callable[[str, Moment], bool]], Sequence[Anchor]] = lambda _: ()
+    class_sizes: Callable[[str, str], Mapping[object, int]] | None = None
 
 
 @dataclass(frozen=True)
@@ -136,10 +140,12 @@ class _Run:
         context = Context(labels, add, self._real_of, self._variable, guess, self._code.published)
         context.mask = self._mask or context.mask
         context.result_rows = self._code.result_rows
+        context.class_sizes = self._code.class_sizes
         context.spreads = self._code.spreads() if self._code.spreads else None
         token = CONTEXT.set(context)
         try:
             context.name_of = self._name_of
+            context.evaluate = self._evaluate
             (last,) = analyzed_statements(expression)
             assert isinstance(last.node, ast.Expr)
             self._follow(last)
@@ -154,10 +160,31 @@ class _Run:
         finally:
             CONTEXT.reset(token)
 
-    def _follow(self, last: Statement) -> None:
-        anchors = self._anchors()
+    def _slice(self, last: Statement, given: Sequence[Anchor]) -> tuple[dict[int, list[Anchor]], set[int]]:
+        anchors = self._anchors(given)
         known = {place: [each.name for each in here] for place, here in anchors.items()}
-        places = needed([each for _, each in self._history], last.reads, known)
+        return anchors, needed([each for _, each in self._history], last.reads, known)
+
+    def _anchors_of_draws(self, places: set[int]) -> Sequence[Anchor]:
+        """The tables from which earlier statements may have drawn with the same generator."""
+        if not (end := last_shared_draw([statement for _, statement in self._history], places)):
+            return ()
+        read = {name for place in places if place < end for name in self._history[place][1].reads}
+
+        def is_wanted(name: str, moment: Moment) -> bool:
+            since = (statement for at, statement in self._history[end:] if at < moment)
+            return name in read and not any(
+                name in statement.writes | statement.may_change for statement in since
+            )
+
+        return self._code.other_anchors(is_wanted)
+
+    def _follow(self, last: Statement) -> None:
+        anchors, places = self._slice(last, self._code.anchors)
+        if others := self._anchors_of_draws(places):
+            if mask := self._mask:
+                others = [replace(anchor, source=mask.source(anchor.source)) for anchor in others]
+            anchors, places = self._slice(last, [*others, *self._code.anchors])
         cell = 0
         for place in range(-1, len(self._history)):
             if place in places:
@@ -169,10 +196,10 @@ class _Run:
             for anchor in anchors.get(place, ()):
                 self._bind(anchor)
 
-    def _anchors(self) -> dict[int, list[Anchor]]:
+    def _anchors(self, given: Sequence[Anchor]) -> dict[int, list[Anchor]]:
         """The anchors that hold after each statement: at their moment, and since their variable was last written."""
         found = defaultdict[int, list[Anchor]](list)
-        for anchor in sorted(self._code.anchors, key=lambda each: each.moment):
+        for anchor in sorted(given, key=lambda each: each.moment):
             before = [place for place, (moment, _) in enumerate(self._history) if moment < anchor.moment]
             name = anchor.name.partition("[")[0]
             written = max((place for place in before if name in self._history[place][1].writes), default=-1)
@@ -206,6 +233,12 @@ class _Run:
         """Only a name that the code assigns, since one that is made up at run time may be a value of the data."""
         names = (name for _, statement in self._history for name in sorted(statement.writes))
         return next((name for name in names if self._code.variables.get(name, ...) is real), "")
+
+    def _evaluate(self, node: ast.expr, variables: dict[str, Any]) -> Any:
+        caller = self._evaluator.scope
+        value = self._evaluator.value(node, Scope(caller, variables))
+        self._evaluator.scope = caller
+        return value
 
     def _variable(self, name: str) -> Any:
         return self._evaluator.variable(name, self._evaluator.scope)

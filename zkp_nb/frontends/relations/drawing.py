@@ -2,18 +2,27 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
+from math import ceil, floor
 from numbers import Integral
-from typing import Any
+from typing import Any, Final
 
 import numpy as np
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, all_of, call
-from zkp_nb.formats.plan.operators import tables_of
+from zkp_nb.formats.plan.operators import Scan, SortKey, tables_of
 from zkp_nb.formats.plan.shuffles import Shuffle, check_limits
 from zkp_nb.frontends.relations.rows import Rows, ascending
 from zkp_nb.frontends.symbolic import CONTEXT, SPLIT_OF, Symbolic, literal, refusal
+
+_FOLLOWED: Final = "draws are followed"
+_UNSEEDED: Final = (
+    "Which rows are drawn can be proven only from an integer seed, such as `random_state`, "
+    "of a generator that has drawn nothing but rows."
+)
 
 
 @dataclass(frozen=True)
@@ -25,6 +34,7 @@ class Draw(Symbolic):
         shuffle: gives the places, or is a table that lists them; None if they are the positions.
         is_sorted: the rows are ordered by their places. Otherwise they keep their order.
         is_rest: it has all other rows instead.
+        strata: the classes of a stratified shuffle.
     """
 
     total: int
@@ -33,6 +43,18 @@ class Draw(Symbolic):
     stop: int
     is_sorted: bool = True
     is_rest: bool = False
+    strata: Strata | None = None
+
+    def __getitem__(self, key: object) -> Draw:
+        if not isinstance(key, slice) or key.step is not None or self.is_rest or not self.is_sorted:
+            raise Unsupported("Only a slice of shuffled positions is supported.")
+        if CONTEXT.get().computed and isinstance(key.start, Integral) and key.start and key.stop is not None:
+            raise Unsupported("The bounds of the slice may be private values.")
+        places = range(self.start, self.stop)[key]
+        return replace(self, start=places.start, stop=places.start + len(places))
+
+    def tolist(self) -> Draw:
+        return self
 
     def __len__(self) -> int:
         return self.total - (self.stop - self.start) if self.is_rest else self.stop - self.start
@@ -64,12 +86,95 @@ class Draw(Symbolic):
                 self.shuffle.lookup(Column(name="place"), self.shuffle.key, [rows.position()]),
                 literal(1),
             )
-        CONTEXT.get().places.add(literal(self.shuffle.draw))
+        CONTEXT.get().places.update(map(literal, (self.shuffle.draw, self.shuffle.recipe)))
+        if self.strata:
+            return self.strata.place(rows, self.shuffle)
         return self.shuffle.applied(rows.position())
+
+
+@dataclass(frozen=True)
+class Strata:
+    """The labels by which a split is stratified, and the size of each class in the order of their first rows."""
+
+    rows: Rows
+    label: Expr
+    sizes: Mapping[Any, int]
+
+    @staticmethod
+    def of(labels: Any) -> Strata:
+        """Counts the classes of a stand-in. The counts are a hint, which the circuit checks."""
+        context, rows = CONTEXT.get(), _counted(labels)
+        if context.class_sizes is None or not context.guess(_FOLLOWED):
+            raise Unsupported(
+                "A stratified split is exact only if its class sizes are public: set ZKP_NB_PUBLISH=class-sizes."
+            )
+        cols = labels.cols.values() if isinstance(labels.cols, dict) else labels.cols
+        if len(cols) != 1:
+            raise Unsupported("An exact split can be stratified by only one column.")
+        label = next(iter(cols)).expr
+        plan = rows.result([("label", label)]).plan
+        if isinstance(plan, Scan) and isinstance(label, Column) and label.name != plan.position:
+            return Strata(rows, label, context.class_sizes(plan.table, label.name))
+        if (real := context.real_of(labels)) is None:
+            raise Unsupported("The labels of a stratified split must be a committed column or a variable.")
+        return Strata(rows, label, Counter(np.ravel(real).tolist()))
+
+    def place(self, rows: Rows, shuffle: Shuffle) -> Expr:
+        """The place of each row. scikit-learn orders classes by label for a split, and by first row for folds."""
+        position, key = rows.position(), self.label
+        if rows != self.rows:
+            key = self.rows.lookup(key, [self.rows.position()], [position])
+        if shuffle.folds:
+            key = rows.window("min", position, [key])
+        number = rows.window("row_number", order=ascending([key, position]))
+        rank = rows.window("rank", order=(SortKey(expr=key, descending=True, nulls_first=True),))
+        return shuffle.applied(call("-", number, literal(1)), rank)
+
+
+class Stream(Symbolic):
+    """A generator of numpy, whose state is the number of outputs that its shuffles have used."""
+
+    def __init__(self, generator: str, seed: object) -> None:
+        self.generator = generator
+        self.restart(seed)
+
+    def restart(self, seed: object) -> None:
+        """Seeds it."""
+        self._seed, self._used = seed, 0
+        self._words: Iterator[int] | None = None
+        self._last: Shuffle | None = None
+
+    def next_shuffle(self, shape: Shuffle) -> Shuffle:
+        """The shuffle of this shape that it draws next."""
+        # Code that is not followed may have drawn from it too, so a second reading does without it.
+        if not isinstance(self._seed, Integral) or not CONTEXT.get().guess(_FOLLOWED):
+            raise Unsupported(_UNSEEDED)
+        if self._last:
+            self._words = self._words or self._count_words(self._last.words())
+            self._last.draw_from(self._words)
+            self._last = None
+        shuffle = shape._replace(seed=int(self._seed), draw=0, generator=self.generator, skip=self._used)
+        check_limits(shuffle)
+        self._last = shuffle
+        return shuffle
+
+    def _count_words(self, words: Iterator[int]) -> Iterator[int]:
+        for word in words:
+            self._used += 1
+            yield word
+
+
+def _refuse_in_methods() -> None:
+    if CONTEXT.get().spreads is not None:
+        raise Unsupported(
+            "A sample or a split depends on the row count, which a method or a published output does not hold. "
+            "Select the rows by a column instead, such as an id or a date."
+        )
 
 
 def _counted(*tables: Any) -> Rows:
     """The rows of one of some equally long stand-ins. Their number must be public, as that of a committed table is."""
+    _refuse_in_methods()
     states = [vars(table) for table in tables if isinstance(table, Symbolic)]
     if any(state.get("group_scope") for state in states):
         raise Unsupported("Rows that are drawn from each group cannot be proven.")
@@ -95,10 +200,49 @@ def chosen(train: Any, test: Any, *tables: Any) -> tuple[Draw, Draw]:
     return Draw(total, listed, len(test), len(taken)), Draw(total, listed, 0, len(test))
 
 
-def seeded(total: int, seed: Any, draw: int = 0) -> Shuffle:
-    """The shuffle that a `random_state` gives."""
+def seeded(total: int, seed: object, draw: int = 0, **recipe: Any) -> Shuffle:
+    """The shuffle that a `random_state` gives: an integer, a generator, or None for the global one.
+
+    Args:
+        recipe: further fields of `Shuffle`.
+    """
+    _refuse_in_methods()
+    shuffle = Shuffle(total, 0, draw, **recipe)
+    seed = CONTEXT.get().generator if seed is None else seed
+    if isinstance(seed, Stream):
+        return seed.next_shuffle(shuffle)
     if not isinstance(seed, Integral):
-        raise Unsupported("Which rows are drawn can be proven only if `random_state` is an integer.")
-    shuffle = Shuffle(total, int(seed), draw)
+        raise Unsupported(_UNSEEDED)
+    shuffle = shuffle._replace(seed=int(seed))
     check_limits(shuffle)
     return shuffle
+
+
+def draw_sample(total: int, seed: object, size: int) -> Draw:
+    """numpy's `choice` without replacement. The legacy generator takes the start of a permutation."""
+    is_modern = isinstance(seed, Stream) and seed.generator == "default_rng"
+    return Draw(total, seeded(total, seed, choice=size if is_modern else 0), 0, size)
+
+
+def split_sizes(total: int, train_size: Any, test_size: Any, default: float) -> tuple[int, int]:
+    """The numbers of training and test rows, rounded as in scikit-learn."""
+    if isinstance(train_size, Symbolic) or isinstance(test_size, Symbolic):
+        raise Unsupported("The size of a split depends on the data.")
+
+    def rows(size: Any, rounded: Any) -> int:
+        return int(size if isinstance(size, Integral) else rounded(size * total))
+
+    if train_size is None:
+        test = rows(default if test_size is None else test_size, ceil)
+        return total - test, test
+    train = rows(train_size, floor)
+    return train, total - train if test_size is None else rows(test_size, ceil)
+
+
+def split_draws(
+    total: int, order: Shuffle | None, train: int, test: int, strata: Strata | None = None
+) -> tuple[Draw, Draw]:
+    """The training and the test rows. The test rows come first in a shuffle, and last without one."""
+    if order is None:
+        return Draw(total, None, 0, train), Draw(total, None, train, train + test)
+    return Draw(total, order, test, test + train, strata=strata), Draw(total, order, 0, test, strata=strata)

@@ -1,16 +1,16 @@
 """Stands for `train_test_split`, `shuffle` and the splitters of cross-validation.
 
-Rows that do not follow from a seed and the row count are read from the real results, and count as chosen.
+Rows that do not follow from a seed and public counts are read from the real results, and count as chosen.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import KW_ONLY, dataclass, replace
+from functools import partial
 from itertools import pairwise
-from math import ceil, floor
 from numbers import Integral
-from typing import Any, Final
+from typing import Any, ClassVar, Final
 
 import numpy as np
 import pandas as pd
@@ -18,23 +18,28 @@ import pandas as pd
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.frontends.pandas.table import Table
-from zkp_nb.frontends.relations.drawing import Draw, chosen, count_of, seeded
+from zkp_nb.frontends.relations.drawing import (
+    Draw,
+    Strata,
+    chosen,
+    count_of,
+    seeded,
+    split_draws,
+    split_sizes,
+)
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, ignore
 
 
-def _sizes(total: int, train_size: Any, test_size: Any, default: float) -> tuple[int, int]:
-    """The numbers of training and test rows, rounded as in scikit-learn."""
-    if isinstance(train_size, Symbolic) or isinstance(test_size, Symbolic):
-        raise Unsupported("The size of a split depends on the data.")
-
-    def rows(size: Any, rounded: Any) -> int:
-        return int(size if isinstance(size, Integral) else rounded(size * total))
-
-    if train_size is None:
-        test = rows(default if test_size is None else test_size, ceil)
-        return total - test, test
-    train = rows(train_size, floor)
-    return train, total - train if test_size is None else rows(test_size, ceil)
+def _shuffle_split(
+    total: int, train: int, test: int, seed: object, draw: int, strata: Strata | None
+) -> tuple[Draw, Draw]:
+    if strata is None:
+        return split_draws(total, seeded(total, seed, draw), train, test)
+    if any(map(pd.isna, strata.sizes)):
+        raise Unsupported("An exact split cannot be stratified by labels with nulls.")
+    classes = tuple(size for _, size in sorted(strata.sizes.items()))
+    order = seeded(total, seed, draw, test=test, train=train, classes=classes)
+    return split_draws(total, order, train, test, strata)
 
 
 def _taken(table: Any, draw: Draw) -> Any:
@@ -53,15 +58,13 @@ def train_test_split(
 ) -> list[Any]:
     """The training and the test part of each table."""
     total = count_of(*tables)
-    train, test = _sizes(total, train_size, test_size, 0.25)
+    train, test = split_sizes(total, train_size, test_size, 0.25)
     if not shuffle:
-        draws = Draw(total, None, 0, train), Draw(total, None, train, train + test)
+        draws = split_draws(total, None, train, test)
     else:
         try:
-            if stratify is not None:
-                raise Unsupported("Which rows a stratified split has cannot be proven.")
-            order = seeded(total, random_state)
-            draws = Draw(total, order, test, test + train), Draw(total, order, 0, test)
+            strata = None if stratify is None else Strata.of(stratify)
+            draws = _shuffle_split(total, train, test, random_state, 0, strata)
         except Unsupported:
             # The parts of a single frame have nothing to keep together, and the statement `split` is cheaper.
             if len(tables) == 1:
@@ -102,6 +105,7 @@ def shuffle(*tables: Any, random_state: Any = None, n_samples: Any = None) -> An
 
 @dataclass
 class _Splitter(Symbolic):
+    is_stratified: ClassVar[bool] = False
     n_splits: int = 5
 
     def get_n_splits(self, X: Any = None, y: Any = None, groups: Any = None) -> int:
@@ -109,7 +113,7 @@ class _Splitter(Symbolic):
 
     def split(self, X: Any, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
         try:
-            draws = [*self._draws(count_of(X, y))]
+            draws = [*self._draws(count_of(X, y), Strata.of(y) if self.is_stratified else None)]
         except Unsupported:
             # The variables of a loop hold the positions of its last turn, and only its frames are left to prove.
             arrays = [real for real in CONTEXT.get().assigned if isinstance(real, np.ndarray)]
@@ -118,16 +122,16 @@ class _Splitter(Symbolic):
             draws = [chosen(arrays[0], arrays[1], X, y)]
         yield from draws
 
-    def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
+    def _draws(self, total: int, strata: Strata | None) -> Iterator[tuple[Draw, Draw]]:
         """The training and the test rows of each split."""
-        raise Unsupported("Which rows a stratified or grouped split has cannot be proven.")
+        raise Unsupported("Which rows a grouped split has cannot be proven.")
 
 
-class _DataSplitter(_Splitter):
-    """A splitter whose rows depend on labels or groups."""
+class _GroupSplitter(_Splitter):
+    """A splitter whose rows depend on groups."""
 
     def __init__(self, n_splits: int = 5, **options: Any) -> None:
-        ignore(options, "n_repeats random_state shuffle test_size train_size")  # The rows count as chosen.
+        ignore(options, "random_state shuffle test_size train_size")  # The rows count as chosen.
         super().__init__(n_splits)
 
 
@@ -137,8 +141,11 @@ class KFold(_Splitter):
     shuffle: bool = False
     random_state: Any = None
 
-    def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
-        return _folds(total, self.n_splits, seeded(total, self.random_state) if self.shuffle else None)
+    def _draws(self, total: int, strata: Strata | None) -> Iterator[tuple[Draw, Draw]]:
+        if self.shuffle:
+            return _folds(total, self.n_splits, strata, partial(seeded, total, self.random_state))
+        unshuffled = partial(seeded, total, 0, generator="unshuffled")
+        return _folds(total, self.n_splits, strata, unshuffled if strata else lambda: None)
 
 
 @dataclass
@@ -150,16 +157,19 @@ class RepeatedKFold(_Splitter):
     def get_n_splits(self, X: Any = None, y: Any = None, groups: Any = None) -> int:
         return self.n_splits * self.n_repeats
 
-    def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
+    def _draws(self, total: int, strata: Strata | None) -> Iterator[tuple[Draw, Draw]]:
         for repeat in range(self.n_repeats):
-            yield from _folds(total, self.n_splits, seeded(total, self.random_state, repeat))
+            yield from _folds(total, self.n_splits, strata, partial(seeded, total, self.random_state, repeat))
 
 
-def _folds(total: int, count: int, order: Shuffle | None) -> Iterator[tuple[Draw, Draw]]:
+def _folds(
+    total: int, count: int, strata: Strata | None, draw: Callable[..., Shuffle | None]
+) -> Iterator[tuple[Draw, Draw]]:
+    order = draw(folds=count, classes=tuple(strata.sizes.values())) if strata else draw()
     for start, stop in pairwise(
         fold * (total // count) + min(fold, total % count) for fold in range(count + 1)
     ):
-        test = Draw(total, order, start, stop, is_sorted=False)
+        test = Draw(total, order, start, stop, is_sorted=False, strata=strata)
         yield replace(test, is_rest=True), test
 
 
@@ -171,11 +181,22 @@ class ShuffleSplit(_Splitter):
     train_size: Any = None
     random_state: Any = None
 
-    def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
-        train, test = _sizes(total, self.train_size, self.test_size, 0.1)
+    def _draws(self, total: int, strata: Strata | None) -> Iterator[tuple[Draw, Draw]]:
+        train, test = split_sizes(total, self.train_size, self.test_size, 0.1)
         for draw in range(self.n_splits):
-            order = seeded(total, self.random_state, draw)
-            yield Draw(total, order, test, test + train), Draw(total, order, 0, test)
+            yield _shuffle_split(total, train, test, self.random_state, draw, strata)
+
+
+class StratifiedKFold(KFold):
+    is_stratified = True
+
+
+class RepeatedStratifiedKFold(RepeatedKFold):
+    is_stratified = True
+
+
+class StratifiedShuffleSplit(ShuffleSplit):
+    is_stratified = True
 
 
 @dataclass
@@ -185,7 +206,7 @@ class TimeSeriesSplit(_Splitter):
     test_size: int | None = None
     gap: int = 0
 
-    def _draws(self, total: int) -> Iterator[tuple[Draw, Draw]]:
+    def _draws(self, total: int, strata: Strata | None) -> Iterator[tuple[Draw, Draw]]:
         size = self.test_size or total // (self.n_splits + 1)
         for start in range(total - self.n_splits * size, total, size):
             end = start - self.gap
@@ -195,15 +216,15 @@ class TimeSeriesSplit(_Splitter):
 
 MEMBERS: Final[dict[str, Any]] = {
     member.__name__: member
-    for member in (train_test_split, shuffle, KFold, RepeatedKFold, ShuffleSplit, TimeSeriesSplit)
-} | dict.fromkeys(
-    (
-        "GroupKFold",
-        "GroupShuffleSplit",
-        "RepeatedStratifiedKFold",
-        "StratifiedGroupKFold",
-        "StratifiedKFold",
-        "StratifiedShuffleSplit",
-    ),
-    _DataSplitter,
-)
+    for member in (
+        train_test_split,
+        shuffle,
+        KFold,
+        RepeatedKFold,
+        ShuffleSplit,
+        TimeSeriesSplit,
+        StratifiedKFold,
+        RepeatedStratifiedKFold,
+        StratifiedShuffleSplit,
+    )
+} | dict.fromkeys(("GroupKFold", "GroupShuffleSplit", "StratifiedGroupKFold"), _GroupSplitter)

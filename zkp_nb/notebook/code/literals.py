@@ -21,6 +21,7 @@ from typing import Any, Final
 import numpy as np
 
 from zkp_nb.frontends.python.files import called_name, statements_of
+from zkp_nb.frontends.python.slicing import draws_rows
 from zkp_nb.notebook.code.lineage import written_by
 from zkp_nb.notebook.code.module_constants import imported_literals
 from zkp_nb.notebook.code.written_values import date_of, duration_of, plain
@@ -175,7 +176,16 @@ def _slice(
         elif wanted or (variable is None and number == last) or (has_query and _defines_view(each.node)):
             take(each)
             has_query = has_query or any(_QUERY.search(text) for text in _strings(each.node))
+        elif _seeds_numpy(each.node) and any(draws_rows(it.node) for cell, it in placed if cell >= number):
+            take(each)
     return found[::-1], outside | needed - functions.keys()
+
+
+def _seeds_numpy(node: ast.stmt) -> bool:
+    match node:
+        case ast.Expr(value=ast.Call(func=ast.Attribute(value=ast.Attribute(attr="random"), attr="seed"))):
+            return True
+    return False
 
 
 @lru_cache(maxsize=4096)

@@ -20,6 +20,8 @@ if TYPE_CHECKING:
     from zkp_nb.proving.planner.fitting import Planned
 
 _PATTERN_SYNTAX: Final = re.compile(r"\\[A-Za-z]|%[A-Za-z]|\(\?[a-z]+[:)]")
+_LEVEL: Final = re.compile(r"\[(?:[TSH]\.)?(.*?)\](?=:|$)")
+"""In the label of a regression's term."""
 
 
 def unnumbered(name: str) -> str:
@@ -62,7 +64,10 @@ class PlanConstants:
         # The same constant may stand for a private value elsewhere in the plan.
         settings, ranks = (
             {each for each, count in Counter(uses).items() if count == used[each]}
-            for uses in (self._settings(), filter(places.__contains__, self._beside_ranks()))
+            for uses in (
+                [*self._settings(), *self._term_labels()],
+                filter(places.__contains__, self._beside_ranks()),
+            )
         )
 
         def is_public(literal: Literal) -> bool:
@@ -85,6 +90,8 @@ class PlanConstants:
         if use.role is Role.ARGUMENT and (basis := _argument_basis(use, self._planned, self._screen.written)):
             return basis
         value = str(use.value)
+        if "class-sizes" in self._screen.policy.publish and re.search(" classes( [0-9]+)+$", value):
+            return "setting"
         if self._is_written(value):
             return "literal"
         if value in self._labels:
@@ -148,6 +155,35 @@ class PlanConstants:
             if isinstance(part, Call) and (settings := part.definition.settings):
                 given = (each for each in part.args[settings] if isinstance(each, Literal))
                 yield from (each for each in given if self._is_harmless(part.function, each))
+
+    def _term_labels(self) -> Iterator[Expr]:
+        """Each use of a constant as the number of a regression's term, or as a label that has only public parts."""
+        from zkp_nb.formats.plan.expressions import Call, Column, Literal, nodes_of
+        from zkp_nb.formats.plan.operators import Estimate
+
+        estimates = (node for node in nodes_of(self._planned.plan) if isinstance(node, Estimate))
+        terms = {estimate.name for estimate in estimates if estimate.quantity == "term"}
+        for part in self._planned.expressions:
+            match part:
+                case Call(function="map", args=(Column(name=name), *pairs, _)) if name in terms:
+                    if pairs[::2] == [
+                        Literal(type="number", value=str(term)) for term in range(len(pairs) // 2)
+                    ]:
+                        yield from pairs[::2]
+                        yield from (
+                            label
+                            for label in pairs[1::2]
+                            if isinstance(label, Literal) and self._is_term_label(label)
+                        )
+
+    def _is_term_label(self, label: Literal) -> bool:
+        levels = {level.removesuffix(".0") for level in _LEVEL.findall(label.value)} - {"True", "False"}
+        factors = label.model_copy(update={"value": _LEVEL.sub("", label.value)})
+        return label.value in ("Intercept", "const") or (
+            label.type == "string"
+            and all(level in self._labels or self._is_written(level) for level in levels)
+            and self._is_harmless("map", factors)
+        )
 
     def _beside_ranks(self) -> Iterator[Expr]:
         """Each use of a constant as `rank - 1` or as what `column - 1` is compared with; and as a row count or a bound

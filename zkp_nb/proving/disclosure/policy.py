@@ -10,7 +10,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.errors import TableError, ZkpError
 
-_CHOICES: Final = ("code", "values", "rows", "properties")
+_CHOICES: Final = ("code", "values", "rows", "properties", "class-sizes")
 _SWITCH: Final = {"": False, "0": False, "false": False, "off": False, "1": True, "true": True, "on": True}
 
 STEPS_DISCLOSE: Final = (
@@ -31,7 +31,7 @@ class Policy:
         label_rows: a value that at least this many rows share is a label, and may be shown.
         publish: "code" logs the full source of asserted steps. "values" lets private cell values appear in
             statements and names. "rows" leaves sources unpadded under `outputs_only`, and "properties" accepts
-            the properties of the data that a proof cannot withhold there.
+            the properties of the data that a proof cannot withhold there. "class-sizes" makes stratified splits exact.
         outputs_only: only sources and outputs are logged; see docs/safe-outputs.md.
 
     Raises:
@@ -58,7 +58,8 @@ class Policy:
             if each not in _CHOICES:
                 raise ZkpError(
                     f"{each!r} is not something that can be published.",
-                    todo='Set publish, or ZKP_NB_PUBLISH, to any of "code", "values", "rows" and "properties".',
+                    todo='Set publish, or ZKP_NB_PUBLISH, to any of "code", "values", "rows", "properties" '
+                    'and "class-sizes".',
                 )
         object.__setattr__(self, "publish", tuple(each for each in _CHOICES if each in named))
 

@@ -36,6 +36,7 @@ from zkp_nb.proving.planner.rewriting import (
 )
 from zkp_nb.proving.planner.search import Fit, Search
 from zkp_nb.proving.planner.selection import filter_of, is_composite, prefers_operator
+from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.hidden_names import is_hidden
 
@@ -86,6 +87,9 @@ class Inputs:
         self._bound, self._like, self._read = bound, like, read
         self.published = published
         """The models that claims have disclosed."""
+        self.publishes_class_sizes = False
+        self.held: Callable[[], Mapping[VariableAt, str]] = dict
+        """Gives the dataset of every variable, not only those of the step's parents."""
         self.tables: dict[str, BoundTable] = {}
         self.new: dict[Table, object] = {}
         """The frames that are committed only if the plan that scans them is proven, by their tables."""
@@ -111,6 +115,10 @@ class Inputs:
         table = self._read(frame)
         self.new[table] = frame
         return uncommitted(table, self._free(name), self._like)
+
+    def split_source(self, table: Table) -> str:
+        """For the new table of a chosen split's places, the name of the table that is split; otherwise ""."""
+        return str(getattr(self.new.get(table), "attrs", {}).get(SPLIT_OF, ""))
 
     def _free(self, name: str) -> str:
         return name if name not in self.tables else f"{name} {len(self.tables) + 1}"
@@ -209,6 +217,7 @@ class Planning:
 
     def __init__(self, derivation: Derivation, inputs: Inputs, gate: Gate, written: Written) -> None:
         self._derivation, self.inputs, self._gate, self.written = derivation, inputs, gate, written
+        inputs.publishes_class_sizes = "class-sizes" in gate.policy.publish
         self.why, self.needs_constants = "", False
         self.earlier: list[Statement] = []
         self._outcomes: dict[tuple[int, Table, Plan], Planned | StatementError] = {}
@@ -303,8 +312,9 @@ class Planning:
             if tried.table not in self.inputs.new:
                 return tried
             frame = self.inputs.new[tried.table]
-            if source := getattr(frame, "attrs", {}).get(SPLIT_OF):
-                bound = self._chosen_places(tried.table, name, source, subject)
+            if self.inputs.split_source(tried.table):
+                bound, numbering = self.commit_places(name, subject)
+                self.earlier.append(numbering)
             else:
                 bound = commit(frame, name)
             # The evaluation is cached by table object.
@@ -337,9 +347,11 @@ class Planning:
         except _Private as error:
             raise StatementError(str(error)) from None
 
-    def _chosen_places(self, places: Table, name: str, source: str, subject: BoundTable) -> BoundTable:
+    def commit_places(self, name: str, subject: BoundTable) -> tuple[BoundTable, Statement]:
         """Commits the places of a chosen split, and states that they number the rows of its source."""
         assert subject.commit
+        places = self.inputs.tables[name].table
+        source = self.inputs.split_source(places)
         bound, table = (
             replace(subject.commit(places, name), commit=subject.commit),
             self.inputs.tables[source],
@@ -347,8 +359,7 @@ class Planning:
         position = unused(
             "row", [*table.table.names, *(it.removesuffix(" place") for it in table.table.names)]
         )
-        self.earlier.append(Planned(chosen_places(source, position), {source: table}).statement(bound))
-        return bound
+        return bound, Planned(chosen_places(source, position), {source: table}).statement(bound)
 
     def _search(
         self, reading: Reading, table: Table, name: str, names: Mapping[str, str] | None, partial: bool

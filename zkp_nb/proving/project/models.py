@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.models.objectives import Objective
@@ -72,6 +72,12 @@ def prove_training(
         try:
             model = workspace.subject(record.id, (), None)
             planned = _planned(_objectives(reading)[table], planning, reading, model)
+            for name in [
+                name for name, read in planned.tables.items() if planning.inputs.split_source(read.table)
+            ]:
+                places, numbering = planning.commit_places(name, model)
+                workspace.recorder.prove(numbering, progress)
+                planned = replace(planned, tables={**planned.tables, name: places})
             if not _is_logged(workspace, record, planned.tables):
                 _check_penalty(planned, workspace.gate, planning.written)
                 workspace.recorder.prove(
@@ -104,7 +110,8 @@ def _planned(
         if opaque := opaque_among(lineage.rows.union(*lineage.columns.values())):
             raise Unsupported(opaque.reason)
         needed = pruned(plan, lineage.columns, schemas)
-        if any(tables[name].table in planning.inputs.new for name in tables_of(needed)):
+        read = (tables[name].table for name in tables_of(needed))
+        if any(table in planning.inputs.new and not planning.inputs.split_source(table) for table in read):
             raise Unsupported("Its features depend on another fitted estimator.")
         planned = Planned(needed, {name: tables[name] for name in tables_of(needed)})
         return planning.public(planned, reading, model.table).plan

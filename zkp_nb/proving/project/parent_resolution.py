@@ -67,9 +67,12 @@ class Parentage:
         """The same by the variables that held them when the code read these."""
         return self._read(variable, self.made_from)
 
+    def held(self) -> dict[VariableAt, str]:
+        """The id of the loaded table that each variable held."""
+        return {variable: table for table in reversed([*self._tables]) for variable in self._variables(table)}
+
     def _read(self, variable: VariableAt, made_from: MadeFrom) -> dict[VariableAt, str]:
-        oldest_first = reversed([*self._tables])
-        held = {variable: each for each in oldest_first for variable in self._variables(each)}
+        held = self.held()
         return {each: held[each] for each in made_from([variable], held).get(variable, ())}
 
     def possible(self, dataset_id: str) -> list[str]:

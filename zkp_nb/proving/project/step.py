@@ -295,6 +295,7 @@ class Step:
 
         tables = self._tables
         inputs = Inputs(tables.bound, like, lambda frame: tables.read(frame).table, self._workspace.published)
+        inputs.held = self._workspace.parentage.held
         return Planning(derivation, inputs, self._gate, written)
 
     def _proven_by(

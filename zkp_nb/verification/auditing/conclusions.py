@@ -283,12 +283,16 @@ def _splits(audit: Audit) -> Iterator[Risk]:
             "The author could have ordered the rows to suit the seed: no check ties it to a pinned table."
         )
         yield Risk("Seed", True, sentence)
+    elif seeds(audit.trace, skipping=True):
+        yield Risk(
+            "Seed", True, "The author chose the draws before a shuffle, which is like choosing its seed."
+        )
     elif used:
         yield Risk("Seed", False, "The policy gives the seed of each shuffle.")
 
 
-def seeds(trace: Trace) -> set[int]:
-    """The seeds of all shuffles."""
+def seeds(trace: Trace, *, skipping: bool = False) -> set[int]:
+    """The seeds of all shuffles, or of those that skip outputs of their generator."""
     if not any(step.statement and step.statement.is_plan for step in trace.order.changes):
         return set()
     # Imported on first use: building the classes of plans takes time.
@@ -297,7 +301,8 @@ def seeds(trace: Trace) -> set[int]:
 
     statements = (edge.statement for edge in trace.order.changes)
     plans = (statement.plan for statement in statements if isinstance(statement, PlanStatement))
-    return {shuffle.seed for plan in plans for shuffle in shuffles_of(plan) if shuffle.is_seeded}
+    shuffles = (shuffle for plan in plans for shuffle in shuffles_of(plan) if shuffle.is_seeded)
+    return {shuffle.seed for shuffle in shuffles if shuffle.skip or not skipping}
 
 
 def _signatures(audit: Audit) -> Risk:

@@ -261,9 +261,17 @@ class _Draft:
             yield "# REVIEW: the sender could pick these rows. Ask for a seeded split, or set allow.chosen_splits."
         else:
             yield f"test_start = {(view.part.mask & -view.part.mask).bit_length() - 1}  # REVIEW"
-            used = f"the seed {numbering.shuffle.seed}" if numbering.shuffle else "no shuffle"
+            used = (
+                f"the seed {numbering.shuffle.seed}"
+                if numbering.shuffle and numbering.shuffle.is_seeded
+                else "no shuffle"
+            )
             yield f"# ASK: a seed that was chosen after the id of the source was fixed. The sender used {used}."
             yield "# seed = <number>"
+            if numbering.shuffle and numbering.shuffle.generator == "default_rng":
+                yield 'generator = "default_rng"'
+            if numbering.strata:
+                yield f"stratify = {_string(numbering.strata)}  # REVIEW"
         if pairs := [f"{_string(new)} = {_string(old)}" for new, old in view.copies.items() if new and old]:
             yield f"unchanged_columns = {{ {', '.join(pairs)} }}"
 

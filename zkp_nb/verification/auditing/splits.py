@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from itertools import combinations
 from math import ceil
 
+from zkp_nb.circuits.models.training import Trained
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import ZkpError
-from zkp_nb.formats.plan.shuffles import shuffles_of
+from zkp_nb.formats.plan.generators import class_ranges
+from zkp_nb.formats.plan.shuffles import Shuffle, shuffles_of
 from zkp_nb.verification.auditing.conclusions import seeds
 from zkp_nb.verification.auditing.findings import Finding
-from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph, Follow
+from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph, Follow, operands
 from zkp_nb.verification.auditing.flow.model import Aspect, Node
 from zkp_nb.verification.auditing.flow.parts import Numbering, Part, Parts, View
+from zkp_nb.verification.auditing.flow.terms import UNKNOWN, Term, Terms
+from zkp_nb.verification.auditing.models import used_models
 from zkp_nb.verification.auditing.policy import AuditPolicy, SplitRule
 from zkp_nb.verification.provenance import Table
 
@@ -97,14 +101,27 @@ def _how_drawn(rule: SplitRule, part: Part, numbering: Numbering) -> tuple[bool,
         1 << len(part)
     ) - 1 << start:
         return False, ", but not one range of one shuffle: the sender may have picked them."
-    elif shuffle:
+    elif numbering.strata is not None and not _is_stratified(part):
+        return False, ", but not a whole part of a stratified split: the sender may have picked them."
+    elif shuffle and shuffle.is_seeded:
         repeat = f"shuffle {shuffle.draw + 1}" if shuffle.draw else "the shuffle"
+        repeat = "a later shuffle" if shuffle.skip else repeat
+        repeat += " of default_rng" if shuffle.generator == "default_rng" else ""
         chooser = "the policy gives" if rule.seed == shuffle.seed else "the sender chose"
         how = f": those from place {start:,} on in {repeat} with the seed {shuffle.seed}, which {chooser}."
     else:
         how = f": those from position {start:,} on, without a shuffle."
-    if rule.seed is not None and (shuffle is None or (shuffle.seed, shuffle.draw) != (rule.seed, 0)):
-        faults.append(f"the first shuffle with the seed {rule.seed}")
+    if shuffle and numbering.strata is not None:
+        sizes = listed(f"{size:,}" for size in shuffle.classes)
+        how += f" They are stratified by {quoted(numbering.strata)}, whose classes have {sizes} rows."
+    if rule.seed is not None:
+        faults += _unmet_by_shuffle(rule, shuffle, len(part))
+    if rule.stratify != numbering.strata and (rule.stratify or rule.seed is not None):
+        faults.append(
+            f"stratification by {quoted(rule.stratify)}"
+            if rule.stratify
+            else "no stratification (see stratify)"
+        )
     first = 0 if rule.test_start is None and rule.seed is not None else rule.test_start
     if first is not None and (first != start or numbering.choice is not None):
         faults.append(f"test_start = {first}")
@@ -112,6 +129,33 @@ def _how_drawn(rule: SplitRule, part: Part, numbering: Numbering) -> tuple[bool,
         rows = size if isinstance(size, int) else ceil(size * total)
         faults += [] if rows == len(part) else [count_of(rows, "row")]
     return not faults, how + (f" The policy demands {listed(faults)}." if faults else "")
+
+
+def _unmet_by_shuffle(rule: SplitRule, shuffle: Shuffle | None, rows: int) -> Iterator[str]:
+    """The demands of a seed. Any field of the shuffle that stayed open would serve the sender as another seed."""
+    if shuffle is None or (shuffle.seed, shuffle.draw, shuffle.skip) != (rule.seed, 0, 0):
+        yield f"the first shuffle with the seed {rule.seed}"
+    elif shuffle.generator != rule.generator:
+        yield f'generator = "{rule.generator}"'
+    elif shuffle.choice:
+        yield "a permutation, not the generator's `choice`"
+    elif shuffle.classes and (shuffle.test, shuffle.train) != (rows, shuffle.rows - rows):
+        yield "a stratified split into these rows and all others"
+
+
+def _is_stratified(part: Part) -> bool:
+    """Whether it is a whole part or fold of a stratified split of the root. Other places may hold just one class."""
+    numbering = part.numbering
+    if not (numbering and (shuffle := numbering.shuffle) and shuffle.classes) or numbering.domain.numbering:
+        return False
+    sizes = [len(range(fold, shuffle.rows, shuffle.folds)) for fold in range(shuffle.folds)]
+    start = (part.mask & -part.mask).bit_length() - 1
+    is_whole = range(start, start + len(part)) in class_ranges(sizes or [shuffle.test, shuffle.train])
+    return (
+        is_whole
+        and part.mask.bit_length() == start + len(part)
+        and numbering.order == Numbering(numbering.domain)
+    )
 
 
 def _other_sources(graph: FlowGraph, table: str, root: str, pinned: Collection[str]) -> list[str]:
@@ -189,6 +233,8 @@ def apart_from_label(graph: FlowGraph, label: Node, follow: Follow) -> Follow:
             parts = Parts(graph, root)
             if (view := parts.view(label.table)) and view.part.numbering and label.column in view.own:
                 splits.append((parts, view.part))
+                if _is_stratified(view.part) and view.part.numbering.strata == view.copies.get(label.column):
+                    follow = _past_strata(parts, view.part, follow)
 
     def followed(node: Node, step: Derivation) -> Iterator[Node]:
         barred = set[tuple[str, str]]()
@@ -199,6 +245,50 @@ def apart_from_label(graph: FlowGraph, label: Node, follow: Follow) -> Follow:
                 if view := parts.view(table):
                     barred.update((table, name) for name in view.own)
         return (found for found in follow(node, step) if (found.table, found.column) not in barred)
+
+    return followed
+
+
+def _past_strata(parts: Parts, test: Part, follow: Follow) -> Follow:
+    """`follow`, but the label that a split is stratified by does not count as choosing its rows.
+
+    A row's position in a part reveals its class, so only formulas that read no position are cleared.
+    """
+    terms = Terms(parts, used_models(parts.graph.trace), ())
+    drawn_by = [Node(parts.root, aspect=Aspect.ROWS), Node(parts.root, aspect=Aspect.ORDER)]
+
+    def is_rest(rows: Part) -> bool:
+        return rows.numbering == test.numbering and rows.is_apart_from(test)
+
+    def is_clear(formulas: Iterable[Term]) -> bool:
+        read = (term for formula in formulas for term in formula.walk())
+        return all(term.kind != UNKNOWN.kind and (term.rows is None or is_rest(term.rows)) for term in read)
+
+    def own_operands(node: Node, step: Derivation) -> Iterator[Node]:
+        """Without the columns that only statistics of the other rows read."""
+        own = terms.of_table(node.table)[node.column].walk(["STATISTIC"])
+        for read in (read for read in follow(node, step) if read in operands(node, step)):
+            term = terms.of_table(read.table).get(read.column, UNKNOWN)
+            if term.kind != "COLUMN" or term in own:
+                yield read
+
+    def followed(node: Node, step: Derivation) -> Iterable[Node]:
+        if isinstance(trained := step.edge.statement, Trained):
+            plan, statistics = trained.objective.rows, trained.objective.statistics
+            training = terms.of_plan(plan, plan, step)
+            learned = terms.of_plan(statistics, plan, step).columns if statistics else {}
+            if (
+                training.rows
+                and is_rest(training.rows)
+                and is_clear([*training.columns.values(), *learned.values()])
+            ):
+                return [*drawn_by, *(read for read in follow(node, step) if not parts.view(read.table))]
+        elif (view := parts.view(node.table)) and (view.part == test or is_rest(view.part)):
+            if node.aspect is Aspect.ROWS:
+                return drawn_by
+            if node.aspect is Aspect.VALUES and is_clear([terms.of_table(node.table)[node.column]]):
+                return [*drawn_by, *own_operands(node, step)]
+        return follow(node, step)
 
     return followed
 
