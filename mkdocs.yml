@@ -63,6 +63,7 @@ nav:
       - tutorials/09-from-data-to-audit.md
       - tutorials/10-a-pay-gap.md
   - Publishing a number:
+      - Statistics: statistics.md
       - Methods: methods.md
       - Published values: publishing.md
       - Output rules: output-rules.md

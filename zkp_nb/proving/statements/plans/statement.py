@@ -20,7 +20,7 @@ from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.formats.plan.operators import Plan, tables_of
+from zkp_nb.formats.plan.operators import Plan, Regress, operators_of, tables_of
 from zkp_nb.proving.bound_table import BoundTable, records_of
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.witness_tables import WitnessTables, witness_tables_of
@@ -112,6 +112,14 @@ def _evaluated(
             mixtures += [mixture for mixture in leeway_of(circuit).mixtures() if mixture not in mixtures]
         except StatementError:
             continue
+    if failure.column and any(isinstance(operator, Regress) for operator in operators_of(plan)):
+        inaccurate = StatementError(
+            f"Column {failure.column!r} differs from what the true estimates of the regression give. "
+            "The fit may not have converged, or may have lost digits to terms of very different sizes.",
+            todo='Center and rescale large terms, raise `maxiter`, or fit least squares with `method="qr"`.',
+        )
+        inaccurate.column = failure.column
+        raise inaccurate
     raise failure
 
 

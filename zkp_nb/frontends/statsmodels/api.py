@@ -1,0 +1,135 @@
+"""Stands for `statsmodels.api` and `statsmodels.formula.api`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, Final
+
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.operators import Covariance, Family
+from zkp_nb.frontends.numpy.arrays import matrix
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.python.libraries import Library
+from zkp_nb.frontends.statsmodels.formulas import Formula
+from zkp_nb.frontends.statsmodels.results import Design, Results
+from zkp_nb.frontends.symbolic import Symbolic, ignore, refusal
+
+__all__ = [
+    "OLS", "WLS", "Logit", "Poisson", "add_constant", "api", "formula", "logit", "ols", "poisson", "tools", "wls",
+]  # fmt: skip
+
+api = formula = tools = Library("statsmodels")
+
+_COVARIANCES: Final[dict[str, Covariance]] = {
+    "nonrobust": "classical", "hc0": "HC0", "hc1": "HC1", "hc2": "HC2", "hc3": "HC3", "cluster": "cluster",
+}  # fmt: skip
+
+
+class Model(Symbolic):
+    """A model before `fit`."""
+
+    def __init__(self, design: Design) -> None:
+        self._design = design
+
+    def fit(
+        self, *, cov_type: str = "nonrobust", cov_kwds: Mapping[str, object] | None = None, use_t: bool | None = None,
+        method: str = "newton", **options: object,
+    ) -> Results:  # fmt: skip
+        ignore(options, "disp maxiter full_output start_params tol")
+        ignore(cov_kwds := cov_kwds or {}, "groups")
+        if method not in ("newton", "pinv", "qr"):
+            raise Unsupported("This `method` stops too far from the optimum for a proof. Use the default.")
+        if (covariance := _COVARIANCES.get(cov_type.lower())) is None:
+            raise Unsupported("`cov_type` is supported for nonrobust, HC0 to HC3 and cluster.")
+        design, is_linear = self._design, self._design.family == "linear"
+        if not is_linear and covariance.startswith("HC"):
+            covariance = "HC0"  # statsmodels applies none of the corrections to these models.
+        cluster = _column(design.data, cov_kwds["groups"]) if covariance == "cluster" else None
+        use_t = is_linear and covariance == "classical" if use_t is None else use_t
+        return Results(design, covariance, cluster, use_t=use_t)
+
+
+class ModelClass:
+    """Stands for a class such as `OLS`."""
+
+    def __init__(self, family: Family, *, is_weighted: bool = False) -> None:
+        self._family, self._is_weighted = family, is_weighted
+
+    def __call__(self, endog: object, exog: object, weights: object = None, **options: object) -> Model:
+        ignore(options, "missing hasconst check_rank")
+        data, has_labels = _table(exog), not (_table(exog).by_position and _table(endog).by_position)
+        features = _numbers(data)
+        labels = _default_labels(features) if data.by_position else [*data.columns]
+        target, weight = c.number(_column(data, endog)), self._weight(data, weights)
+        return Model(
+            Design(self._family, data, target, features, weight, labels if has_labels else None, _numbers)
+        )
+
+    def from_formula(
+        self, formula: str, data: object, subset: object = None, *, weights: object = None, **options: object
+    ) -> Model:
+        ignore(options, "missing hasconst check_rank")
+        if not isinstance(formula, str):
+            raise refusal(formula, "A formula must be a string.")
+        if not isinstance(data, DataFrame):
+            raise refusal(data, "The data of a formula must be a committed pandas frame.")
+        frame = data if subset is None else data.loc[subset]
+        terms, weight = Formula(formula, frame), self._weight(frame, weights)
+        return Model(
+            Design(
+                self._family,
+                frame,
+                terms.target,
+                [*terms.features(frame)],
+                weight,
+                terms.labels,
+                terms.features,
+            )
+        )
+
+    def _weight(self, data: Table, weights: object) -> Col | None:
+        return c.number(_column(data, weights)) if self._is_weighted and weights is not None else None
+
+
+OLS, WLS = ModelClass("linear"), ModelClass("linear", is_weighted=True)
+Logit, Poisson = ModelClass("logit"), ModelClass("poisson")
+ols, wls, logit, poisson = (model.from_formula for model in (OLS, WLS, Logit, Poisson))
+
+
+def add_constant(data: object, prepend: bool = True, has_constant: str = "skip") -> Any:
+    """The columns with one of ones."""
+    table, one = _table(data), c.constant(1.0)
+    if has_constant == "skip" and any(col.expr == one.expr for col in table.cols):
+        return table
+    pairs = [
+        (0 if label is None else label, col) for label, col in zip(table.columns, table.cols, strict=True)
+    ]
+    pairs.insert(0 if prepend else len(pairs), ("const", one))
+    labels, cols = zip(*pairs, strict=True)
+    return (
+        matrix(table.rows, cols) if table.by_position else DataFrame(table.rows, table.levels, labels, cols)
+    )
+
+
+def _table(values: object) -> Table:
+    if not isinstance(values, Table):
+        raise refusal(values, "A regression is supported only for columns of committed tables.")
+    return values
+
+
+def _column(data: Table, values: object) -> Col:
+    if len(_table(values).cols) != 1:
+        raise Unsupported("A regression is supported for one target, one weight and one cluster key.")
+    return data.column_from(values)
+
+
+def _numbers(data: Table) -> list[Col]:
+    return [*map(c.number, data.cols)]
+
+
+def _default_labels(features: list[Col]) -> list[str]:
+    numbers = iter(range(1, len(features) + 1))
+    return ["const" if col.expr == c.constant(1).expr else f"x{next(numbers)}" for col in features]
