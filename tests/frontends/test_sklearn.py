@@ -137,7 +137,7 @@ def test_a_loaded_pipeline_is_followed_by_what_it_learned():
 
 def test_other_models_leave_their_column_unproven():
     code = "m = KNeighborsRegressor(1).fit(t[N], t.g); u.assign(h=m.predict(u[N]))"
-    assert "zkp.predicted" in Followed(PREAMBLE + code, FRAMES).fit(partial=True).unproven["h"]
+    assert "`KNeighborsRegressor`" in Followed(PREAMBLE + code, FRAMES).fit(partial=True).unproven["h"]
 
 
 @pytest.mark.parametrize(

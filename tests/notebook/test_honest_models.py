@@ -119,8 +119,24 @@ def test_a_loose_fit_passes_with_an_open_risk_unless_the_policy_limits_it(notebo
     policy = {"allow": {"untrusted_setup": True}}
     assert [risk.is_open for risk in risks(zkp.audit(card, policy)) if risk.topic == "Training"] == [True]
     tables = {"rare": {"id": notebook.run("pinned.id")}, "model predictions": {"from": "test"}}
+    tables["test"] = {"id": notebook.run("test.zkp.commit().id")}
     assert zkp.audit(card, policy | {"tables": tables}).failures == ()
     (failure,) = zkp.audit(
         card, policy | {"models": {"model": {"trained_on": "rare", "max_slack": 0.2}}}
     ).failures
     assert "the policy demands 0.2" in failure.detail
+
+
+def test_tracked_code_proves_the_best_estimator_after_a_scaler(notebook):
+    for cell in (
+        DATA,
+        "%zkp_track on",
+        SPLIT.format("ill"),
+        "scaler = StandardScaler()\nS = scaler.fit_transform(A)\nT = scaler.transform(B)",
+        "search = GridSearchCV(LogisticRegression(), {'C': [0.5, 4]}, cv=2)\nsearch.fit(S, a)",
+        "model = search.best_estimator_",
+        "card = zkp.evaluate(model, T, b, train=S)",
+        "%zkp_track off",
+    ):
+        notebook.run(cell)
+    assert_passes(notebook.run("card"), trained_on="patients")

@@ -74,7 +74,7 @@ class Arguments:
         code = self.code_of(parameter)
         if code is None:
             return None
-        *earlier, running = [(), *map(analyzed_statements, cells())]
+        *earlier, running = map(analyzed_statements, ["", *cells()])
         history = [statement for cell in earlier for statement in cell]
         history += (statement for statement in running if statement.node.lineno <= self._moment.line)
         expression, overwritten = ast.parse(code, mode="eval").body, set[str]()

@@ -274,7 +274,7 @@ def _predict(model: object, inputs: object, *, wants_classes: bool) -> tuple[Any
         if predicted.ndim == 2:
             return predicted.argmax(axis=1), classes, "predict_class"
         if wants_classes and len(classes) == 2:
-            return (predicted > 0.5).astype(int), classes, "predict_class"
+            return np.greater(predicted, 0.5).astype(int), classes, "predict_class"
         if len(classes) > 2:
             return predicted.astype(int), classes, "predict"
     if predicted.ndim != 1:
