@@ -71,7 +71,9 @@ def test_a_release_that_meets_the_policy_passes(release, policy, capsys):
     said = capsys.readouterr()
     assert "✗" not in said.out
     assert "`test.accuracy(ill, guess)` is 0.9, which is at least 0.9." in said.out
-    assert said.out.endswith("The audit passed under the policy 'Model release': 13 checks, 3 exceptions.\n")
+    assert said.out.endswith(
+        "The audit passed under the policy 'Model release': 13 checks, 3 exceptions. Its metrics have 1 open risk.\n"
+    )
     assert not said.err
 
 

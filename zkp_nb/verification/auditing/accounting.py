@@ -191,6 +191,9 @@ class Accounting:
         others = [
             label for label, _ in targets if label.sql not in known and (labels or label.kind != "COLUMN")
         ]
+        if test is None:  # In another source, the label can have another name.
+            aliases = {old for new, old in self._agreed.renamed if any(new == own.name for own in labels)}
+            others = [label for label in others if label.kind != "COLUMN" or label.name not in aliases]
         yield from self._unnamed("Training", f"the target of {name}", others, "target = ")
         flagged = [(flag,) if flag else ("1", "TRUE") for _, flag in targets]
         if any(own not in flag for names in classes for own, flag in zip(names, flagged, strict=False)):
