@@ -26,7 +26,7 @@ _FLAT: Final = 1e-13
 class Solution(NamedTuple):
     """For features in whole units: the coefficients, and the diagonal of the inverse Hessian."""
 
-    coefficients: Sequence[Fraction]
+    coefficients: Sequence[Fraction] | Integers
     variances: Sequence[Fraction]
 
 
