@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from itertools import product
+from typing import get_args
 
 import numpy as np
 import pandas as pd
@@ -171,6 +172,7 @@ FLOATS = split("""
     (ln f); (sqrt f); (sqrt (+ (sqrt pos) 1)); (sqrt (ln pos)); (/ (sqrt pos) y); (- inf (neg inf)); (+ inf (neg inf))
     (* f (to_float32 0.3)); (in f 0 1 2 3 4); (log1p (/ f 1000000000000)); (expm1 (/ f 1000000000000)); (+ f (sign 2))
     (+ spread 1); (< (sqrt pos) (sqrt 2)); (= (* (sqrt 2) (sqrt 2)) 2)
+    (normal_sf f); (t_sf f (+ pos 1)); (chi2_sf f 3); (t_isf 0.025 (+ pos 1))
 """) + [f"({name} (* f 3) x)" for name in COMPARISONS]
 
 FLOATING = split("""
@@ -448,6 +450,26 @@ def _predictions() -> Iterator[tuple[str, Case]]:
     yield "predict mixed", replace(strings, packed=("s",))
 
 
+def _regressions() -> Iterator[tuple[str, Case]]:
+    """Their features have an error bound, and each output has its own column."""
+    outputs = (
+        *(op.Estimate(name=quantity, quantity=quantity) for quantity in get_args(op.Quantity)),
+        op.Estimate(name="slope", quantity="coefficient", term=1),
+    )
+    models = [
+        *(("linear", covariance) for covariance in get_args(op.Covariance)),
+        ("logit", "classical"),
+        ("poisson", "HC0"),
+    ]
+    for family, covariance in models:
+        plan = op.Regress(
+            input=T, family=family, target=expr("(% id 2)"), features=(expr("1"), expr("(ln pos)")),
+            weight=expr("pos") if covariance == "HC1" else None, covariance=covariance,
+            cluster=expr("g") if covariance == "cluster" else None, outputs=outputs,
+        )  # fmt: skip
+        yield f"regress {family} {covariance}", Case(plan)
+
+
 LARGE = split("""
     exact (+ x y); exact (< x y); exact (/ x y); exact (% x y); exact (< wide x); exact (< (* huge huge) x)
     exact (in x 0 9 17 18 30); float (+ f pos); float (* f pos); float (/ f pos); float (sqrt pos); float (ln pos)
@@ -463,7 +485,7 @@ LARGE = split("""
 
 def cases() -> dict[str, Case]:
     """Every case without and with nulls, and some of them for each size, by name."""
-    small = dict([*_scalars(), *_measures(), *_joins(), *_operators(), *_predictions()])
+    small = dict([*_scalars(), *_measures(), *_joins(), *_operators(), *_predictions(), *_regressions()])
     nullable = {f"{name}, nullable": replace(case, nullable=True) for name, case in small.items()}
     large = {
         f"{name}, {rows} rows": replace(small[name], rows=rows, nullable=at % 3 == turn)

@@ -65,7 +65,7 @@ def required(version: int) -> set[str]:
         *("function float_units", "function within_error"),  # Only for partitions: see the receipts of v5.
         "open output order" if version == 1 else "narrow",  # Only the other version has it.
         *(f"function {name}" for name in (*quantizing.FUNCTIONS, "checked", "shuffled") if version == 1),
-        *(["function crc32"] if version < 3 else []),
+        *(["function crc32", "operator regress"] if version < 3 else []),
         *(f"function {name}" for name in ("normal_sf", "t_sf", "chi2_sf", "t_isf") if version < 3),
         *(["operator predict"] if version == 1 else []),
     }
