@@ -56,6 +56,13 @@ def test_scipy_is_within_the_bound_across_the_domain(name):
     assert len(rows.circuit.constraints) < 250
 
 
+@pytest.mark.parametrize(("x", "df"), [(0, 1.5), (4, 300), (-6.5, 5000), (1e5, 1.5)])
+def test_the_bound_covers_the_errors_of_the_arguments(x, df):
+    _, rows, value = lowered(f("t_sf", f("within_error", X, 0.001), f("within_error", Y, 0.0005)), [(x, df)])
+    for a, b in product((-1, 1), repeat=2):
+        assert is_within_bound(rows, value, [stats.t.sf(x + a * 0.001, df + b * 0.0005)])
+
+
 def test_the_rule_integrates_polynomials():
     for degree in range(30):
         total = sum(weight * Fraction(node, 2**80) ** degree for node, weight in quadrature.gauss_rule())

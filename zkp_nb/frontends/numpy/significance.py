@@ -76,15 +76,19 @@ def _p_value(t: Any, df: Any, alternative: str) -> Any:
     return _call("t_sf", {"greater": t, "less": -t}[alternative], df)
 
 
-def _signed_root(name: str, sign: Any, square: Any) -> Any:
-    """A statistic from its square, which has no unit. Dividing by a root would magnify the root's error bound."""
-    root = _named(f"abs_{name}", square**0.5)
-    return _named(name, _case(sign < 0, -root, root))
+def _ln(value: Any) -> Any:
+    """Moments are divided through their logarithms, whose error bounds are far tighter than those of quotients."""
+    return _call("ln", value)
 
 
-def _t_test(difference: Any, variance: Any, df: Any, alternative: str) -> Outcome:
+def _standardized(name: str, value: Any, log_variance: Any) -> Any:
+    """The value divided by the root of a variance. As in scipy, a variance of 0 gives an infinity or null."""
+    return _named(name, value * _call("exp", _call("/", -log_variance, _two())))
+
+
+def _t_test(difference: Any, log_variance: Any, df: Any, alternative: str) -> Outcome:
     difference, df = _named("difference", difference), _named("df", df)
-    t = _signed_root("t", difference, difference**2 / _named("variance", variance))
+    t = _standardized("t", difference, log_variance)
     pvalue = _p_value(t, df, alternative)
     return Outcome(2, statistic=t, pvalue=pvalue, df=_case(difference.notna(), df))
 
@@ -97,13 +101,13 @@ def ttest_ind(
     m, n = a.count(), b.count()
     if equal_var:
         df = (m - 1) + (n - 1)
-        variance = _call("/", (_call("/", a.var(ddof=0), n) + _call("/", b.var(ddof=0), m)) * (m + n), df)
+        log_variance = _ln(m * a.var(ddof=0) + n * b.var(ddof=0)) + _ln(_call("/", m + n, m * n * df))
     else:
-        of_a = _call("/", a.var(), m)
-        variance = _named("variance", of_a + _call("/", b.var(), n))
-        share = _named("share", _call("/", of_a, variance))
-        df = _call("/", (m - 1) * (n - 1), share**2 * (n - 1) + (1 - share) ** 2 * (m - 1)).fillna(1)
-    return _t_test(_propagated(a.mean() - b.mean(), nan_policy, a, b), variance, df, alternative)
+        of_a, of_b = (_named("variance", _call("/", sample.var(), sample.count())) for sample in (a, b))
+        log_variance, share = _ln(of_a + of_b), _named("share", _call("sigmoid", _ln(of_a) - _ln(of_b)))
+        divisor = share**2 * (n - 1) + (1 - share) ** 2 * (m - 1)
+        df = _call("exp", _ln((m - 1) * (n - 1)) - _ln(divisor)).fillna(1)
+    return _t_test(_propagated(a.mean() - b.mean(), nan_policy, a, b), log_variance, df, alternative)
 
 
 def ttest_1samp(
@@ -112,7 +116,7 @@ def ttest_1samp(
     """The test of a mean."""
     a = _sample(a)
     difference = _propagated(a.mean() - popmean, nan_policy, a)
-    return _t_test(difference, _call("/", a.var(), a.count()), a.count() - 1, alternative)
+    return _t_test(difference, _ln(a.var()) - _ln(a.count()), a.count() - 1, alternative)
 
 
 def ttest_rel(a: Any, b: Any, *, nan_policy: str = "propagate", alternative: str = "two-sided") -> Outcome:
@@ -127,8 +131,8 @@ def _correlation(x: Any, y: Any, alternative: str, of_two_rows: int | None) -> O
         _named("comoment", n * (u * v).sum() - u.sum() * v.sum()) for u, v in ((x, x), (y, y), (x, y))
     )
     xy, df = _named("comoment", _propagated(xy, "propagate", x, y)), n - 1 - 1
-    r = _signed_root("r", xy, _call("/", xy**2, xx * yy))
-    t = _signed_root("t", xy, df * xy**2 / abs(xx * yy - xy**2))
+    r = _standardized("r", xy, _ln(xx) + _ln(yy))
+    t = _standardized("t", xy, _ln(xx * yy - xy**2) - _ln(df))
     pvalue = _p_value(t, df, alternative)
     if of_two_rows:
         pvalue = _case((df == 0) & r.notna(), of_two_rows, pvalue)

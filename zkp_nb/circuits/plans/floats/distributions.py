@@ -13,7 +13,15 @@ from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.arithmetic import sqrt
 from zkp_nb.circuits.plans.floats.decisions import lower_bound
 from zkp_nb.circuits.plans.floats.exponentials import LN_2
-from zkp_nb.circuits.plans.floats.gadgets import big, pick, quotient, ranged, sign_and_size, signed_range
+from zkp_nb.circuits.plans.floats.gadgets import (
+    big,
+    pick,
+    quotient,
+    ranged,
+    sign_and_size,
+    signed_range,
+    tightened,
+)
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.floats.quadrature import (
     BITS,
@@ -47,6 +55,7 @@ _REACH: Final = 36
 """The integrals end at this, divided by the root of the degrees of freedom."""
 _MIN_TAIL: Final = SCALE >> 16
 _RESIDUAL_BITS: Final = BITS - 48
+_NEGLIGIBLE: Final = TWO**-36
 _MIN_SLOT_BITS: Final = 5
 _MAX_SLOT_BITS: Final = 10
 
@@ -110,7 +119,7 @@ def _chi_tail(rows: Rows, x: Term, df: Term) -> Term:
 
 
 def _tail(rows: Rows, tail: Tail, x: Term, df: Value) -> tuple[Term, Fraction]:
-    """A tail probability and its error bound. Each distinct pair of arguments is computed once, in its own slot."""
+    """A tail probability and its error bound for exact arguments. Each distinct pair of them has one slot."""
     rows.circuit.check_whole()
     leeway_of(rows.circuit).has_probabilities = True
     key = [x.flat(), df.number.flat()]
@@ -148,7 +157,7 @@ def _tail(rows: Rows, tail: Tail, x: Term, df: Value) -> tuple[Term, Fraction]:
         for at, term in enumerate(key)
     ]
     (probability,) = look_up(rows, key, slots, own, [tail(slots, *own)], places)
-    return probability, TWO**-48 + reals.magnitude(df) * TWO**-68 + error_of(df)
+    return probability, TWO**-48 + reals.magnitude(df) * TWO**-68
 
 
 def _argument(rows: Rows, value: Value) -> Value:
@@ -197,6 +206,14 @@ def _survival(rows: Rows, tail: Tail, x: Value, df: Value) -> Value:
     df = _degrees(rows, df, x)
     sign, size, moved = _fixed_point(rows, x)
     probability, error = _tail(rows, tail, size, df)
+    # Far in the tail, and for many degrees of freedom, the errors of the arguments hardly matter.
+    if tail is not _chi_tail and moved + error_of(df) > _NEGLIGIBLE and not rows.circuit.withholds_choices:
+        if error_of(df):
+            moved += error_of(df) / max(lower_bound(rows, df.number, 0, _UNIT) * _UNIT, 1)
+        largest = tightened(rows, probability * df.present, _UNIT).size + math.ceil(error * SCALE)
+        moved *= min((math.isqrt(largest * SCALE) + 1) * _UNIT + moved, 1)
+    else:
+        moved += error_of(df)
     number = (sign * (probability - SCALE // 2) + SCALE // 2).within(-(SCALE >> 30), SCALE + (SCALE >> 30))
     return made(number * df.present, _UNIT, error + moved, df.null, unsigned=True)
 
@@ -256,7 +273,7 @@ def t_isf(rows: Rows, p: Value, df: Value) -> Value:
     x = ranged(rows, rows.space.wire(0, 0, cells), math.ceil(largest * SCALE).bit_length())
     probability, error = _tail(rows, _t_tail, x, df)
     signed_range(rows, probability - tail, _RESIDUAL_BITS + 1)
-    relative = (error + moved + (1 << _RESIDUAL_BITS) * _UNIT) / least
+    relative = (error + error_of(df) + moved + (1 << _RESIDUAL_BITS) * _UNIT) / least
     if relative > TWO**-10:
         raise Imprecise
     return made(side * x * df.present, _UNIT, 2 * (1 + largest) * relative, df.null)
