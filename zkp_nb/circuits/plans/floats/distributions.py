@@ -209,9 +209,9 @@ def _survival(rows: Rows, tail: Tail, x: Value, df: Value) -> Value:
     # Far in the tail, and for many degrees of freedom, the errors of the arguments hardly matter.
     if tail is not _chi_tail and moved + error_of(df) > _NEGLIGIBLE and not rows.circuit.withholds_choices:
         if error_of(df):
-            moved += error_of(df) / max(lower_bound(rows, df.number, 0, _UNIT) * _UNIT, 1)
+            moved += error_of(df) / max(lower_bound(rows, df.number, 0, _UNIT) * _UNIT, Fraction(1))
         largest = tightened(rows, probability * df.present, _UNIT).size + math.ceil(error * SCALE)
-        moved *= min((math.isqrt(largest * SCALE) + 1) * _UNIT + moved, 1)
+        moved *= min((math.isqrt(largest * SCALE) + 1) * _UNIT + moved, Fraction(1))
     else:
         moved += error_of(df)
     number = (sign * (probability - SCALE // 2) + SCALE // 2).within(-(SCALE >> 30), SCALE + (SCALE >> 30))
