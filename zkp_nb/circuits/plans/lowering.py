@@ -14,6 +14,7 @@ from zkp_nb.circuits.plans.column_types import ColumnTypes
 from zkp_nb.circuits.plans.floats.decisions import as_key
 from zkp_nb.circuits.plans.floats.leeway import float32_casts, leeway_of
 from zkp_nb.circuits.plans.floats.measures import Measures
+from zkp_nb.circuits.plans.floats.probabilities import probability_columns
 from zkp_nb.circuits.plans.guide import Guide
 from zkp_nb.circuits.plans.joins import inner_join, outer_join
 from zkp_nb.circuits.plans.meaning.resolution import resolve
@@ -100,6 +101,8 @@ class Lowering:
             None if isinstance(expr, Opaque) or at in roundings else self._value(relation, name, expr)
             for at, (name, expr) in enumerate(zip(names, exprs, strict=False))
         ]
+        if (leeway := leeway_of(self._circuit)).has_probabilities:
+            leeway.probability_columns = probability_columns(self._plan, self._schemas)
         copies = self._copies(values)
         computed = [None if at in copies else value for at, value in enumerate(values)]
         placement = Placement(relation.rows, order, [*copies.values()])

@@ -104,6 +104,7 @@ class Leeway:
         is_compact: that has made a difference to the circuit. It is public.
         saw_float32: for the prover, whether the plan has met float32 values.
         has_probabilities: the plan has a distribution function, whose error is absolute however small its value.
+        probability_columns: the numbers of the output columns that are computed from a tail probability.
     """
 
     floating: bool = False
@@ -115,6 +116,7 @@ class Leeway:
     roundings: list[Callable[[], bool]] = field(default_factory=list)
     saw_float32: bool = False
     has_probabilities: bool = False
+    probability_columns: frozenset[int] = frozenset()
     allows_compact: bool = False
     is_compact: bool = False
 

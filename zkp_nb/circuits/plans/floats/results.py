@@ -131,7 +131,8 @@ def require_near(
             zeros = either("{subject} has only zeros", "{subject} has a nonzero value", committed.number)
             with target.circuit.reading_output():
                 is_zero = flag(target, lambda: not target.values(shown.number).any(), zeros, of_all=True)
-            if leeway_of(target.circuit).has_probabilities:
+            is_probability = column.number in leeway_of(target.circuit).probability_columns
+            if is_probability:
                 more.append(reals.as_addend(target, reals.constant(TEN ** (TIGHT + CANCELLED)), target))
             if is_zero:
                 # A column of zeros has no magnitude of its own.
@@ -145,7 +146,7 @@ def require_near(
                 error,
                 head,
                 at_most,
-                len(more) if is_zero or leeway_of(target.circuit).has_probabilities else 0,
+                len(more) if is_zero or is_probability else 0,
             )
             if exponent is None:
                 raise _false(column)

@@ -1,0 +1,39 @@
+"""Finds the output columns that are computed from tail probabilities, whose error is absolute."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Call, Expr, walk
+from zkp_nb.formats.plan.lineage import Lineage, Origins, Tracer
+
+
+def probability_columns(plan: op.Plan, schemas: op.Schemas) -> frozenset[int]:
+    """Their numbers."""
+    columns = enumerate(_TailTracer(schemas).trace(plan).columns.values())
+    markers = (op.Project, op.Aggregate, op.Window)
+    return frozenset(number for number, origins in columns if any(isinstance(it, markers) for it in origins))
+
+
+class _TailTracer(Tracer):
+    """Counts an operator among the origins of each column in which it calls a tail function."""
+
+    def trace(self, plan: op.Plan) -> Lineage:
+        lineage = super().trace(plan)
+        named = plan.columns if isinstance(plan, op.Project) else ()
+        tails: dict[str, Origins] = {
+            column.name: frozenset([plan]) for column in named if _has_tail(column.expr)
+        }
+        return replace(lineage, columns={**lineage.columns, **tails})
+
+    def measured(self, plan: op.Aggregate | op.Window, measure: op.Measure, source: Lineage) -> Origins:
+        if measure.arg is None:
+            return frozenset()
+        return frozenset([plan]) if _has_tail(measure.arg) else source.of(measure.arg)
+
+
+def _has_tail(expr: Expr) -> bool:
+    return any(
+        isinstance(part, Call) and part.function in ("normal_sf", "t_sf", "chi2_sf") for part in walk(expr)
+    )
