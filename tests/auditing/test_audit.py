@@ -171,7 +171,7 @@ def test_an_asserted_column_fails_also_if_it_is_dropped_later(notebook):
         "%zkp_commit loans"
     )
     notebook.run(
-        "scored = loans[loans.age >= 18].assign(risk=lambda df: df.age.map(lambda x: zlib.crc32(b'%d' % x)))"
+        "scored = loans[loans.age >= 18].assign(risk=lambda df: df.age.map(lambda x: zlib.adler32(b'%d' % x)))"
     )
     notebook.run("first = scored.zkp.prove()")
     notebook.run("ages = scored.loc[scored.age < 30, ['age']]")

@@ -145,7 +145,8 @@ print(*(finding.detail for finding in zkp_nb.audit("sent", {LENIENT}).findings))
     assert "top.parquet. Reading it needs the full" in printed
 
 
-def test_signatures_and_reports_keep_the_values(sent):
+def test_signatures_and_reports_keep_the_values(sent, monkeypatch):
+    monkeypatch.setenv("ZKP_NB_SIGNING_KEY", "analyst.key")
     create_key("analyst")
     assert not run(["sign", str(RECEIPT)])
     run(["audit", str(RECEIPT), "--report", "report.html"])

@@ -13,7 +13,7 @@ SETUP = """
 import zlib, pandas as pd
 src = pd.DataFrame({"k": [i % 3 for i in range(12)], "a": [i * 7 % 12 for i in range(12)]})
 %zkp_commit src
-mid = src.assign(odd=src.a.map(lambda a: zlib.crc32(bytes([a, 123])) % 97), twice=src.a * 2)
+mid = src.assign(odd=src.a.map(lambda a: zlib.adler32(bytes([a, 123])) % 97), twice=src.a * 2)
 """
 
 
@@ -28,7 +28,7 @@ def test_the_other_columns_are_proven(mid):
     assert "nothing is proven about odd" in mid.sentence
     (note,) = mid.disclosed.withheld
     assert "Column odd is not proven" in note
-    assert "zlib.crc32" in note
+    assert "zlib.adler32" in note
     assert "123" not in note
     assert b"zlib" not in mid.to_bytes()
     assert mid.verify().unproven == ("odd",)

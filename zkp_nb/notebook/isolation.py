@@ -37,7 +37,7 @@ _PACKAGES: Final = (
     "zkp_nb.verification.disclosure",
     "zkp_nb.table",
 )
-_MODULES: Final = ("zkp_nb.verification.verifiers.native",)
+_MODULES: Final = ("zkp_nb.verification.verifiers.native", "encodings.utf_8_sig")
 """What the thread needs and is imported lazily; tests/notebook/test_isolation.py names any module that is missing."""
 
 

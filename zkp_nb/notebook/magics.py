@@ -347,7 +347,9 @@ class ZkpMagics(Magics):
             out = unquoted(names.pop())
         about = [self._variable(each) for each in read_frames(names)] if names else None
         return self._shown(
-            report(about, out or "report.html", policy=policy, method=method, title=title, history=given.history)
+            report(
+                about, out or "report.html", policy=policy, method=method, title=title, history=given.history
+            )
         )
 
     @property

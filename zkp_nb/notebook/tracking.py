@@ -177,6 +177,10 @@ class Tracker:
         self._logs_steps = self._logs_steps and not session.is_outputs_only()
         return self._logs_steps
 
+    def follows(self, shell: object) -> bool:
+        """Whether it is on, and in this shell."""
+        return self.on and self._shell is shell
+
     def versions(self) -> list[Version]:
         """All versions seen, oldest first."""
         return list(self._versions.values())

@@ -116,7 +116,10 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "is_finite": Function(1, "bool", sql="isfinite"),
     # Distributions
     "normal_sf": Function(1, "float64", sql="normal_sf", in_queries=False, keeps_null=True),
-    **{name: Function(2, "float64", sql=name, in_queries=False, keeps_null=True) for name in ("t_sf", "chi2_sf", "t_isf")},
+    **{
+        name: Function(2, "float64", sql=name, in_queries=False, keeps_null=True)
+        for name in ("t_sf", "chi2_sf", "t_isf")
+    },
     # Conversions
     "to_float32": Function(1, "float64", template="CAST({} AS FLOAT)", keeps_null=True),
     "to_number": Function(1, "float64", template="TRY_CAST({} AS DOUBLE)", keeps_null=True),

@@ -190,7 +190,7 @@ def _refuse_source(frame: object, name: str) -> NoReturn:
 def _origins(frame: object, variable: str | None) -> list[Origin]:
     """The tables at which the code that led to a frame begins."""
     workspace, tracking = session.project().workspace, session.tracking
-    is_tracked = tracking is not None and tracking.on
+    is_tracked = tracking is not None and tracking.follows(current_shell())
     origins = [*tracking.origins] if tracking and is_tracked else [*_untracked_origins(frame, workspace)]
     held = {origin.variable for origin in origins if not origin.site}
 
