@@ -221,6 +221,21 @@ def test_a_stratified_split_is_exact_only_with_public_class_sizes(sender):
         assert "leakage" in [finding.rule for finding in audit.failures]
 
 
+@pytest.mark.parametrize(
+    ("rows", "is_apart"), [("X_train[['age']], y_train", True), ("X[['age']], y", False)]
+)
+def test_a_model_may_be_trained_on_the_rest_of_a_stratified_split(sender, rows, is_apart):
+    sender.run(
+        "zkp.set_disclosure(publish=['class-sizes'])",
+        "from sklearn.linear_model import LinearRegression",
+        "X_train, X_test, y_train, y_test = train_test_split(X, y, stratify=y, random_state=7)",
+        f"model = LinearRegression().fit({rows})",
+        "scored = X_test.assign(guess=model.predict(X_test[['age']]))",
+    )
+    assert ("in common" not in sender.failures(seed=7, stratify="ill", train="model")) == is_apart
+    assert "No valid receipt" not in sender.failures(seed=7, stratify="ill", train="model")
+
+
 def test_a_seed_from_the_data_stays_private(sender):
     sender.run("seed = int(patients.age.max()) + 100_000", "some = patients.sample(5, random_state=seed)")
     receipt = sender.receipt("some")

@@ -65,9 +65,11 @@ def test_the_first_page_ticks_a_model_only_if_it_met_its_deadline(project, autho
     receipt = project.prove(FRAME * 2 + 1, [zkp.query(query)], name="scored", parents=parents)
     policy = {"allow": {"untrusted_setup": True}, "trust": {"timestamp_authorities": authority.root}}
     for deadline, failures, mark in ((TOMORROW, [], "✓"), (TOMORROW - timedelta(days=2), ["timestamp"], "!")):
-        audit = zkp.audit(receipt, policy | {"models": {"model": {"committed_before": deadline}}})
+        audit = zkp.audit(
+            receipt, policy | {"models": {"model": {"committed_before": deadline, "fixed_before_test": True}}}
+        )
         assert [finding.rule for finding in audit.failures] == failures
-        assert re.findall("(.) Model<", card(who_could_cheat(audit))) == [mark]
+        assert re.findall("(.) Selection<", card(who_could_cheat(audit))) == [mark]
 
 
 def test_saved_receipts_are_updated_and_openssl_accepts_the_stamp(project, authority, tmp_path):

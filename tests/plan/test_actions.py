@@ -49,7 +49,9 @@ SHORTENED = "(shortened; see the query)"
 def actions(plan, schemas=None, rows=10):
     schemas = schemas or {"t": ["k", "x"], "u": ["j", "y"]}
     records = {
-        table: SimpleNamespace(n_rows=rows, columns=[SimpleNamespace(name=name) for name in schemas[table]])
+        table: SimpleNamespace(
+            n_rows=rows, is_padded=False, columns=[SimpleNamespace(name=name) for name in schemas[table]]
+        )
         for table in op.tables_of(plan)
     }
     return plan_actions(plan, records, {table: table for table in records}, op.names_of(plan, schemas))

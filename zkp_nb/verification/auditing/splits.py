@@ -172,6 +172,11 @@ def _is_apart(parts: Parts, table: str, test: Part, known: dict[str, bool]) -> b
     graph = parts.graph
 
     def reads_others(step: Derivation) -> bool:
+        # A stratified draw reads the class of every row, but only to find the training rows.
+        if _is_stratified(test) and _is_trained_on_rest(
+            Terms(parts, used_models(graph.trace), ()), step, test
+        ):
+            return True
         read = [(name, part) for name, part in parts.read_by(step) if parts.root in graph.ancestors(name)]
         return bool(read) and all(
             _is_apart(parts, name, test, known) if part is None else part.is_apart_from(test)
@@ -257,13 +262,6 @@ def _past_strata(parts: Parts, test: Part, follow: Follow) -> Follow:
     terms = Terms(parts, used_models(parts.graph.trace), ())
     drawn_by = [Node(parts.root, aspect=Aspect.ROWS), Node(parts.root, aspect=Aspect.ORDER)]
 
-    def is_rest(rows: Part) -> bool:
-        return rows.numbering == test.numbering and rows.is_apart_from(test)
-
-    def is_clear(formulas: Iterable[Term]) -> bool:
-        read = (term for formula in formulas for term in formula.walk())
-        return all(term.kind != UNKNOWN.kind and (term.rows is None or is_rest(term.rows)) for term in read)
-
     def own_operands(node: Node, step: Derivation) -> Iterator[Node]:
         """Without the columns that only statistics of the other rows read."""
         own = terms.of_table(node.table)[node.column].walk(["STATISTIC"])
@@ -273,24 +271,40 @@ def _past_strata(parts: Parts, test: Part, follow: Follow) -> Follow:
                 yield read
 
     def followed(node: Node, step: Derivation) -> Iterable[Node]:
-        if isinstance(trained := step.edge.statement, Trained):
-            plan, statistics = trained.objective.rows, trained.objective.statistics
-            training = terms.of_plan(plan, plan, step)
-            learned = terms.of_plan(statistics, plan, step).columns if statistics else {}
-            if (
-                training.rows
-                and is_rest(training.rows)
-                and is_clear([*training.columns.values(), *learned.values()])
-            ):
+        if isinstance(step.edge.statement, Trained):
+            if _is_trained_on_rest(terms, step, test):
                 return [*drawn_by, *(read for read in follow(node, step) if not parts.view(read.table))]
-        elif (view := parts.view(node.table)) and (view.part == test or is_rest(view.part)):
+        elif (view := parts.view(node.table)) and (view.part == test or _is_rest(view.part, test)):
             if node.aspect is Aspect.ROWS:
                 return drawn_by
-            if node.aspect is Aspect.VALUES and is_clear([terms.of_table(node.table)[node.column]]):
+            if node.aspect is Aspect.VALUES and _is_clear([terms.of_table(node.table)[node.column]], test):
                 return [*drawn_by, *own_operands(node, step)]
         return follow(node, step)
 
     return followed
+
+
+def _is_rest(rows: Part, test: Part) -> bool:
+    return rows.numbering == test.numbering and rows.is_apart_from(test)
+
+
+def _is_clear(formulas: Iterable[Term], test: Part) -> bool:
+    """Whether they read only their own row, and statistics of the other rows of the test's split."""
+    read = (term for formula in formulas for term in formula.walk())
+    return all(
+        term.kind != UNKNOWN.kind and (term.rows is None or _is_rest(term.rows, test)) for term in read
+    )
+
+
+def _is_trained_on_rest(terms: Terms, step: Derivation, test: Part) -> bool:
+    """Whether a step trains a model on the other rows of the test's split alone."""
+    if not isinstance(trained := step.edge.statement, Trained):
+        return False
+    plan, statistics = trained.objective.rows, trained.objective.statistics
+    training = terms.of_plan(plan, plan, step)
+    learned = terms.of_plan(statistics, plan, step).columns if statistics else {}
+    formulas = [*training.columns.values(), *learned.values()]
+    return bool(training.rows and _is_rest(training.rows, test) and _is_clear(formulas, test))
 
 
 def _unrounded(graph: FlowGraph, column: Node) -> Node:
