@@ -232,8 +232,9 @@ def test_a_model_may_be_trained_on_the_rest_of_a_stratified_split(sender, rows, 
         f"model = LinearRegression().fit({rows})",
         "scored = X_test.assign(guess=model.predict(X_test[['age']]))",
     )
-    assert ("in common" not in sender.failures(seed=7, stratify="ill", train="model")) == is_apart
-    assert "No valid receipt" not in sender.failures(seed=7, stratify="ill", train="model")
+    rule = {"source": "patients", "test": "scored", "seed": 7, "stratify": "ill", "train": "model"}
+    audit = sender.audit(*sender.training("model"), splits=[rule])
+    assert [finding.ok for finding in audit.findings if "in common" in finding.detail] == [is_apart]
 
 
 def test_a_seed_from_the_data_stays_private(sender):
