@@ -57,7 +57,7 @@ def test_whatever_is_sent_is_refused_with_a_sentence(jupyter: Jupyter, body: byt
     assert view["status"] == "refused"
     assert view["sentence"]
     verdict = {"ok", "status", "exact", "grade", "label", "shape", "sentence", "summary", "tone"}
-    assert set(view) == {*verdict, "checked_by", "checks", "trust", "warnings"}
+    assert set(view) == {*verdict, "checked_by", "publishes", "checks", "trust", "warnings"}
     assert (view["exact"], view["trust"], view["warnings"]) == (False, [], [])
 
 
