@@ -1,0 +1,1 @@
+"""Methods: compiles a script without its data, and checks the result against the script."""

@@ -1,0 +1,69 @@
+"""What compiling a script gives."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.methods.script import Location
+
+
+@dataclass(frozen=True)
+class Problem:
+    """Why an output has no method, and how to change the script."""
+
+    location: Location
+    cause: str
+    rewrite: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.location}: {self.cause} {self.rewrite}".rstrip()
+
+
+@dataclass(frozen=True)
+class SourceFile:
+    """A table that a script reads.
+
+    Attributes:
+        reader: such as `pandas.read_csv`.
+        options: its arguments by name, without the path.
+        columns: the type family of every column.
+    """
+
+    path: Path
+    reader: str
+    options: Mapping[str, object]
+    columns: Mapping[str, str]
+
+
+@dataclass(frozen=True)
+class CompiledOutput:
+    """A table that a script writes. It has a template or problems."""
+
+    path: Path
+    location: Location
+    template: Template | None
+    problems: tuple[Problem, ...] = ()
+
+
+@dataclass(frozen=True)
+class Compilation:
+    """A compiled script.
+
+    Attributes:
+        sources: by their names in the templates.
+        problems: those of the whole script.
+        constants: the numbers and strings in its code and arguments.
+        branches: the first line of each side of each `if` statement on the data.
+        fallible: lines that may raise without making an output wrong: plots, unknown code, and operations
+            whose failure is a condition of just the outputs that use their result.
+    """
+
+    sources: Mapping[str, SourceFile] = field(default_factory=dict)
+    outputs: tuple[CompiledOutput, ...] = ()
+    problems: tuple[Problem, ...] = ()
+    constants: frozenset[object] = frozenset()
+    branches: frozenset[Location] = frozenset()
+    fallible: frozenset[Location] = frozenset()

@@ -1,0 +1,125 @@
+"""A script to compile or run, and places in its source."""
+
+from __future__ import annotations
+
+import ast
+import json
+import re
+from bisect import bisect_right
+from dataclasses import dataclass
+from importlib.util import decode_source
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from zkp_nb.errors import ZkpError
+
+_WRAPPERS: Final = "time|capture|prun"
+"""Magics that run their code once, as it stands."""
+
+_HARMLESS: Final = re.compile(
+    r"%(matplotlib|config|(re)?load_ext|autoreload|autosave|pip|conda|precision|whos?|pwd|ls|watermark|zkp_\w+)\b"
+    r"|!\s*(pip3?|conda|ls|dir|pwd|head|tail|wc|cat|echo|date)\b[^>;&|]*$|\?|[\w.]+\?+$"
+)
+_TEXT_CELLS: Final = re.compile(r"%%(html|markdown|latex|javascript|js|svg)\b", re.IGNORECASE)
+
+
+@dataclass(frozen=True)
+class Script:
+    """What `python PATH ARGUMENTS`, or `python -m PATH ARGUMENTS`, runs in a folder."""
+
+    path: str
+    folder: Path
+    arguments: tuple[str, ...] = ()
+    is_module: bool = False
+
+    @property
+    def is_query(self) -> bool:
+        """Whether it is a SQL file, whose arguments are the files of its tables."""
+        return not self.is_module and self.path.lower().endswith(".sql")
+
+
+class Location(NamedTuple):
+    """A line of a file, relative to the script's folder. In a notebook it is a line of a code cell, both from 1."""
+
+    file: str
+    line: int
+    cell: int = 0
+
+    def __str__(self) -> str:
+        return f"{self.file}, cell {self.cell}, line {self.line}" if self.cell else f"{self.file}:{self.line}"
+
+
+@dataclass(frozen=True)
+class SourceText:
+    """The Python code of a file or a notebook.
+
+    Attributes:
+        cell_starts: the line of `code` at which each code cell begins.
+        unknown_magics: lines of magics and shell commands that may change the result. `code` has `pass` there.
+    """
+
+    name: str
+    code: str
+    cell_starts: tuple[int, ...] = ()
+    unknown_magics: tuple[int, ...] = ()
+
+    def location(self, line: int) -> Location:
+        """Where a line of `code` stands in the file."""
+        cell = bisect_right(self.cell_starts, line)
+        return Location(self.name, line - self.cell_starts[cell - 1] + 1 if cell else line, cell)
+
+
+def read_source(path: Path, folder: Path) -> SourceText:
+    """Reads a Python file or a notebook.
+
+    Raises:
+        ZkpError: it cannot be read.
+    """
+    name = (path.relative_to(folder) if path.is_relative_to(folder) else Path(path.name)).as_posix()
+    try:
+        data = path.read_bytes()
+        if path.suffix != ".ipynb":
+            return SourceText(name, decode_source(data))
+        cells = ["".join(cell["source"]) for cell in json.loads(data)["cells"] if cell["cell_type"] == "code"]
+    except OSError as error:
+        raise ZkpError(f"{name} cannot be read.", why=f"{error.strerror}.", todo="Check the path.") from None
+    except (ValueError, LookupError, TypeError, SyntaxError):
+        kind = "a notebook" if path.suffix == ".ipynb" else "Python text"
+        raise ZkpError(f"{name} is not {kind}.", todo="Check that it is whole, and saved as UTF-8.") from None
+    lines: list[str] = []
+    starts, unknown = list[int](), list[int]()
+    for cell in cells:
+        starts.append(len(lines) + 1)
+        code, magics = _without_magics(cell)
+        unknown += [starts[-1] + offset for offset in magics]
+        lines += code
+    return SourceText(name, "\n".join(lines) + "\n", tuple(starts), tuple(unknown))
+
+
+def _without_magics(cell: str) -> tuple[list[str], list[int]]:
+    """The lines of a cell as Python, and the offsets of the magics whose effect is unknown."""
+    lines, unknown = re.split(r"\r\n?|\n", cell), list[int]()
+    if cell.lstrip().startswith("%%") and not re.match(rf"%%({_WRAPPERS})\b", cell.lstrip()):
+        return ["pass"], [] if _TEXT_CELLS.match(cell.lstrip()) else [0]
+    # Only a line that Python rejects is a magic: `% 2` may continue an expression, or stand in a string.
+    while (offset := _first_invalid_line(lines)) is not None:
+        command = lines[offset].strip()
+        indent = lines[offset][: len(lines[offset]) - len(lines[offset].lstrip())]
+        if wrapped := re.fullmatch(rf"%(?:{_WRAPPERS})\s+([^-].*)", command):
+            lines[offset] = indent + wrapped[1]
+        elif _HARMLESS.match(command) or command.startswith("%%"):
+            lines[offset] = f"{indent}pass"
+        elif re.match(r"([\w, ]+=\s*)?[%!]", command):
+            lines[offset] = f"{indent}pass"
+            unknown.append(offset)
+        else:
+            break
+    return lines, unknown
+
+
+def _first_invalid_line(lines: list[str]) -> int | None:
+    try:
+        ast.parse("\n".join(lines))
+    except SyntaxError as error:
+        return min(error.lineno or 1, len(lines)) - 1
+    return None
