@@ -21,10 +21,10 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.published import MAX_CELLS, PublishedValues
 from zkp_nb.integrations import ci
 from zkp_nb.ledger.keys import create_key
+from zkp_nb.methods.published import published_rows
 from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.code import WholeCode
 from zkp_nb.notebook.publishing.tables import WrittenTable
-from zkp_nb.notebook.publishing.values import published_rows
 from zkp_nb.verification.published import check_values
 from zkp_nb.verification.table_files import check_rows
 from zkp_nb.verification.verdict import read_receipt

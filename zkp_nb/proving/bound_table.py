@@ -126,7 +126,7 @@ def records_of(*subjects: BoundTable) -> dict[str, DatasetRecord]:
     return {each.dataset_id: each.record for each in subjects}
 
 
-def uncommitted(table: Table, name: str, like: BoundTable) -> BoundTable:
+def uncommitted(table: Table, name: str, like: BoundTable | None = None) -> BoundTable:
     """An uncommitted table for trying out statements; no proof can be made about it.
 
     Args:
@@ -136,7 +136,7 @@ def uncommitted(table: Table, name: str, like: BoundTable) -> BoundTable:
         name=name,
         n_rows=table.n_rows,
         depth=table_depth(table.n_rows),
-        srs_id=like.record.srs_id,
+        srs_id=like.record.srs_id if like else "00" * 32,
         columns=tuple(
             ColumnRecord(
                 name=column.name,

@@ -20,8 +20,8 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule, OutputRuleError
 from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.methods.published import published_rows
 from zkp_nb.notebook import session
-from zkp_nb.notebook.publishing.values import published_rows
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
 from zkp_nb.proving.project.outputs import Computation, OutputStep

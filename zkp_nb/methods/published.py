@@ -21,7 +21,7 @@ def published_rows(table: Table, name: str) -> Rows:
     """
     if (cells := table.n_rows * len(table.columns)) > MAX_CELLS:
         raise _too_large(name, f"It has {cells:,} cells, and a receipt holds {MAX_CELLS:,}.")
-    rows = tuple(zip(*map(_texts, table.columns), strict=True))
+    rows = tuple(zip(*map(cell_texts, table.columns), strict=True))
     if (size := len(canonical_json([*map(list, rows)]))) > MAX_BYTES:
         raise _too_large(name, f"Its values take {size:,} bytes, and a receipt holds {MAX_BYTES:,}.")
     return rows
@@ -35,7 +35,8 @@ def _too_large(name: str, why: str) -> TableError:
     )
 
 
-def _texts(column: Column) -> list[str | None]:
+def cell_texts(column: Column) -> list[str | None]:
+    """The canonical text of a column's values. Raises `TableError` if they have none."""
     type_, cannot = column.type, f"Column {column.name!r} cannot be published."
     if type_.is_hashed and type_.kind != "text":
         raise TableError(cannot, why=f"Its type is {type_.kind}.", todo="Leave it out.")

@@ -1,0 +1,181 @@
+"""Compares the frame that a script wrote with the result of a template."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import groupby
+from typing import Final
+
+import pandas as pd
+
+from zkp_nb.circuits.wording import count_of, first_few, listed, quoted
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.methods.checking.evaluation import (
+    Cell,
+    ConditionFailed,
+    Result,
+    Tables,
+    bind_frames,
+    evaluate_plan,
+    instantiate,
+)
+from zkp_nb.methods.checking.float_ties import nudged_plans
+from zkp_nb.methods.published import cell_texts
+from zkp_nb.proving.planner.fitting import Planned
+from zkp_nb.proving.project.string_types import with_default_encodings
+from zkp_nb.table import Table, from_frame
+
+_TOLERANCE: Final = 1e-9
+_MAX_CANDIDATES: Final = 200
+"""Bounds the search for the most similar row, which is quadratic."""
+
+
+@dataclass(frozen=True)
+class Mismatch:
+    """The first place at which two tables differ.
+
+    Attributes:
+        place: such as `row 2, column "pay"`. Unlike what the script and the method have there, it holds no cell.
+    """
+
+    place: str
+    script: str
+    method: str
+
+    def __str__(self) -> str:
+        return f"{self.place}: the script gives {self.script}, the method {self.method}"
+
+
+def compare(template: Template, frames: Mapping[str, object], written: object) -> Mismatch | None:
+    """How a written frame differs from the template's result on the sources. Raises as `evaluate`.
+
+    A labelled index counts as the last columns. A tie that the plan leaves open, or that floats decide, may go
+    either way.
+    """
+    return compare_table(
+        template, bind_frames({name: frames[name] for name in template.sources}), from_frame(written)
+    )
+
+
+def compare_table(template: Template, tables: Tables, written: Table) -> Mismatch | None:
+    """As `compare`."""
+    plan = instantiate(template, tables, written.names)
+    result = evaluate_plan(plan, tables)
+    mismatches = [*find_mismatches(result, written)]
+    if not mismatches or result.columns != written.names:
+        return next(iter(mismatches), None)
+    if _is_provable(plan, tables, written):
+        return None
+    for nudged in nudged_plans(plan, tables):
+        with suppress(StatementError, ConditionFailed):
+            other = evaluate_plan(nudged, tables)
+            if len(other.rows) == written.n_rows:
+                places = {mismatch.place for mismatch in find_mismatches(other, written)}
+                if not places or len(result.rows) == written.n_rows:
+                    mismatches = [mismatch for mismatch in mismatches if mismatch.place in places]
+    return next(iter(mismatches), None)
+
+
+def find_mismatches(result: Result, written: Table) -> Iterator[Mismatch]:
+    """Yields the difference in shape, or else each cell that differs by more than a rounding error."""
+    if result.columns != written.names:
+        yield Mismatch(
+            "the columns",
+            _own_names(written.names, result.columns),
+            _own_names(result.columns, written.names),
+        )
+        return
+    if len(result.rows) != written.n_rows:
+        yield Mismatch(
+            "the number of rows", count_of(written.n_rows, "row"), count_of(len(result.rows), "row")
+        )
+        return
+    rows = [*zip(*map(_cells, written.columns), strict=True)]
+    for _, tied in groupby(range(len(rows)), result.ranks.__getitem__):
+        for number, partner in _unequal_pairs([*tied], rows, result.rows):
+            for name, ours, theirs in zip(result.columns, rows[number], partner, strict=True):
+                if not _is_close(ours, theirs):
+                    yield Mismatch(f"row {number + 1:,}, column {quoted(name)}", _show(ours), _show(theirs))
+
+
+def typed_like_sources(written: Table, tables: Tables) -> Table:
+    """An output with the types that it would be committed with."""
+    parents = [table.table for table in tables.values()]
+    types = {
+        name: type_ for parent in parents for name, type_ in parent.types().items() if name in written.names
+    }
+    return with_default_encodings(written.aligned(types), {*types}, parents, [])
+
+
+def _is_provable(plan: op.Project, tables: Tables, written: Table) -> bool:
+    try:
+        Planned(plan, {name: tables[name] for name in op.tables_of(plan)}).evaluate(
+            typed_like_sources(written, tables)
+        )
+    except StatementError:
+        return False
+    return True
+
+
+def _unequal_pairs(
+    numbers: Sequence[int], written: Sequence[tuple[Cell, ...]], expected: Sequence[tuple[Cell, ...]]
+) -> Iterator[tuple[int, tuple[Cell, ...]]]:
+    """Among rows whose order is open, pairs each written row that lacks an equal one with the most similar."""
+    free: dict[tuple[Cell, ...], list[tuple[Cell, ...]]] = {}
+    for number in numbers:
+        free.setdefault(_rounded(expected[number]), []).append(expected[number])
+    unpaired = []
+    for number in numbers:
+        if equals := free.get(_rounded(written[number])):
+            equals.pop()
+        else:
+            unpaired.append(number)
+    left = [row for rows in free.values() for row in rows]
+    for number in unpaired:
+        scores = [sum(map(_is_close, written[number], row)) for row in left[:_MAX_CANDIDATES]]
+        yield number, left.pop(scores.index(max(scores)))
+
+
+def _rounded(row: tuple[Cell, ...]) -> tuple[Cell, ...]:
+    return tuple(float(f"{cell:.10g}") if isinstance(cell, float) else cell for cell in row)
+
+
+def _is_close(ours: Cell, theirs: Cell) -> bool:
+    if (
+        isinstance(ours, int | float)
+        and isinstance(theirs, int | float)
+        and float in (type(ours), type(theirs))
+    ):
+        return math.isclose(ours, theirs, rel_tol=_TOLERANCE, abs_tol=_TOLERANCE)
+    return ours == theirs
+
+
+def _cells(column: Column) -> list[Cell]:
+    def parse(text: str) -> Cell:
+        match column.type.kind:
+            case "int":
+                return int(text)
+            case "decimal" | "float64":
+                return float(text)
+            case "bool":
+                return text.lower() == "true"
+            case "date" | "timestamp":
+                return pd.Timestamp(text)
+        return text
+
+    return [None if text is None else parse(text) for text in cell_texts(column)]
+
+
+def _own_names(names: Sequence[str], others: Sequence[str]) -> str:
+    own = [quoted(name) for name in names if name not in others]
+    return listed(first_few(own, 6)) if own else "no other column"
+
+
+def _show(cell: Cell) -> str:
+    return "null" if cell is None else repr(cell) if isinstance(cell, str) else str(cell)

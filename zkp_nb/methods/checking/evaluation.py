@@ -1,0 +1,188 @@
+"""Computes the result of a template without a setup or a proof.
+
+It reads the witness of the plan's circuit, so the result has the meaning that a proof would give it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from fractions import Fraction
+from functools import cached_property
+from typing import Final, TypeAlias
+
+import numpy as np
+import pandas as pd
+
+from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, TooNarrow
+from zkp_nb.circuits.plans.floats.decoding import floats_of
+from zkp_nb.circuits.plans.floats.reals import nearest_floats
+from zkp_nb.circuits.plans.lowering import Lowering
+from zkp_nb.circuits.plans.ordering import Order
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.strings.encodings import memory_of
+from zkp_nb.circuits.plans.terms import ONE
+from zkp_nb.circuits.plans.values import Value, kind_name
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.errors import MethodError, StatementError, StatementFalse
+from zkp_nb.formats.methods.template import CategoryRule, Template
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expression_text import to_sql
+from zkp_nb.formats.plan.expressions import Call, Column, Unsupported, walk
+from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
+from zkp_nb.proving.project.string_types import with_default_encodings
+from zkp_nb.proving.statements.plans.distinct import distinct_values
+from zkp_nb.table import from_frame
+
+Cell: TypeAlias = bool | int | float | str | pd.Timestamp | None
+Tables: TypeAlias = Mapping[str, BoundTable]
+
+_NO_OUTPUT: Final = uncommitted(from_frame(pd.DataFrame({"none": np.zeros(0, np.int64)})), "no output")
+"""The lowering lets the output guide it among ties. This one has no row to do so."""
+
+
+class ConditionFailed(MethodError):
+    """The tables do not meet a condition of the method, so it has no result on them."""
+
+
+@dataclass(frozen=True)
+class Result:
+    """The rows of a plan.
+
+    Attributes:
+        ranks: ascending, one for each row. The plan leaves open the order of rows of equal rank.
+    """
+
+    columns: tuple[str, ...]
+    rows: Sequence[tuple[Cell, ...]]
+    ranks: Sequence[int]
+
+    @cached_property
+    def frame(self) -> pd.DataFrame:
+        """The same as a frame."""
+        return pd.DataFrame([*self.rows], columns=[*self.columns])
+
+
+def evaluate(template: Template, frames: Mapping[str, object]) -> pd.DataFrame:
+    """The result of a template on pandas or polars frames, which are given by the names of its sources.
+
+    Raises:
+        ConditionFailed: a `checked` condition is false, or the data do not have the listed categories.
+        StatementError: the plan cannot be proven for these types or sizes.
+    """
+    tables = bind_frames({name: frames[name] for name in template.sources})
+    return evaluate_plan(instantiate(template, tables), tables).frame
+
+
+def bind_frames(frames: Mapping[str, object]) -> dict[str, BoundTable]:
+    """The frames with the types that they would be committed with."""
+    tables: dict[str, BoundTable] = {}
+    for name, frame in frames.items():
+        others = [other.table for other in tables.values()]
+        tables[name] = uncommitted(with_default_encodings(from_frame(frame), set(), [], others), name)
+    return tables
+
+
+def instantiate(template: Template, tables: Tables, columns: Sequence[str] = ()) -> op.Project:
+    """`Template.instance` for the categories in the tables. Raises as `evaluate`."""
+    return template.instance({rule.name: _categories(rule, tables) for rule in template.categories}, columns)
+
+
+def evaluate_plan(plan: op.Project, tables: Tables) -> Result:
+    """The result of a plan. Raises as `evaluate`."""
+    try:
+        for width in WIDTHS[:-1]:
+            with suppress(TooNarrow):
+                return _read_witness(plan, tables, width)
+        return _read_witness(plan, tables, WIDTHS[-1])
+    except StatementFalse:  # There is no output that could be wrong.
+        raise ConditionFailed("The data do not meet a condition of the method.") from None
+
+
+def failed_condition(template: Template, tables: Tables) -> str:
+    """A sentence that names the first condition that fails, or "". It evaluates a plan for each condition."""
+    try:
+        plans, reason = [instantiate(template, tables)], ""
+    except ConditionFailed as error:
+        plans, reason = [rule.rows for rule in template.categories], error.what
+    for operator in dict.fromkeys(operator for plan in plans for operator in op.operators_of(plan)):
+        parts = [part for expr in op.expressions_of(operator) for part in walk(expr)]
+        checks = (part for part in reversed(parts) if isinstance(part, Call) and part.function == "checked")
+        for condition in dict.fromkeys(check.args[0] for check in checks):
+            for rows in op.inputs_of(operator):
+                probe = op.Project(input=rows, columns=(op.Named(name="holds", expr=condition),))
+                with suppress(StatementError, ConditionFailed):  # It reads the other side of a join.
+                    if not all(holds for (holds,) in evaluate_plan(probe, tables).rows):
+                        return f"The method requires that {to_sql(condition, {}).text}."
+    return reason
+
+
+def _categories(rule: CategoryRule, tables: Tables) -> list[str]:
+    try:
+        values = [literal.value for literal in distinct_values(rule.rows, tables)]
+    except StatementError:
+        if any(cell is not None for (cell,) in evaluate_plan(rule.rows, tables).rows):
+            raise
+        raise ConditionFailed(f"The method requires at least one category of {rule.name}.") from None
+    if rule.values is not None and {*values} != {*rule.values}:
+        raise ConditionFailed(f"The data do not have exactly the categories of {rule.name} that it lists.")
+    return values
+
+
+def _read_witness(plan: op.Project, tables: Tables, width: int) -> Result:
+    sort = top_sort(plan)
+    keys = sort.keys if sort else ()
+    exprs = [*(column.expr for column in plan.columns), *(key.expr for key in keys)]
+    numbered = tuple(op.Named(name=str(number), expr=expr) for number, expr in enumerate(exprs))
+    columns, count = [Column(name=column.name) for column in numbered], len(plan.columns)
+
+    builder = Builder(records_of(*tables.values()))
+    sources = {name: builder.table(tables[name].dataset_id, may_be_empty=True) for name in op.tables_of(plan)}
+    circuit = Circuit(
+        width, tables={table.dataset_id: table.table for table in tables.values()}, version=LATEST
+    )
+    lowering = Lowering(circuit, op.Project(input=plan.input, columns=numbered), sources, _NO_OUTPUT.source)
+    relation = lowering.relation_for(columns)
+
+    own_keys = [
+        key.model_copy(update={"expr": column}) for key, column in zip(keys, columns[count:], strict=True)
+    ]
+    ranks = Order.by_keys(relation, own_keys).ranks(relation.rows).tolist()
+    live = sorted(np.flatnonzero(relation.rows.mask).tolist(), key=ranks.__getitem__)
+    cells = [_cells_by_row(relation.rows, relation.value(column)) for column in columns[:count]]
+    return Result(
+        tuple(column.name for column in plan.columns),
+        [tuple(column.get(row) for column in cells) for row in live],
+        [ranks[row] for row in live],
+    )
+
+
+def _cells_by_row(rows: Rows, value: Value) -> dict[int, Cell]:
+    """The cells that are not null."""
+    present = rows.where(value.present)
+    numbers = np.flatnonzero(present.mask).tolist()
+    return dict(zip(numbers, _decode(present, value), strict=True)) if numbers else {}
+
+
+def _decode(rows: Rows, value: Value) -> Sequence[Cell]:
+    if value.kind == "text":
+        texts, places = memory_of(rows, value).texts_of(rows, value)
+        return [texts[place].decode() for place in places]
+    numbers = rows.values(value.number)[rows.mask].tolist()
+    match value.kind:
+        case "bool":
+            return [*map(bool, numbers)]
+        case "number" if value.divisor == ONE and value.unit.denominator == 1:
+            return [number * value.unit.numerator for number in numbers]
+        case "number" | "real":
+            return [*map(float, nearest_floats(rows, value)[rows.mask])]
+        case "float64":
+            return [*map(float, floats_of(rows, value.number)[rows.mask])]
+        case "time" | "zoned time":
+            seconds = map(Fraction, numbers, rows.values(value.divisor)[rows.mask].tolist())
+            return [
+                pd.Timestamp(round(count * value.unit * 10**6), unit="us", tz=value.zone) for count in seconds
+            ]
+    raise Unsupported(f"An output with {kind_name(value)} cannot be computed without a proof.")
