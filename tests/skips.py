@@ -5,6 +5,7 @@ Most skips mean that a program or package is missing. `.ci/run` installs them al
 
 from __future__ import annotations
 
+import os
 import re
 
 import pytest
@@ -14,10 +15,12 @@ EXPECTED = (
     r"ZKP_NB_OPENLINEAGE_SPEC does not name",
     r"set ZKP_NB_TEST_PTAU to a genuine file",
     r"takes minutes: set ZKP_NB_DEEP=1",
-    # The verifier page embeds Pyodide and some wheels, which it downloads.
-    r".*, a part of the page, cannot be fetched\.",
 )
 """Patterns that match the beginning of a reason."""
+
+# The verifier page downloads Pyodide and some wheels. A hosted runner has the network for that.
+if not os.environ.get("GITHUB_ACTIONS"):
+    EXPECTED += (r".*, a part of the page, cannot be fetched\.",)
 
 
 def _unexpected(config: pytest.Config) -> list[str]:

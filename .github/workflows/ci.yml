@@ -5,18 +5,22 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+  # These two also run the deep searches.
+  schedule:
+    - cron: "23 2 * * 0"
+  workflow_dispatch:
 
 permissions: {}
 
 concurrency:
-  group: ci-${{ github.workflow }}-${{ github.ref }}
+  group: ci-${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   all:
     name: All checks
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 360
     permissions:
       contents: read
     container:
@@ -32,3 +36,5 @@ jobs:
       # A pull request can commit any digest to .ci/passed, so the digests are ignored.
       - name: Run every job
         run: .ci/run --all
+        env:
+          ZKP_NB_DEEP: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '1' || '' }}

@@ -33,6 +33,12 @@ jobs:
       - name: Install the linker for Windows
         run: sudo apt-get update -qq && sudo apt-get install -y -qq gcc-mingw-w64-x86-64
       - run: scripts/wheels.sh
+      # The versions inside gh-action-pypi-publish v1.13.0, which refuse metadata newer than 2.4. Update them together.
+      - name: The publishing action can read the metadata
+        run: |
+          python3 -m venv "$RUNNER_TEMP/twine"
+          "$RUNNER_TEMP/twine/bin/pip" install -q twine==6.1.0 packaging==25.0
+          "$RUNNER_TEMP/twine/bin/twine" check --strict dist/*
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with:
           name: dist
