@@ -23,13 +23,13 @@ run_job() { # job
         echo "NOT RUN: job $1, because the files that it covers are unchanged since it passed"
         return
     fi
-    local before
+    local before started=$SECONDS
     before=$(digest "$1") || before=
     step "job $1"
     ".ci/jobs/$1" || fail "Job $1 failed."
     mkdir -p .ci/passed
     echo "$before" >".ci/passed/$1"
-    echo "Job $1 passed. Commit .ci/passed/$1, and it runs again only when a file that it covers changes."
+    echo "Job $1 passed in $((SECONDS - started)) s. Commit .ci/passed/$1, and it runs again only when a file that it covers changes."
 }
 
 # -- Programs -------------------------------------------------------------------------------------------------------------

@@ -20,8 +20,8 @@ JOBS = sorted((ROOT / ".ci" / "jobs").iterdir())
 job_inputs = runpy.run_path(str(ROOT / ".ci" / "inputs.py"))["job_inputs"]
 
 JOB = """#!/bin/sh
-# covers: code :!code/other
-echo working on tests/slow
+# covers: code :!code/other pyproject.toml docs/covered.md
+echo working on tests/slow scripts/outer.sh
 ! grep -qr broken code
 """
 
@@ -47,8 +47,12 @@ SUBJECTS = {
     **dict.fromkeys(("backups", "cluster", "containers", "monitoring"), NODE),
     "server": (*NODE, "zkp_nb/proving/", "core/engine/src/", "core/python/src/"),
     "page": tuple(f"zkp_nb/{path}" for path in runtime.INCLUDED),
+    "methods": ("README.md",),
+    "miri": ("core/kernels/src/",),
+    "cargo": (".ci/steps.sh",),
+    "lowest": ("tests/table/test_files.py",),
 }
-"""What jobs run in other processes, which no import of their tests shows."""
+"""What jobs read or run in other processes, which no import of their tests shows."""
 
 
 @pytest.mark.parametrize("job", sorted({*SUBJECTS, *selection.RULES}))
@@ -60,9 +64,11 @@ def test_a_job_depends_on_its_tests_and_on_what_they_start(
     monkeypatch.setenv("GIT_DIR", str(tmp_path))
     monkeypatch.setenv("GIT_WORK_TREE", str(ROOT))
     subprocess.run(["git", "init", "-q"], check=True)
+    subprocess.run(["git", "add", "--intent-to-add", ".ci", "core"], check=True)
     tests = ["tests/" + re.split(r"::|\*", pattern)[0] for pattern in selection.RULES.get(job, ())]
-    roots = map(Path, (*tests, *SUBJECTS.get(job, ())))
-    needed = {file for root in roots for file in (root, *root.rglob("*")) if file.suffix in (".py", ".rs")}
+    roots = [*map(Path, (*tests, *SUBJECTS.get(job, ())))]
+    needed = {root for root in roots if root.suffix}
+    needed |= {file for root in roots for file in root.rglob("*") if file.suffix in (".py", ".rs")}
     assert needed - job_inputs(job) == set()
 
 
@@ -107,9 +113,20 @@ def test_a_job_runs_until_it_passes_and_again_after_a_change(tmp_path: Path) -> 
         ("tests/tools/helper.py", "import package.used"),
         ("package/used.py", ""),
         ("tests/conftest.py", ""),
+        ("scripts/outer.sh", "pytest tests/test_{one,two}.py"),
+        ("tests/test_two.py", 'PAGES = [DOCS / "read.md", *(f"docs/{name}.md" for name in ["guide"])]'),
+        ("docs/covered.md", ""),
+        ("docs/reference/read.md", ""),
+        ("docs/guide.md", ""),
+        ("pyproject.toml", "project.dependencies = []"),
+        ("pyproject.toml", "project.dependencies = ['a']"),
     ):
         write(path, text)
         assert outcome() == "passed", path
+    write("pyproject.toml", "project.dependencies = ['a']  # why\ntool.ruff.line-length = 1")
+    write("docs/unread.md", "")
+    write("tests/test_three.py", "")
+    assert outcome() == "not run"
     (tmp_path / "code/a.py").unlink()
     assert [outcome(), outcome()] == ["passed", "not run"]
     shutil.rmtree(tmp_path / ".git")
@@ -117,17 +134,20 @@ def test_a_job_runs_until_it_passes_and_again_after_a_change(tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize(
-    ("skip", "code"),
+    ("skip", "hosted", "code"),
     [
-        ("def test_b(): pytest.skip('takes minutes: set ZKP_NB_DEEP=1')", 0),
-        ("def test_b(): pytest.skip('there is no etcd on this machine')", 1),
-        ("pytest.importorskip('a_missing_package')", 1),
+        ("def test_b(): pytest.skip('takes minutes: set ZKP_NB_DEEP=1')", "true", 0),
+        ("def test_b(): pytest.skip('there is no etcd on this machine')", "", 1),
+        ("pytest.importorskip('a_missing_package')", "", 1),
+        ("def test_b(): pytest.skip('Pyodide, a part of the page, cannot be fetched.')", "", 0),
+        ("def test_b(): pytest.skip('Pyodide, a part of the page, cannot be fetched.')", "true", 1),
     ],
 )
-def test_only_listed_skips_pass(tmp_path: Path, skip: str, code: int) -> None:
+def test_only_listed_skips_pass(tmp_path: Path, skip: str, hosted: str, code: int) -> None:
     (tmp_path / "test_a.py").write_text("def test_a(): pass")
     (tmp_path / "test_b.py").write_text(f"import pytest\n{skip}")
     environment = os.environ | {
+        "GITHUB_ACTIONS": hosted,
         "PYTHONPATH": str(ROOT),
         "PYTEST_ADDOPTS": "-p tests.skips",
         "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
