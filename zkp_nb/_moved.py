@@ -32,6 +32,8 @@ MOVED: Final = {
     "table.athand": "table.column_cache",
     "notebook.held": "notebook.change_detection",
     "notebook.sql.fallback": "notebook.sql.database",
+    "notebook.sql.database": "frontends.sql.database",
+    "notebook.sql.memory": "frontends.sql.memory",
     "notebook.scripts.writing_out": "notebook.scripts.cell_synthesis",
     "notebook.scripts.following": "notebook.scripts.tracer",
     "statements.partitions.predicates": "statements.operations.formulas",

@@ -19,7 +19,7 @@ TABLES = {
 
 @pytest.fixture
 def little_memory(monkeypatch):
-    monkeypatch.setattr("zkp_nb.notebook.sql.memory.available_memory", lambda: 48 * 2**20)
+    monkeypatch.setattr("zkp_nb.frontends.sql.memory.available_memory", lambda: 48 * 2**20)
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import StatementError
-from zkp_nb.notebook.sql import database
+from zkp_nb.frontends.sql import database
 
 NARROW = pl.DataFrame({
     "g": ["a", "a", "b"],

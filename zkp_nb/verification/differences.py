@@ -119,14 +119,9 @@ def duckdb_differences(
         Unsupported: they may differ in their rows, or in a value that is not null.
     """
     notes, sort = [], top_sort(plan)
-    if has_inner_order(query):
-        if any(map(_relies_on_input_order, op.operators_of(plan))):
-            raise Unsupported(
-                "A plan does not keep the ORDER BY of a subquery, which this query may rely on. "
-                "Give each LIMIT, window function and first or last value an ORDER BY of its own."
-            )
-        if sort is None:
-            notes.append("The ORDER BY of a subquery is not proven to order the result.")
+    check_inner_order(query, plan)
+    if sort is None and has_inner_order(query):
+        notes.append("The ORDER BY of a subquery is not proven to order the result.")
     analysis = _Analysis(schemas, calls_rank=calls(query, "rank"))
     outputs = op.names_of(plan, schemas)
     causes = analysis.analyze(plan).causes
@@ -271,6 +266,15 @@ def _measure_signs(known: _Known, measures: Iterable[op.Measure], *, has_rows: b
         return _signs_of_sum(operand, operand)
 
     return {_column(each.name): signs(each) for each in measures}
+
+
+def check_inner_order(query: str, plan: op.Plan) -> None:
+    """Refuses a query whose rows may depend on the order of a subquery."""
+    if has_inner_order(query) and any(map(_relies_on_input_order, op.operators_of(plan))):
+        raise Unsupported(
+            "A plan does not keep the ORDER BY of a subquery, which this query may rely on.",
+            todo="Give each LIMIT, window function and first or last value an ORDER BY of its own.",
+        )
 
 
 def _relies_on_input_order(plan: op.Plan) -> bool:

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from datetime import date, datetime
 from typing import Final
 
 from sqlglot import exp
 
-from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Literal, call, walk
+from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Literal, Unsupported, call, walk
 from zkp_nb.formats.plan.iso_times import parse_time_expr
 from zkp_nb.frontends.building import as_integer, number, of, string
 from zkp_nb.frontends.sql import functions
@@ -142,6 +142,15 @@ def check_time_strings(expr: Expr, kind: Callable[[Expr], str]) -> None:
             strings = (it for it, its in zip(each.args, kinds, strict=True) if its == "text")
             if "date" in kinds and not all(map(_is_day, strings)):
                 raise unsupported("a string other than a literal YYYY-MM-DD as a date")
+
+
+def check_common_type(value: Expr, others: Sequence[Expr], kind: Callable[[Expr], str]) -> None:
+    """Refuses operands that DuckDB casts to one type, if a plan would compare two of them as strings instead."""
+    if kind(value) == "text" and {"text"} < {kind(other) for other in others if other != NULL}:
+        raise Unsupported(
+            "The query compares a string with both strings and other values in one IN or BETWEEN.",
+            todo="CAST the strings to the type of the other values.",
+        )
 
 
 def _is_day(text: Expr) -> bool:

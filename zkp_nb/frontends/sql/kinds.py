@@ -44,6 +44,8 @@ def _of_call(expr: Call, inner: Callable[[Expr], str]) -> str:
     kinds = {inner(each) for each in args if each != NULL}
     if name in ("floor", "ceil") and kinds == {"int"}:
         return "float64"
+    if expr.definition.unifies and kinds == {"date", "text"}:
+        return "date"
     if kinds and kinds <= {*NUMBERS}:
         return max(kinds, key=NUMBERS.index)
     return kinds.pop() if len(kinds) == 1 and name != "-" else ""

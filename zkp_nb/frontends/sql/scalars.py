@@ -12,7 +12,7 @@ from sqlglot import exp
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Expr, Literal, call
 from zkp_nb.frontends.building import FALSE, MONTHS, SECONDS, number, of, string
 from zkp_nb.frontends.sql import functions
-from zkp_nb.frontends.sql.casts import cast, target_of
+from zkp_nb.frontends.sql.casts import cast, check_common_type, target_of
 from zkp_nb.frontends.sql.functions import unit_of
 from zkp_nb.frontends.sql.kinds import NUMBERS
 from zkp_nb.frontends.sql.syntax import (
@@ -118,12 +118,14 @@ def scalar(node: Syntax, bind: Bind, translator: Translator) -> Expr:
         return call("neg", value)
     if kind is exp.Between:
         value, low, high = operands(node, bind, "this", "low", "high")
+        check_common_type(value, (low, high), translator.names.kind)
         return call("and", call(">=", value, low), call("<=", value, high))
     if kind is exp.In and node.expressions:
         only(node, "this", "expressions")
         value, options = operand(node.this, bind), [*map(bind, node.expressions)]
         if all(isinstance(each, Literal) and each != NULL for each in options):
             return call("in", value, *options)
+        check_common_type(value, options, translator.names.kind)
         tests = [call("=", value, each) for each in options]
         return call("or", *tests) if len(tests) > 1 else tests[0]
     if kind is exp.Is:

@@ -1,95 +1,76 @@
-"""A SQL file as the computation of one output."""
+"""The results of a SQL file, each with its computation."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from pathlib import Path
-from typing import Final
 
 import polars as pl
+import pyarrow as pa
 
-from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import StatementError, ZkpError
+from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.template import Template
-from zkp_nb.formats.plan.operators import with_renamed_tables
-from zkp_nb.frontends.sql import plan_of
-from zkp_nb.frontends.sql.syntax import folded, table_names
-from zkp_nb.notebook.sql.database import execute
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.methods.queries import Queries
+from zkp_nb.methods.script import Script
+from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.proving.disclosure.written import Written
-from zkp_nb.proving.planner.templates import listing_template, whole_plan
 from zkp_nb.proving.project.outputs import Input, OutputStep
-from zkp_nb.proving.project.partitions.routing import file_name
 from zkp_nb.proving.project.workspace import Workspace
-from zkp_nb.table import from_frame
+from zkp_nb.table import Table, from_frame
 from zkp_nb.table.files import read_file
-from zkp_nb.util.encoding import decode_text
-from zkp_nb.util.files import beginning
-
-_MAX_BYTES: Final = 1024 * 1024
 
 
-class QueryFile:
-    """A `Computation`: one query in DuckDB's dialect.
-
-    Args:
-        arguments: the file of each table, as `NAME=FILE`, or as a `FILE` that is named like the table.
+def write_results(script: Script, out: Path | None) -> tuple[list[WrittenTable], dict[Path, bytes]]:
+    """Runs a SQL file. Returns the tables that it wrote, and the digest of the table in each file that it read.
 
     Raises:
-        ZkpError: a file cannot be read or is missing, or the query has no plan.
+        ZkpError: a file cannot be read or written, or a statement has no plan or fails.
     """
+    queries = Queries(script, out)
+    stored = {name: read_file(file) for name, file in queries.files.items()}
+    sources = {name: (rows, from_frame(rows)) for name, rows in stored.items()}
+    frames = {name: pl.DataFrame(rows) for name, rows in stored.items()}
+    compiled = queries.compile({name: frame.schema for name, frame in frames.items()}, is_method=False)
+    if problems := {*compiled.problems, *(it for output in compiled.outputs for it in output.problems)}:
+        raise Unsupported(" ".join(map(str, sorted(problems, key=lambda problem: problem.location))))
+    results, written, tables = queries.run(frames), Written.of([queries.text]), []
+    for output in compiled.outputs:
+        assert output.template
+        _write(results[output.path], output.path)
+        tables.append(
+            WrittenTable(output.path, results[output.path], _Query(output.template, sources, written))
+        )
+    return tables, {
+        Path(queries.files[name]).absolute(): table.digest for name, (_, table) in sources.items()
+    }
 
-    def __init__(self, path: Path, arguments: Sequence[str]) -> None:
-        self._text = _read_query(path)
-        self.written = Written.of([self._text])
-        files = {folded(name): file for name, file in map(_named_file, arguments)}
-        names = table_names(self._text)
-        if {*map(folded, names)} != files.keys() or len(files) < len(arguments):
-            example = " ".join(f"{name}=FILE" for name in names)
-            raise ZkpError(f"{path} reads {listed(names)}.", todo=f"Give one file for each: {path} {example}")
-        self.files = [files[folded(name)] for name in names]
-        self._frames = {name: read_file(files[folded(name)]) for name in names}
-        self._tables = {name: from_frame(frame) for name, frame in self._frames.items()}
-        columns = {name: table.columns for name, table in self._tables.items()}
-        kinds = {name: {column.name: column.type.kind for column in own} for name, own in columns.items()}
-        self._plan = plan_of(self._text, {name: [*own] for name, own in kinds.items()}, kinds)
 
-    def digests(self) -> dict[Path, bytes]:
-        """The digest of the table in each file."""
-        pairs = zip(self.files, self._tables.values(), strict=True)
-        return {Path(file).absolute(): table.digest for file, table in pairs}
+def _write(frame: pl.DataFrame, file: Path) -> None:
+    try:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        if file.suffix.lower() == ".parquet":
+            frame.write_parquet(file)
+        else:
+            frame.write_csv(file)
+    except OSError:
+        raise ZkpError(f"{file} cannot be written.", todo="Check the path and its permissions.") from None
 
-    def result(self) -> pl.DataFrame:
-        """Runs the query."""
-        frame = execute(self._text, {name: pl.DataFrame(rows) for name, rows in self._frames.items()})
-        if frame is None:
-            raise StatementError(
-                "DuckDB cannot run the query on these files.", todo="Run it there to see why."
-            )
-        return frame
+
+@dataclass(repr=False)
+class _Query:
+    """A `Computation`."""
+
+    template: Template
+    sources: Mapping[str, tuple[pa.Table, Table]]
+    written: Written
 
     def inputs(self, workspace: Workspace) -> list[Input]:
-        """See `Computation`."""
         return [
-            Input(name, workspace.tables.read(self._frames[name], converted=table))
-            for name, table in self._tables.items()
+            Input(name, workspace.tables.read(self.sources[name][0], converted=self.sources[name][1]))
+            for name in self.template.sources
         ]
 
     def templates(self, step: OutputStep) -> Iterator[Template]:
-        """See `Computation`."""
-        plan = with_renamed_tables(self._plan, dict(zip(self._tables, step.sources, strict=True)))
-        yield listing_template(whole_plan(plan, step.schemas, step.columns), (), step.schemas)
-
-
-def _named_file(argument: str) -> tuple[str, str]:
-    name, is_named, file = argument.partition("=")
-    return (name, file) if is_named and not Path(argument).exists() else (file_name(argument) or "", argument)
-
-
-def _read_query(path: Path) -> str:
-    data = beginning(path, _MAX_BYTES, "The query")
-    if len(data) > _MAX_BYTES:
-        raise ZkpError(f"The query {path} is larger than 1 MiB.", todo="Check the path.")
-    try:
-        return decode_text(data).replace("\r\n", "\n").replace("\r", "\n")
-    except UnicodeDecodeError:
-        raise ZkpError(f"The query {path} is not UTF-8 text.", todo="Save it as UTF-8.") from None
+        yield self.template.with_sources(dict(zip(self.template.sources, step.sources, strict=True)))

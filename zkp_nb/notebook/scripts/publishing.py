@@ -11,10 +11,11 @@ from pathlib import Path
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ZkpError
-from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.methods.script import Script
 from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.code import WholeCode
-from zkp_nb.notebook.publishing.query import QueryFile
+from zkp_nb.notebook.publishing.query import write_results
 from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.notebook.scripts.outputs import Input, Output, published_receipt, saved_steps
 from zkp_nb.notebook.scripts.recording import Followed, Note, Ran, follow, merged_disclosure, receipt_place
@@ -48,18 +49,9 @@ class Job:
             out: the folder for the result of a SQL file.
         """
         if is_query(self.script, self.module):
-            query = QueryFile(Path(self.script), self.arguments)
-            frame, file = query.result(), (out or self.folder) / f"{output_name(self.script)}.csv"
-            if file.exists() and any(
-                file.samefile(source) for source in query.files if os.path.exists(source)
-            ):
-                raise ZkpError(
-                    f"The result would replace its source {file}.", todo="Give the SQL file another name."
-                )
-            file.parent.mkdir(parents=True, exist_ok=True)
-            frame.write_csv(file)
-            self.read.update(query.digests())
-            return 0, [WrittenTable(file, frame, query)], ""
+            tables, digests = write_results(Script(self.script, self.folder, tuple(self.arguments)), out)
+            self.read.update(digests)
+            return 0, tables, ""
         return self.finish(
             follow(self.script, self.arguments, snapshot, module=self.module, logs_steps=False)
         )
@@ -138,9 +130,8 @@ def run_outputs(
             except ZkpError as error:
                 outputs.append(Output(table.file, "failed", reasons=(str(error),)))
                 continue
-            place = (
-                table.file if is_query(job.script, job.module) else receipt_place(table.file, job.folder, out)
-            )
+            is_in_place = is_query(job.script, job.module) and job.matches(table.file, str(out or ""))
+            place = table.file if is_in_place else receipt_place(table.file, job.folder, out)
             outputs.append(
                 saved_steps(table.file, receipts[-1].file.entry.named()["outputs"][0], receipts[-1:], place)
             )

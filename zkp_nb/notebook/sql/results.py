@@ -16,10 +16,10 @@ from sqlglot import exp
 from zkp_nb.errors import OutOfMemory, StatementError
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.text import describe
-from zkp_nb.frontends.sql import translated
+from zkp_nb.frontends.sql import database, memory, translated
 from zkp_nb.frontends.sql.categories import Orders, with_category_order
 from zkp_nb.frontends.sql.syntax import folded
-from zkp_nb.notebook.sql import database, memory, overflow, scopes
+from zkp_nb.notebook.sql import overflow, scopes
 
 _FAILURES: Final = (pl.exceptions.PolarsError, pl.exceptions.PanicException)
 _KINDS: Final[dict[object, str]] = {

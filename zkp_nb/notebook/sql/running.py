@@ -203,7 +203,7 @@ def _like(frame: object, result: pl.DataFrame) -> Any:
     """The result as a frame of the library that another one is of."""
     import polars as pl
 
-    from zkp_nb.notebook.sql.database import narrowed
+    from zkp_nb.frontends.sql.database import narrowed
 
     is_arrow = isinstance(frame, (pa.Table, pa.RecordBatch))
     if not is_arrow and not is_pandas(frame):

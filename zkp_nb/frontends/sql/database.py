@@ -9,7 +9,7 @@ import duckdb
 import polars as pl
 import pyarrow as pa
 
-from zkp_nb.notebook.sql.memory import result_budget, too_large
+from zkp_nb.frontends.sql.memory import result_budget, too_large
 
 _SANDBOX: Final[dict[str, str | bool | int | float | list[str]]] = {
     "enable_external_access": False,

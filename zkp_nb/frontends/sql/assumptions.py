@@ -1,0 +1,64 @@
+"""What a query's plan assumes about column types that a method leaves open.
+
+A method knows only that a column has numbers or times, but `//`, casts and date arithmetic depend on the exact type.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Final
+
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import TRUE, Column, Expr, Unsupported, call
+from zkp_nb.frontends.building import string
+from zkp_nb.frontends.sql import Kinds
+
+_WIDER: Final = {"int": "float64", "date": "timestamp"}
+
+
+def type_conditions(translate: Callable[[Kinds], op.Plan], kinds: Kinds) -> dict[str, dict[str, Expr]]:
+    """By table and column, the condition of each column for which a wider type would give another plan."""
+    plan = translate(kinds)
+    widened = {table: dict(columns) for table, columns in kinds.items()}
+    conditions: dict[str, dict[str, Expr]] = {}
+
+    def widen(columns: list[tuple[str, str]]) -> None:
+        """Bisects, since a wide table has few columns that matter."""
+        trial = {table: dict(own) for table, own in widened.items()}
+        for table, name in columns:
+            trial[table][name] = _WIDER[kinds[table][name]]
+        try:
+            is_same = translate(trial) == plan
+        except Unsupported:
+            is_same = False
+        if is_same:
+            widened.update(trial)
+        elif half := len(columns) // 2:
+            widen(columns[:half])
+            widen(columns[half:])
+        else:
+            ((table, name),) = columns
+            conditions.setdefault(table, {})[name] = _has_kind(Column(name=name), kinds[table][name])
+
+    widen(sorted((table, name) for table, own in kinds.items() for name in own if own[name] in _WIDER))
+    return conditions
+
+
+def _has_kind(value: Expr, kind: str) -> Expr:
+    whole = call("trunc", value) if kind == "int" else call("date_trunc", string("day"), value)
+    return call("coalesce", call("=", value, whole), TRUE)
+
+
+def with_conditions(
+    plan: op.Plan, conditions: Mapping[str, Mapping[str, Expr]], schemas: op.Schemas
+) -> op.Plan:
+    """The plan, which proves each condition where it reads the column."""
+    if not isinstance(plan, op.Scan):
+        return op.with_inputs(plan, [with_conditions(it, conditions, schemas) for it in op.inputs_of(plan)])
+    if plan.table not in conditions:
+        return plan
+    checked = {
+        name: call("checked", test, Column(name=name)) for name, test in conditions[plan.table].items()
+    }
+    columns = (op.Named(name=name, expr=checked.get(name, Column(name=name))) for name in schemas[plan.table])
+    return op.Project(input=plan, columns=tuple(columns))
