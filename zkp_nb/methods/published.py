@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 from zkp_nb.circuits.naming import fence
-from zkp_nb.errors import TableError
+from zkp_nb.errors import TableError, ZkpError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import to_ints
 from zkp_nb.formats.cells.packed import unpack_scalar
 from zkp_nb.formats.cells.spelling import format_cell
 from zkp_nb.formats.published import MAX_BYTES, MAX_CELLS, Rows
-from zkp_nb.formats.records import canonical_json
+from zkp_nb.formats.records import DatasetRecord, canonical_json
 from zkp_nb.table import Table
+from zkp_nb.verification.openings import cast_to_record
+from zkp_nb.verification.table_files import check_rows, is_plain_csv
 
 
 def published_rows(table: Table, name: str) -> Rows:
@@ -25,6 +29,22 @@ def published_rows(table: Table, name: str) -> Rows:
     if (size := len(canonical_json([*map(list, rows)]))) > MAX_BYTES:
         raise _too_large(name, f"Its values take {size:,} bytes, and a receipt holds {MAX_BYTES:,}.")
     return rows
+
+
+def check_published_file(file: Path, record: DatasetRecord, rows: Rows) -> None:
+    """The receipt must not disclose columns or digits that the owner left out of the file."""
+    try:
+        if is_plain_csv(file):
+            check_rows(file, record, rows)
+        elif published_rows(cast_to_record(file, record), record.name) != rows:
+            raise TableError("Its values differ.")
+    except ZkpError as error:
+        raise TableError(
+            f"{file.name} does not hold exactly the frame that would be published.",
+            why=error.why or error.what,
+            todo="Round and select in the frame, and write it with the default options. "
+            "To leave out an index of labels, use reset_index(drop=True).",
+        ) from None
 
 
 def _too_large(name: str, why: str) -> TableError:

@@ -12,7 +12,7 @@ from typing import Final
 import pandas as pd
 
 from zkp_nb.circuits.wording import count_of, first_few, listed, quoted
-from zkp_nb.errors import StatementError
+from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
@@ -28,6 +28,7 @@ from zkp_nb.methods.checking.evaluation import (
 from zkp_nb.methods.checking.float_ties import nudged_plans
 from zkp_nb.methods.published import cell_texts
 from zkp_nb.proving.planner.fitting import Planned
+from zkp_nb.proving.project.committed_tables import inherited_types
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.table import Table, from_frame
 
@@ -58,13 +59,17 @@ def compare(template: Template, frames: Mapping[str, object], written: object) -
     A labelled index counts as the last columns. A tie that the plan leaves open, or that floats decide, may go
     either way.
     """
-    return compare_table(
-        template, bind_frames({name: frames[name] for name in template.sources}), from_frame(written)
-    )
+    return compare_table(template, bind_frames({name: frames[name] for name in template.sources}), written)
 
 
-def compare_table(template: Template, tables: Tables, written: Table) -> Mismatch | None:
+def compare_table(template: Template, tables: Tables, frame: object) -> Mismatch | None:
     """As `compare`."""
+    try:
+        written = from_frame(frame)
+    except TableError as error:
+        if not evaluate_plan(instantiate(template, tables), tables).rows:
+            raise
+        return Mismatch("the columns", f"no table that can be committed ({error.what})", "values")
     plan = instantiate(template, tables, written.names)
     result = evaluate_plan(plan, tables)
     mismatches = [*find_mismatches(result, written)]
@@ -107,9 +112,7 @@ def find_mismatches(result: Result, written: Table) -> Iterator[Mismatch]:
 def typed_like_sources(written: Table, tables: Tables) -> Table:
     """An output with the types that it would be committed with."""
     parents = [table.table for table in tables.values()]
-    types = {
-        name: type_ for parent in parents for name, type_ in parent.types().items() if name in written.names
-    }
+    types = inherited_types(written, parents, {})
     return with_default_encodings(written.aligned(types), {*types}, parents, [])
 
 

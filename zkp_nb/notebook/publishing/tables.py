@@ -13,14 +13,14 @@ from pydantic import ValidationError
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import MethodError, TableError, ZkpError
+from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import first_error_text
 from zkp_nb.formats.methods.document import Method, MethodSource, output_name
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule, OutputRuleError
 from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.methods.published import published_rows
+from zkp_nb.methods.published import check_published_file, published_rows
 from zkp_nb.notebook import session
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
@@ -30,8 +30,6 @@ from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table import Table
 from zkp_nb.table.frames import as_frame
 from zkp_nb.table.index import index_columns
-from zkp_nb.verification.openings import cast_to_record
-from zkp_nb.verification.table_files import check_rows, is_plain_csv
 
 _RULE: Final = ContextVar[OutputRule | None]("output_rule", default=None)
 
@@ -76,7 +74,7 @@ class WrittenTable:
 
         def read_values(record: DatasetRecord, table: Table) -> None:
             rows = published_rows(table, self.name)
-            self._check_file(record, rows)
+            check_published_file(self.file, record, rows)
             outputs.append((record, rows))
 
         with session.lock:
@@ -91,21 +89,6 @@ class WrittenTable:
         return replace(
             receipt, file=receipt.file.with_values(values), notes=replace(receipt.notes, small_cells=warnings)
         )
-
-    def _check_file(self, record: DatasetRecord, rows: Rows) -> None:
-        """The receipt must not disclose columns or digits that the owner left out of the file."""
-        try:
-            if is_plain_csv(self.file):
-                check_rows(self.file, record, rows)
-            elif published_rows(cast_to_record(self.file, record), self.name) != rows:
-                raise TableError("Its values differ.")
-        except ZkpError as error:
-            raise TableError(
-                f"{self.file.name} does not hold exactly the frame that would be published.",
-                why=error.why or error.what,
-                todo="Round and select in the frame, and write it with the default options. "
-                "To leave out an index of labels, use reset_index(drop=True).",
-            ) from None
 
     def prove(
         self, method: Method | None, progress: Progress | None,

@@ -253,7 +253,7 @@ class CommittedTables:
         like = parents or (
             [] if known else [self._held[name].table for name in self._newest_superset_id(table)]
         )
-        types = _inherited_types(table, like, own)
+        types = inherited_types(table, like, own)
         types = own | types | _renamed_float_types(table, types, parents)
         for declared in [*(scales or ()), *(widths or ())]:
             types.pop(declared, None)
@@ -568,7 +568,7 @@ def _recorded_types(known: Sequence[Known]) -> dict[str, ColumnType]:
     return {column.name: ColumnType.from_json(column.type) for column in columns}
 
 
-def _inherited_types(
+def inherited_types(
     table: Table, parents: Sequence[Table], own: Mapping[str, ColumnType]
 ) -> dict[str, ColumnType]:
     """The types that columns take from the parents' columns of the same name.

@@ -254,18 +254,8 @@ class OutputStep:
         return self._fit_plan(plan)
 
     def _fit_plan(self, plan: op.Plan) -> Planned:
-        if (size := len(plan.model_dump_json().encode())) > MAX_LEAF_BYTES:
-            raise MethodError(
-                f"Its plan takes {size:,} bytes, and an entry of the log holds {MAX_LEAF_BYTES:,}.",
-                todo="Split it into several outputs, or use a group-by in place of a wide pivot.",
-            )
-        planned, sort = Planned(plan, self._commit_sources(plan)), top_sort(plan)
-        evaluation = planned.evaluate(self._output_content(planned.tables).table)
-        if evaluation.fields["ordered_by"] < (len(sort.keys) if sort else 0):
-            raise MethodError(
-                "The order of its rows cannot be proven.", todo="Sort it by numbers or short strings."
-            )
-        return planned
+        sources = self._commit_sources(plan)
+        return fit_plan(plan, sources, self._output_content(sources).table)
 
     def _method_mismatch_error(self, agreed: Template, error: ZkpError) -> MethodError:
         why = _error_text(error)
@@ -310,6 +300,22 @@ class OutputStep:
                     f"The proof of {fence(self._name)} would name a rare value of {rule.name} that the table lacks.",
                     todo="Use a group-by in place of the pivot, or accept that with ZKP_NB_PUBLISH=values.",
                 )
+
+
+def fit_plan(plan: op.Plan, sources: Mapping[str, BoundTable], output: Table) -> Planned:
+    """Checks that a table can be proven as the result of a plan, or raises `StatementError` or `MethodError`."""
+    if (size := len(plan.model_dump_json().encode())) > MAX_LEAF_BYTES:
+        raise MethodError(
+            f"Its plan takes {size:,} bytes, and an entry of the log holds {MAX_LEAF_BYTES:,}.",
+            todo="Split it into several outputs, or use a group-by in place of a wide pivot.",
+        )
+    planned, sort = Planned(plan, sources), top_sort(plan)
+    evaluation = planned.evaluate(output)
+    if evaluation.fields["ordered_by"] < (len(sort.keys) if sort else 0):
+        raise MethodError(
+            "The order of its rows cannot be proven.", todo="Sort it by numbers or short strings."
+        )
+    return planned
 
 
 def _with_public_types(frame: object, sources: Iterable[BoundTable]) -> Table:

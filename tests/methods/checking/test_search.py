@@ -1,0 +1,121 @@
+"""`check_method` on methods that are written by hand, so that they can be wrong."""
+
+from contextlib import closing, nullcontext
+
+import pandas as pd
+import pytest
+
+from zkp_nb.formats.methods.document import Method, MethodSource
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.frontends.sql import plan_of
+from zkp_nb.methods.checking import check_method, search
+from zkp_nb.methods.checking.report import Outcome
+from zkp_nb.methods.compilation import Compilation
+from zkp_nb.methods.running.runs import Worker
+from zkp_nb.methods.script import Location, Script
+from zkp_nb.proving.planner.templates import whole_plan
+
+STAFF = pd.DataFrame({"sex": [*"FM"] * 10, "pay": range(20, 40), "day": ["2024-03-01", "2024-03-02"] * 10})
+COUNT = "SELECT count(*) AS n FROM staff"
+WRITE = "pd.DataFrame({'n': [n]}).to_csv('out.csv', index=False)"
+
+
+@pytest.fixture(scope="module")
+def worker(tmp_path_factory):
+    with closing(Worker(tmp_path_factory.mktemp("scratch"))) as shared:
+        yield shared
+
+
+@pytest.fixture
+def check(tmp_path, monkeypatch, worker):
+    # One real worker serves all tests, and the number of tables does not depend on the machine's speed.
+    monkeypatch.setattr(search, "closing", lambda _: nullcontext(worker))
+    monkeypatch.setattr(search, "BUDGETS", ((24, 0),))
+
+    def run(code, query=COUNT, write=WRITE, read="pd.read_csv('staff.csv')", **compiled):
+        STAFF.to_csv(tmp_path / "staff.csv", index=False)
+        (tmp_path / "job.py").write_text(
+            f"import pandas as pd, polars as pl\ndf = {read}; n = len(df)\n{code}\n{write}"
+        )
+        schemas = {"staff": [*STAFF]}
+        method = Method(
+            name="job",
+            sources={"staff": MethodSource(columns={"sex": "string", "pay": "number"})},
+            outputs={"out": Template(plan=whole_plan(plan_of(query, schemas), schemas))},
+        )
+        return check_method(method, Script("job.py", tmp_path), Compilation(**compiled))
+
+    return run
+
+
+@pytest.mark.parametrize(
+    "count",
+    [
+        "df.pay.count()",
+        "df.pay.astype(bool).sum()",
+        "n - (df.pay > df.pay.round()).sum()",
+        "n - (df.pay == 7777).sum()",
+        "n - (df.sex == 'unknown').sum()",
+        "n - (df.sex.nunique() < 2)",
+        "n - (df.sex.value_counts() == 1).sum()",
+        "n - (pd.to_datetime(df.day).dt.month.nunique() > 1)",
+    ],
+)
+def test_it_finds_what_the_dummy_data_hide(check, count):
+    (difference,) = check(f"n = {count}").differences
+    assert difference.table.startswith("a table with")
+    assert "row 1, column n" in difference.cause
+
+
+@pytest.mark.parametrize("read", ["pd.read_csv('staff.csv')", "pl.scan_csv('staff.csv').collect()"])
+def test_the_example_is_the_row_at_the_threshold(check, read):
+    (difference,) = check("n = (df['pay'] <= 11.5).sum()", f"{COUNT} WHERE pay < 11.5", read=read).differences
+    assert difference.example[0] == "staff, 1 row:"
+    assert difference.example[-1].endswith(",11.5")
+
+
+def test_a_right_method_passes_and_names_the_branch_that_never_ran(check):
+    rare, never = Location("job.py", 4), Location("job.py", 6)
+    report = check("if df.pay.hasnans:\n  pass\nif n < 0:\n  pass", branches=frozenset({rare, never}))
+    assert (report.differences, report.unreached) == ((), (never,))
+    assert report.outcomes == {"out": {Outcome.SAME: 24}}
+
+
+@pytest.mark.parametrize(
+    "code", ["assert df.pay.min() > 0", "if df.pay.hasnans: raise SystemExit", "df.sex.value_counts()['F']"]
+)
+def test_a_script_that_stops_differs_unless_its_line_may_fail(check, code):
+    assert "at job.py:3 without writing it" in check(code).differences[0].cause
+    report = check(code, fallible=frozenset({Location("job.py", 3)}))
+    assert not report.differences
+    assert "job.py:3" in report.notes[0]
+
+
+def test_an_accident_in_a_library_is_a_note(check):
+    report = check("pd.qcut(df.pay, 4)")
+    assert not report.differences
+    assert "ValueError" in report.notes[0]
+
+
+def test_tables_that_fail_a_condition_are_counted(check):
+    report = check(
+        "assert (df.pay == 0).sum() <= 1",
+        "SELECT count(*) + coalesce((SELECT pay FROM staff WHERE pay = 0), 0) AS n FROM staff",
+    )
+    assert not report.differences
+    assert report.outcomes["out"][Outcome.CONDITION]
+
+
+@pytest.mark.parametrize(
+    ("arguments", "cause"),
+    [
+        ({"code": "1 / 0"}, "ZeroDivisionError"),
+        ({"code": "", "write": ""}, "without writing it"),
+        ({"code": "", "write": WRITE.replace("index=", "header=")}, "does not hold exactly the frame"),
+        ({"code": "", "query": "SELECT count(*) + (SELECT pay FROM staff) AS n FROM staff"}, "requires that"),
+    ],
+)
+def test_a_failure_on_the_dummy_data_has_its_own_cause(check, arguments, cause):
+    (difference,) = check(**arguments).differences
+    assert difference.table == "the dummy data"
+    assert cause in difference.cause

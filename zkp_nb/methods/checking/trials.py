@@ -1,0 +1,233 @@
+"""Runs a script and its method on the same tables."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Collection, Mapping
+from functools import cached_property
+from pathlib import Path
+from types import NoneType
+from typing import Final, NamedTuple
+
+import polars as pl
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed, quoted
+from zkp_nb.errors import MethodError, StatementError, StatementFalse, ZkpError
+from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.methods.checking.comparison import compare_table
+from zkp_nb.methods.checking.evaluation import (
+    ConditionFailed,
+    Tables,
+    bind_frames,
+    evaluate_plan,
+    failed_condition,
+    instantiate,
+)
+from zkp_nb.methods.checking.rehearsal import rehearse
+from zkp_nb.methods.checking.report import Outcome
+from zkp_nb.methods.checking.variants import Variant, column_names, select_columns
+from zkp_nb.methods.compilation import Compilation
+from zkp_nb.methods.running.capture import Captured, ReadCall
+from zkp_nb.methods.running.runs import Failure, Request, Run, Worker
+from zkp_nb.methods.running.written import Frame
+from zkp_nb.methods.script import Script
+from zkp_nb.table import from_frame
+from zkp_nb.table.files import read_file
+from zkp_nb.table.index import index_columns
+
+DUMMY_TIME_LIMIT: Final = 600
+MIN_TIME_LIMIT: Final = 20
+"""Seconds for a generated table. A slow script gets three times as long as it took on the dummy data."""
+
+_DIFFER: Final = "they differ in"
+
+
+class Verdict(NamedTuple):
+    """An outcome, and its cause."""
+
+    outcome: Outcome
+    cause: str = ""
+
+
+class Trials:
+    """One script and its method. Creating it runs the script on the dummy data.
+
+    Attributes:
+        unreached: the branches that have not run so far.
+    """
+
+    def __init__(
+        self,
+        method: Method,
+        script: Script,
+        compilation: Compilation,
+        renames: Mapping[str, str],
+        worker: Worker,
+    ) -> None:
+        self._method, self._script, self._compilation, self._worker = method, script, compilation, worker
+        self._old_names = {new: old for old, new in renames.items()}
+        self._worker_seconds, self._time_limit = 0.0, float(DUMMY_TIME_LIMIT)
+        self.unreached = compilation.branches
+        start = time.monotonic()
+        self.dummy_run = self._run({})
+        self._time_limit = max(MIN_TIME_LIMIT, 3 * (time.monotonic() - start))
+
+    @property
+    def seconds(self) -> float:
+        """A clock of the processor time of both processes."""
+        return time.process_time() + self._worker_seconds
+
+    @cached_property
+    def dummies(self) -> dict[str, tuple[ReadCall, Frame]]:
+        """The sources of the method, and then any other table that the script reads.
+
+        Raises:
+            MethodError: it did not read a source.
+        """
+        read = self.dummy_run.frames.read
+        calls = {source: self._call_for(source) for source in self._method.sources}
+        for call in read:
+            if not any(self._is_same_table(call, other) for other in calls.values()):
+                calls[f"{call.path.name} ({len(calls) + 1})"] = call
+        return {source: (call, read[call]) for source, call in calls.items()}
+
+    def dummy_problems(self) -> dict[str, str]:
+        """Why outputs cannot be published from the dummy data. It needs their files, so call it before `verdicts`."""
+        tables = self._bind({source: frame for source, (_, frame) in self.dummies.items()})
+        problems = {output: self._dummy_problem(output, tables) for output in self._method.outputs}
+        if differing := [output for output, problem in problems.items() if problem.startswith(_DIFFER)]:
+            same = {source: Variant(frame, range(len(frame))) for source, (_, frame) in self.dummies.items()}
+            for output, verdict in self.verdicts(same, differing).items():
+                if verdict.outcome is Outcome.SAME:
+                    problems[output] = (
+                        'an unstable sort decides its values, so it has no proof. Sort with kind="stable"'
+                    )
+        return {output: problem for output, problem in problems.items() if problem}
+
+    def verdicts(self, variants: Mapping[str, Variant], outputs: Collection[str]) -> dict[str, Verdict]:
+        """Those of some outputs on generated tables."""
+        frames = {source: variant.frame() for source, variant in variants.items()}
+        try:
+            tables = self._bind(frames)
+        except ZkpError as error:
+            return dict.fromkeys(outputs, Verdict(Outcome.UNPROVABLE, error.what))
+        calls = {self.dummies[source][0]: frame for source, frame in frames.items()}
+        same = {
+            other: frame
+            for call, frame in calls.items()
+            for other in self.dummy_run.frames.read
+            if self._is_same_table(call, other)
+        }
+        run = self._run(same | calls)
+        return {output: self._verdict(output, run, tables) for output in outputs}
+
+    def _run(self, replacements: Mapping[ReadCall, Frame]) -> Run:
+        if self._script.is_query:
+            return _run_queries(self._script, replacements, self._worker.scratch)
+        run = self._worker.run(Request(self._script, replacements, self.unreached), self._time_limit)
+        self._worker_seconds += run.seconds
+        self.unreached -= run.reached
+        return run
+
+    def _is_same_table(self, first: ReadCall, second: ReadCall) -> bool:
+        frames = [self.dummy_run.frames.read[call] for call in (first, second)]
+        is_alike = first.path == second.path and type(frames[0]) is type(frames[1])
+        return first == second or (is_alike and frames[0].equals(frames[1]))  # type: ignore[arg-type]
+
+    def _call_for(self, source: str) -> ReadCall:
+        name, wanted = self._old_names.get(source, source), self._method.sources[source].columns.keys()
+        read = self.dummy_run.frames.read
+        calls = [call for call in read if wanted <= {*column_names(read[call]), *index_columns(read[call])}]
+        if (file := self._compilation.sources.get(name)) and not self._script.is_query:
+            path = os.path.realpath(self._script.folder / file.path)
+            options = {(option, repr(value)) for option, value in file.options.items()}
+            own = [call for call in calls if os.path.realpath(call.path) == path]
+            calls = sorted(own, key=lambda call: len(options ^ {*call.options}))[:1] or calls
+        named = [call for call in calls if call.name == name][-1:]
+        calls = named or [call for call in calls if call.name not in self._method.sources] or calls
+        if len({call.path for call in calls}) != 1:
+            raise MethodError(
+                f"{'several files' if calls else 'no file'} that the script reads with pandas or polars can be the "
+                f"source {fence(source)}.",
+                why=f"It needs the columns {listed(map(quoted, wanted))}." if wanted else "",
+                todo=f"Read it from a file that is called {name}.",
+            )
+        return calls[0]
+
+    def _bind(self, frames: Mapping[str, Frame]) -> Tables:
+        sources = self._method.sources
+        return bind_frames({name: select_columns(frames[name], [*sources[name].columns]) for name in sources})
+
+    def _paths_of(self, output: str, run: Run) -> list[Path]:
+        return [path for path in run.frames.written if output_name(path) == output]
+
+    def _dummy_problem(self, output: str, tables: Tables) -> str:
+        template, run = self._method.outputs[output], self.dummy_run
+        if not (paths := self._paths_of(output, run)):
+            return f"{run.failure or 'the script ends'} without writing it"
+        verdict = self._verdict(output, run, tables)
+        if verdict.outcome is Outcome.CONDITION:
+            condition = failed_condition(template, tables) or verdict.cause
+            return f"a condition fails. {condition} Change the dummy data, or handle this case in the script"
+        if verdict.outcome is not Outcome.SAME:
+            return verdict.cause
+        try:
+            for path in paths:
+                rehearse(template, tables, from_frame(run.frames.written[path]), run.files[path])
+        except StatementFalse as error:
+            where = f" in column {quoted(error.column)}" if error.column else ""
+            return (
+                f"the script's rounding errors{where} are more than a proof allows, or decide a tie. "
+                "Round the result, or round it to other digits"
+            )
+        except ZkpError as error:
+            return f"it cannot be published. {error}"
+        return ""
+
+    def _verdict(self, output: str, run: Run, tables: Tables) -> Verdict:
+        template, paths, failure = self._method.outputs[output], self._paths_of(output, run), run.failure
+        try:
+            for path in paths:
+                if mismatch := compare_table(template, tables, run.frames.written[path]):
+                    return Verdict(Outcome.DIFFERENT, f"{_DIFFER} {mismatch}")
+            if paths:
+                return Verdict(Outcome.SAME)
+            result = evaluate_plan(instantiate(template, tables), tables)
+        except ConditionFailed as error:
+            return Verdict(Outcome.CONDITION, error.what)
+        except ZkpError as error:
+            return Verdict(Outcome.UNPROVABLE, f"it cannot be proven. {error}")
+        types = {type(cell) for row in result.rows for cell in row}
+        # Version 1 has no conditions. For a missing label it gives nulls, beside the headings of their rows.
+        has_values = bool(types - {NoneType}) and not (self._method.version == 1 and types == {str, NoneType})
+        is_excused = failure and (
+            failure.origin != "script" or self._compilation.fallible.intersection(failure.stack)
+        )
+        if is_excused or not has_values:
+            return Verdict(Outcome.ACCIDENT, str(failure or "the script ends without an output"))
+        return Verdict(
+            Outcome.DIFFERENT,
+            f"{failure or 'the script ends'} without writing it, but the method gives values",
+        )
+
+
+def _run_queries(script: Script, replacements: Mapping[ReadCall, Frame], scratch: Path) -> Run:
+    """Queries have no side effects, so they need no worker."""
+    from zkp_nb.methods.queries import READER, Queries  # The SQL parser is slow to import.
+
+    queries = Queries(script)
+    read = dict(replacements) or {
+        ReadCall(Path(table), READER): pl.DataFrame(read_file(file)) for table, file in queries.files.items()
+    }
+    try:
+        written = queries.run({str(call.path): frame for call, frame in read.items()})
+    except StatementError as error:
+        return Run(Captured(read), Failure(f"fails ({error.what})", "library"))
+    files = {} if replacements else {path: scratch / path.name for path in written}
+    for path, file in files.items():
+        (written[path].write_parquet if path.suffix.lower() == ".parquet" else written[path].write_csv)(file)
+    return Run(
+        Captured(read, written={**written}), files=files, code=tuple(map(repr, queries.text.splitlines()))
+    )

@@ -1,0 +1,1 @@
+"""Runs a real script, and captures the tables that it reads and writes."""

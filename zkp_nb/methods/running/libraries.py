@@ -1,0 +1,122 @@
+"""Sets up the libraries of a worker: nothing is drawn, shown or proven, and no run affects the next."""
+
+from __future__ import annotations
+
+import logging
+import os
+import sys
+import warnings
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from functools import partialmethod, wraps
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from pathlib import Path
+from types import ModuleType
+from typing import Final
+from unittest.mock import patch
+
+import numpy as np
+import pandas as pd
+import polars as pl
+
+from zkp_nb.methods.running.overlay import Overlay
+from zkp_nb.table.frames import as_frame
+from zkp_nb.table.index import index_columns
+
+_SKIPPED: Final = {
+    "matplotlib.figure": ("Figure.savefig", "Figure.tight_layout", "Figure.draw"),
+    "matplotlib.pyplot": ("show", "pause", "savefig"),
+    "plotly.basedatatypes": ("BaseFigure.show", "BaseFigure.write_image", "BaseFigure.write_html"),
+    "webbrowser": ("open",),
+}
+
+
+def prepare_libraries(overlay: Overlay) -> None:
+    """Patches the libraries now, or when they are imported."""
+    patcher = _Patcher(overlay)
+    sys.meta_path.insert(0, patcher)
+    for module in filter(None, map(sys.modules.get, patcher.names)):
+        patcher.patch(module)
+    for type_ in (pd.DataFrame, pd.Series, pl.DataFrame):
+        patch.object(getattr(type_, "zkp"), "publish", _write_without_proof).start()  # noqa: B009
+
+
+@contextmanager
+def fresh_state(*, sorts_stably: bool) -> Iterator[None]:
+    """Restores the settings that a script may change.
+
+    Args:
+        sorts_stably: pandas keeps tied rows in their order by default, which is one of the orders that it may give.
+    """
+    with ExitStack() as stack:
+        for context in (patch.dict(os.environ), warnings.catch_warnings(action="ignore"), np.errstate()):
+            stack.enter_context(context)
+        stack.enter_context(patch.object(logging.root, "handlers", []))
+        for name in ("stdin", "stdout", "stderr"):
+            stream = stack.enter_context(open(os.devnull, "r" if name == "stdin" else "w", encoding="utf-8"))
+            stack.enter_context(patch.object(sys, name, stream))
+        for type_ in (pd.DataFrame, pd.Series) if sorts_stably else ():
+            for name in ("sort_values", "sort_index"):
+                stack.enter_context(
+                    patch.object(type_, name, partialmethod(getattr(type_, name), kind="stable"))
+                )
+        yield
+        pd.reset_option("all")
+        if pyplot := sys.modules.get("matplotlib.pyplot"):
+            pyplot.close("all")
+
+
+def _write_without_proof(accessor: object, path: str | Path, **_: object) -> None:
+    frame, is_csv = as_frame(vars(accessor)["_frame"]), Path(path).suffix.lower() == ".csv"
+    Path(path).parent.mkdir(parents=True, exist_ok=True)
+    if isinstance(frame, pl.DataFrame):
+        (frame.write_csv if is_csv else frame.write_parquet)(path)
+    else:
+        (frame.to_csv if is_csv else frame.to_parquet)(path, index=bool(index_columns(frame)))
+
+
+class _Patcher:
+    """An import hook."""
+
+    names = (*_SKIPPED, "duckdb")
+
+    def __init__(self, overlay: Overlay) -> None:
+        self._overlay = overlay
+
+    def find_spec(
+        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
+    ) -> ModuleSpec | None:
+        spec, patch_module = PathFinder.find_spec(name, path) if name in self.names else None, self.patch
+        if not (spec and spec.origin):
+            return None
+
+        class Loader(SourceFileLoader):
+            def exec_module(self, module: ModuleType) -> None:
+                super().exec_module(module)
+                patch_module(module)
+
+        spec.loader = Loader(name, spec.origin)
+        return spec
+
+    def patch(self, module: ModuleType) -> None:
+        if module.__name__ == "duckdb":
+            self._confine_duckdb(module)
+        for target in _SKIPPED.get(module.__name__, ()):
+            owner, _, name = target.rpartition(".")
+            _skip(getattr(module, owner) if owner else module, name)
+
+    def _confine_duckdb(self, duckdb: ModuleType) -> None:
+        """A path inside a query cannot be redirected, so DuckDB gets no access to files."""
+        connect = duckdb.connect
+
+        def confined(database: str = ":memory:", *args: object, **kwargs: object) -> object:
+            return connect(database, *args, **kwargs).execute("SET disabled_filesystems = 'LocalFileSystem'")
+
+        duckdb.set_default_connection(confined())
+        vars(duckdb)["connect"] = confined
+        self._overlay.redirect(duckdb, "connect", 0, self._overlay.writable)
+
+
+def _skip(owner: object, name: str) -> None:
+    # pyplot looks at the names of the methods that it wraps.
+    setattr(owner, name, wraps(getattr(owner, name))(lambda *_, **__: None))

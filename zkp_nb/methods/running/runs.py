@@ -1,0 +1,121 @@
+"""Runs a script again and again in a worker process, which pays for its imports once."""
+
+from __future__ import annotations
+
+import os
+import pickle
+import subprocess
+import sys
+from collections.abc import Mapping
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final, Literal
+
+from zkp_nb.methods.running.capture import Captured, ReadCall
+from zkp_nb.methods.running.written import Frame
+from zkp_nb.methods.script import Location, Script
+
+_ENVIRONMENT: Final = {
+    "MPLBACKEND": "agg", "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8", "ZKP_NB_SERVER": "",
+    "OMP_NUM_THREADS": "1", "OPENBLAS_NUM_THREADS": "1",
+}  # fmt: skip
+
+
+@dataclass(frozen=True)
+class Request:
+    """One run.
+
+    Attributes:
+        replacements: as in `Capture`.
+        watched: the lines of which to tell whether they ran.
+    """
+
+    script: Script
+    replacements: Mapping[ReadCall, Frame] = field(default_factory=dict)
+    watched: frozenset[Location] = frozenset()
+
+
+@dataclass(frozen=True)
+class Failure:
+    """Why a script stopped early.
+
+    Attributes:
+        text: continues "the script".
+        origin: `library` if a library could not handle a table, and `process` if the worker gave no answer.
+        stack: the script's own lines that were running, the innermost last.
+        is_error: false for an exit with the code 0.
+    """
+
+    text: str
+    origin: Literal["script", "library", "process"]
+    stack: tuple[Location, ...] = ()
+    is_error: bool = True
+
+    def __str__(self) -> str:
+        return f"the script {self.text}{f' at {self.stack[-1]}' if self.stack else ''}"
+
+
+@dataclass(frozen=True)
+class Run:
+    """What a script did.
+
+    Attributes:
+        files: where each written table really is, until the next run.
+        code: the text of the script and of the local modules that it imported.
+        seconds: of processor time.
+    """
+
+    frames: Captured = field(default_factory=Captured)
+    failure: Failure | None = None
+    files: Mapping[Path, Path] = field(default_factory=dict)
+    reached: frozenset[Location] = frozenset()
+    code: tuple[str, ...] = ()
+    seconds: float = 0
+
+
+class Worker:
+    """A process that writes only below `scratch`. It starts on first use, and again after it was stopped."""
+
+    def __init__(self, scratch: Path) -> None:
+        self.scratch = scratch.resolve()
+        self._process: subprocess.Popen[bytes] | None = None
+
+    def run(self, request: Request, time_limit: float) -> Run:
+        """Runs a script for at most so many seconds."""
+        process = self._process = self._process or subprocess.Popen(
+            [sys.executable, "-P", "-m", f"{__package__}.worker", self.scratch],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            env=os.environ | _ENVIRONMENT | {"ZKP_NB_PROJECT": str(self.scratch / "project")},
+        )  # fmt: skip
+        # A thread, since Windows cannot wait for a pipe with a time limit.
+        with ThreadPoolExecutor(1) as thread:
+            answer = thread.submit(_exchange, process, request)
+            try:
+                return answer.result(time_limit)
+            except TimeoutError:
+                return Run(
+                    failure=Failure(f"does not end within {time_limit:.0f} s", "process"), seconds=time_limit
+                )
+            except (EOFError, OSError, pickle.UnpicklingError):
+                return Run(failure=Failure("ends its process", "process"))
+            finally:
+                if not answer.done() or answer.exception():
+                    self.close()
+
+    def close(self) -> None:
+        """Stops the process."""
+        if self._process:
+            with suppress(OSError), self._process as process:
+                process.kill()
+            self._process = None
+
+
+def _exchange(process: subprocess.Popen[bytes], request: Request) -> Run:
+    assert process.stdin
+    assert process.stdout
+    pickle.dump(request, process.stdin)
+    process.stdin.flush()
+    run: Run = pickle.load(process.stdout)
+    return run

@@ -1,0 +1,175 @@
+"""The process behind `Worker`. It answers each pickled `Request` on its input with a `Run`."""
+
+from __future__ import annotations
+
+import os
+import pickle
+import runpy
+import site
+import sys
+import sysconfig
+import tempfile
+import time
+import traceback
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import cache
+from importlib.util import find_spec
+from pathlib import Path
+from types import FrameType, ModuleType
+from typing import Final, TypeAlias
+from unittest.mock import MagicMock, patch
+
+from pandas.errors import IntCastingNaNError, MergeError
+from polars.exceptions import ColumnNotFoundError
+
+from zkp_nb.methods.running.capture import Capture
+from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
+from zkp_nb.methods.running.overlay import Overlay
+from zkp_nb.methods.running.runs import Failure, Request, Run
+from zkp_nb.methods.script import Location, Script, read_source
+
+_LIBRARIES: Final = tuple(
+    os.path.join(folder, "")
+    for folder in (sysconfig.get_path("stdlib"), site.getusersitepackages(), Path(__file__).parents[2])
+)
+_MEANINGFUL: Final = (
+    LookupError,
+    AssertionError,
+    SystemExit,
+    IntCastingNaNError,
+    MergeError,
+    ColumnNotFoundError,
+)
+"""Also from a library, these say that the script has no result for the data, as when a label is missing."""
+
+_Tracer: TypeAlias = Callable[[FrameType, str, object], "_Tracer | None"]
+_source = cache(read_source)
+
+
+def serve(scratch: Path) -> None:
+    """Answers requests until the input ends."""
+    requests, answers = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
+    overlay = Overlay(Path(tempfile.mkdtemp(dir=scratch)))
+    overlay.install()
+    prepare_libraries(overlay)
+    sys.addaudithook(_refuse_programs)
+    for descriptor in range(3):
+        os.dup2(os.open(os.devnull, os.O_RDWR), descriptor)
+    while requests.peek(1):
+        answers.write(_answer(pickle.load(requests), overlay))
+        answers.flush()
+
+
+def _answer(request: Request, overlay: Overlay) -> bytes:
+    script, start, failure = request.script, time.process_time(), None
+    capture, modules = Capture(request.replacements, overlay.original), {*sys.modules}
+    overlay.reset(script.folder)
+    _source.cache_clear()
+    _location.cache_clear()
+    files = [] if script.is_module else [os.path.abspath(script.folder / script.path)]
+    with (
+        fresh_state(sorts_stably=bool(request.replacements)),
+        capture.installed(),
+        _watch(request) as reached,
+    ):
+        try:
+            _execute(script, files)
+        except BaseException as error:  # noqa: BLE001 - whatever ends a script
+            failure = _failure(error, script)
+    for name in sorted(sys.modules.keys() - modules):
+        if _is_local(file := str(getattr(sys.modules[name], "__dict__", {}).get("__file__"))):
+            files.append(file)
+            del sys.modules[name]  # Its state must not outlive the run.
+    run = Run(
+        capture.frames, failure, {path: overlay.mirror(path) for path in capture.frames.written}, frozenset(reached),
+        tuple(_source(Path(file), script.folder).code for file in files if _is_local(file)),
+        time.process_time() - start,
+    )  # fmt: skip
+    try:
+        return pickle.dumps(run)
+    except (pickle.PicklingError, AttributeError, TypeError):
+        return pickle.dumps(
+            Run(failure=Failure("writes a table that holds objects of its own classes", "process"))
+        )
+
+
+def _execute(script: Script, files: list[str]) -> None:
+    """Runs the script as `__main__`. The file of a module is added to `files`."""
+    path = Path(os.path.abspath(script.folder / script.path))
+    first = script.folder if script.is_module else path.resolve().parent
+    main, runner = ModuleType("__main__"), sys.modules["__main__"]
+    with patch.multiple(sys, argv=[script.path, *script.arguments], path=[str(first), *sys.path]):
+        if script.is_module:
+            if (spec := find_spec(script.path)) and spec.origin:
+                files += [spec.origin, os.path.join(os.path.dirname(spec.origin), "__main__.py")]
+            runpy.run_module(script.path, run_name="__main__", alter_sys=True)
+            return
+        main.__file__ = str(path)
+        if path.suffix == ".ipynb":
+            vars(main).update(display=print, get_ipython=MagicMock())
+        sys.modules["__main__"] = main
+        try:
+            exec(compile(_source(path, script.folder).code, path, "exec", dont_inherit=True), vars(main))  # noqa: S102
+        finally:
+            sys.modules["__main__"] = runner
+
+
+@cache
+def _is_local(file: str) -> bool:
+    """Whether a file holds the user's own code."""
+    is_library = file.startswith(_LIBRARIES) or "site-packages" in file or "dist-packages" in file
+    return not is_library and file.endswith((".py", ".ipynb")) and os.path.isfile(file)
+
+
+@cache
+def _location(file: str, line: int, folder: Path) -> Location:
+    return _source(Path(os.path.abspath(file)), folder).location(line)
+
+
+def _failure(error: BaseException, script: Script) -> Failure:
+    lines = [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(error.__traceback__)]
+    stack = tuple(_location(file, line, script.folder) for file, line in lines if _is_local(file))
+    if isinstance(error, SystemExit):
+        return Failure(
+            f"exits with {error.code!r}" if error.code else "exits", "script", stack, bool(error.code)
+        )
+    message = str(error).strip().partition("\n")[0][:200]
+    is_own = _is_local(lines[-1][0]) or isinstance(error, _MEANINGFUL)
+    return Failure(f"raises {type(error).__name__}({message})", "script" if is_own else "library", stack)
+
+
+@contextmanager
+def _watch(request: Request) -> Iterator[set[Location]]:
+    """Collects the watched lines that run."""
+    reached: set[Location] = set()
+
+    def trace(frame: FrameType, event: str, _: object) -> _Tracer | None:
+        file = frame.f_code.co_filename
+        if (
+            event == "line"
+            and (line := _location(file, frame.f_lineno, request.script.folder)) in request.watched
+        ):
+            reached.add(line)
+        return trace if _is_local(file) else None
+
+    sys.settrace(trace if request.watched else None)
+    try:
+        yield reached
+    finally:
+        sys.settrace(None)
+
+
+def _refuse_programs(event: str, _: tuple[object, ...]) -> None:
+    """Another program would not see the overlay. Libraries may still ask about fonts and processors."""
+    if event in ("subprocess.Popen", "os.system", "os.exec", "os.spawn", "os.posix_spawn", "os.startfile"):
+        callers = (frame for frame, _ in traceback.walk_stack(sys._getframe(1)))
+        caller = next(
+            frame for frame in callers if frame.f_globals.get("__name__") not in ("os", "subprocess")
+        )
+        if _is_local(caller.f_code.co_filename):
+            raise PermissionError("A script that is being checked cannot start a program")
+
+
+if __name__ == "__main__":
+    serve(Path(sys.argv[1]))
