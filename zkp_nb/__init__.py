@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any
 from zkp_nb._moved import MOVED, SPLIT, keep_old_paths
 from zkp_nb._moved import defer_missing_libraries as defer_missing_libraries
 from zkp_nb._registration import register_accessors
+from zkp_nb._renamed import keep_old_names
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.arguments import col
@@ -141,6 +142,7 @@ def _claim_names() -> list[str]:
     return import_module(_CLAIMS).__all__ if find_spec("zkp_nb.proving") else []
 
 
+keep_old_names()
 keep_old_paths()
 
 # `df.zkp` is there as soon as the package is, for whichever of pandas and polars is loaded.

@@ -121,11 +121,9 @@ SPLIT: Final = {
     "statements.claims.basic": ("proving.claims.basic", *_CLAIMS),
     "statements.claims.everyday": ("proving.claims.basic", *_CLAIMS),
     "statements.claims.changes": _CLAIMS,
-    "statements.claims.rewrites": _CLAIMS,
+    "statements.claims.rewrites": (*_CLAIMS, "proving.statements.columns.flags"),
 }  # fmt: skip
 """Modules whose names are now in several others."""
-
-_RENAMED: Final = {"Subject": "BoundTable"}
 
 _STATEMENTS: Final = ("circuits", "legacy", "proving.statements")
 """The packages into which the modules of `statements` were divided."""
@@ -176,8 +174,10 @@ class _Aliases(MetaPathFinder, Loader):
             return
 
         def attribute(name: str) -> Any:
+            if name == "__all__":
+                return [key for part in map(import_module, names) for key in vars(part) if key[0] != "_"]
             for part in () if name.startswith("__") else map(import_module, names):
-                if (value := vars(part).get(_RENAMED.get(name, name), part)) is not part:
+                if (value := vars(part).get(name, part)) is not part:
                     return value
             raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
 

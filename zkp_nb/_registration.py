@@ -6,43 +6,14 @@ The `notebook` package is imported only once one of them is, so a program that o
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
-from zkp_nb.util.modules import imported
+from zkp_nb.util.modules import AfterImport, imported
 
 if TYPE_CHECKING:
-    from importlib.machinery import ModuleSpec
     from types import ModuleType
 
 NAMESPACE: Final = "zkp"
-
-
-class _Watch:
-    """An import hook that registers the accessor after pandas or polars is imported."""
-
-    def find_spec(
-        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
-    ) -> ModuleSpec | None:
-        if name not in _ADD_ACCESSOR:
-            return None
-        others = (finder for finder in sys.meta_path if finder is not self)
-        spec = next(filter(None, (finder.find_spec(name, path, target) for finder in others)), None)
-        loader: Any = None if spec is None else spec.loader
-        if loader is None:
-            return spec
-
-        def exec_module(module: ModuleType) -> None:
-            # Restored first, because the same loader may load the library's other modules.
-            vars(loader).pop("exec_module", None)
-            loader.exec_module(module)
-            _register_with(module)
-
-        loader.exec_module = exec_module
-        return spec
-
-
-_WATCH: Final = _Watch()
 
 
 def register_accessors() -> None:
@@ -79,3 +50,4 @@ def _add_to_polars(polars: ModuleType, accessor: type) -> None:
 
 
 _ADD_ACCESSOR: Final = {"pandas": _add_to_pandas, "polars": _add_to_polars}
+_WATCH: Final = AfterImport(_ADD_ACCESSOR, _register_with)

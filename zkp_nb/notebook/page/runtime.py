@@ -29,7 +29,7 @@ _PYODIDE: Final = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "pyodid
 INCLUDED: Final = (
     # What a verdict rests on; see SECURITY.md.
     "formats/", "circuits/", "legacy/", "verification/", "storage/", "util/", "errors.py", "srs.py",
-    "__init__.py", "_moved.py", "_registration.py",
+    "__init__.py", "_moved.py", "_registration.py", "_renamed.py",
     # What shows it. The views also draw a project's ledger.
     "receipt.py", "progress.py", "ledger/", "notebook/__init__.py", "notebook/views/",
     "notebook/page/__init__.py", "notebook/page/inside.py",
