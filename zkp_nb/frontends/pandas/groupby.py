@@ -76,6 +76,10 @@ class GroupBy(Symbolic):
             return lambda *args, **options: getattr(self.inside(), name)(*args, **options).then(self._stacked)
         return super().__getattr__(name)
 
+    @property
+    def _stands_for(self) -> str:
+        return f"pandas.api.typing:{'Series' if isinstance(self.table, Series) else 'DataFrame'}GroupBy"
+
     def attribute(self, name: str) -> Any:
         is_column = name in self.whole.columns and not hasattr(DataFrameGroupBy, name)
         return self[name] if is_column else getattr(self, name)

@@ -184,6 +184,11 @@ class _Namespace(Symbolic):
     def __init__(self, expr: Expr, name: str, methods: Mapping[str, Callable[..., Col]], *bound: Any) -> None:
         self._expr, self._name, self._methods, self._bound = expr, name, methods, bound
 
+    @property
+    def _stands_for(self) -> str:
+        title = {"str": "String", "dt": "DateTime", "list": "List"}.get(self._name)
+        return f"polars.expr.{title.lower()}:Expr{title}NameSpace" if title else ""
+
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
             raise AttributeError(name)
