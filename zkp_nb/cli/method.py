@@ -10,6 +10,7 @@ from tempfile import TemporaryDirectory
 
 import click
 
+from zkp_nb.cli.method_check import check
 from zkp_nb.cli.output import data_file, say
 from zkp_nb.errors import MethodError
 
@@ -19,6 +20,9 @@ _method_file = click.argument("path", metavar="FILE", type=data_file)
 @click.group()
 def method() -> None:
     """Agree on a computation before it is run on the real data."""
+
+
+method.add_command(check)
 
 
 @method.command(context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False})
@@ -103,6 +107,8 @@ def make(
             )
     if not all(source.signed_by for source in agreed.sources.values()):
         say("Note: A source has no custodian. Add --custodian KEY, or bind it in the policy of the audit.")
+    if not quiet:
+        say("Note: The steps are those that the dummy data took. Test them with `zkp method check`.")
     say(f"Wrote {out}, id {agreed.id}.")
 
 

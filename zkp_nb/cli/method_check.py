@@ -21,7 +21,7 @@ def check(path: Path, script: str, arguments: Sequence[str], module: bool, quiet
     """Test that a method gives what a script does.
 
     This RUNS the script many times, on its dummy data and on generated tables, so use it only on code that you trust.
-    What it writes goes to a scratch folder. A difference shows cells of the dummy data. Options go before METHOD.
+    Its tables go to a scratch folder. A difference shows cells of the dummy data. Options go before METHOD.
     """
     # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
     from zkp_nb.formats.methods.document import Method
@@ -37,5 +37,5 @@ def check(path: Path, script: str, arguments: Sequence[str], module: bool, quiet
     if report.differences:
         raise MethodError(
             f"{path} fails the check against {script}.",
-            todo="Make the method again with `zkp method make`, and agree on the new one.",
+            todo="Replace branches and loops on the data by operations on columns, and make the method again.",
         )
