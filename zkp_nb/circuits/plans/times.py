@@ -8,7 +8,7 @@ from fractions import Fraction
 from functools import partial
 from typing import Final
 
-from zkp_nb.circuits.plans import dates, zones
+from zkp_nb.circuits.plans import dates
 from zkp_nb.circuits.plans.functions import Function, apply, floor_in_units
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift
@@ -86,6 +86,8 @@ def _to_or_from_local_time(rows: Rows, value: Value, zone: str | None) -> Value:
     """A time with a zone as the local time in this zone, or the reverse."""
     if zone is None:
         raise Unsupported("The zone of a time is not known.", todo="Name it with the function timezone.")
+    from zkp_nb.circuits.plans import zones  # Only a plan with a time zone loads it.
+
     is_local, unit = value.kind == "time", Fraction(1, value.unit.denominator)
     present = rows.where(value.present)
     seconds = zones.offset(present, zone, floor_in_units(present, value, unit), unit, is_local=is_local)

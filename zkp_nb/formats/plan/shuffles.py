@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import re
 from itertools import islice
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
-from zkp_nb.formats.plan import generators
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Unsupported, call, columns_of, walk
 from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of
+
+if TYPE_CHECKING:  # Imported where it is used, so that only a plan with a shuffle loads it.
+    from zkp_nb.formats.plan import generators
 
 MAX_ROWS: Final = 2**18
 """Rows that one plan may shuffle. Its program lists a place for each, and may have at most 16 MiB."""
@@ -95,11 +97,15 @@ class Shuffle(NamedTuple):
 
     def random_words(self) -> generators.Words:
         """The outputs of its generator after the skipped ones."""
+        from zkp_nb.formats.plan import generators
+
         start = generators.pcg64 if self.generator == "default_rng" else generators.mt19937
         return islice(start(self.seed), self.skip, None)
 
     def draw_row_order(self, words: generators.Words) -> list[int]:
         """The rows that one draw takes, in their order."""
+        from zkp_nb.formats.plan import generators
+
         if self.folds:
             return generators.rows_by_stratified_fold(
                 words if self.is_seeded else None, self.classes, self.folds
@@ -120,6 +126,8 @@ class Shuffle(NamedTuple):
 
     def class_ranks(self) -> list[int]:
         """For rows that are sorted by class, `rank() OVER (ORDER BY class DESC)`. It determines every class size."""
+        from zkp_nb.formats.plan import generators
+
         return [
             self.rows - members.stop + 1 for members in generators.class_ranges(self.classes) for _ in members
         ]
@@ -137,6 +145,8 @@ def _is_consistent(shuffle: Shuffle) -> bool:
 
 
 def _verifier_cost(shuffle: Shuffle) -> int:
+    from zkp_nb.formats.plan import generators
+
     passes = 2 if shuffle.classes or shuffle.choice else 1
     return shuffle.skip + passes * max(shuffle.rows, generators.STATE_WORDS) * (shuffle.draw + 1)
 
