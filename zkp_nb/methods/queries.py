@@ -122,7 +122,7 @@ class Queries:
 
     def run(self, frames: Mapping[str, object]) -> dict[Path, pl.DataFrame]:
         """As `run_queries`, by path. It leaves out outputs that could not be parsed, or whose tables are not given."""
-        tables = {name: pl.DataFrame(frame) for name, frame in frames.items()}
+        tables = {name: pl.DataFrame(frame) for name, frame in frames.items()}  # type: ignore[arg-type]
         results = {}
         for statement, path in self._outputs.items():
             has_tables = {*map(folded, statement.tables)} <= {*map(folded, tables)}

@@ -11,7 +11,7 @@ from typing import Final
 
 from sqlglot import Dialect, TokenType, exp
 from sqlglot.errors import SqlglotError
-from sqlglot.tokens import Token
+from sqlglot.tokenizer_core import Token
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.sql.syntax import folded, identifier, parse, stored_tables

@@ -92,5 +92,5 @@ def _expand(value: object) -> Iterator[Constant]:
             yield value
         for inner in embedded(value) if re.search(r"[<>=]| (in|IN) |^-?[\d.]+$", value) else ():
             yield from _expand(inner)
-    elif isinstance(value, int | float | Decimal) and not isinstance(value, bool) and abs(value) < 1e12:
+    elif isinstance(value, int | float | Decimal) and not isinstance(value, bool) and -1e12 < value < 1e12:
         yield int(value) if value == math.floor(value) else float(value)

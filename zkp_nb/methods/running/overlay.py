@@ -79,12 +79,13 @@ class Overlay:
         sys.addaudithook(self._refuse_change)
         for owner in (builtins, io):
             self._replace(owner, "open", self._open)
-        for name, replacement in {
+        replacements: dict[str, Callable[..., object]] = {
             "chdir": self._change_folder, "mkdir": self._make_folder, "scandir": self._scan_folder,
             "listdir": lambda path=".": [entry.name for entry in self._scan_folder(path)],
             "getcwd": lambda: self.original("."), "rename": self._rename, "replace": self._rename,
             "remove": self._remove, "unlink": self._remove, "rmdir": self._remove, "open": self._open_descriptor,
-        }.items():  # fmt: skip
+        }  # fmt: skip
+        for name, replacement in replacements.items():
             self._replace(os, name, replacement)
         self._replace(shutil, "rmtree", lambda path, *_, **__: self._remove(path))
         vars(tempfile)["_rmtree"] = shutil.rmtree  # Debian's `tempfile` has imported it by name.
