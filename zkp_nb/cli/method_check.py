@@ -37,5 +37,6 @@ def check(path: Path, script: str, arguments: Sequence[str], module: bool, quiet
     if report.differences:
         raise MethodError(
             f"{path} fails the check against {script}.",
-            todo="Replace branches and loops on the data by operations on columns, and make the method again.",
+            todo="Filter out such rows in the script, or replace its branch or loop by an operation on columns. "
+            "Then make the method again.",
         )
