@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import numpy as np
 
-from zkp_nb.formats.plan.expressions import NULL, Expr, Literal, Unsupported
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Expr, Literal, Unsupported, call
 from zkp_nb.formats.plan.operators import Named, Plan, SortKey
 
 if TYPE_CHECKING:
@@ -218,6 +218,19 @@ class Context:
     def fresh(self, stem: str) -> str:
         """A new name for a column that the user did not name."""
         return f"{stem}#{next(self._numbers)}"
+
+    @property
+    def is_general(self) -> bool:
+        """Whether the translation must hold for any data, as that of a method does."""
+        return self.spreads is not None
+
+    def require(self, condition: Expr, value: Expr, error: type[Exception] | None = None) -> Expr:
+        """A value that is right only where a condition, which is never null, holds. A general translation proves it.
+
+        Args:
+            error: what the real library raises otherwise; None if the condition is an assumption of ours.
+        """
+        return call("checked", condition, value) if self.is_general and condition != TRUE else value
 
     def constant(self, value: Any) -> Any:
         """A constant unchanged, and for a stand-in the real scalar in its variable."""
