@@ -16,7 +16,7 @@ from pydantic import Field, ValidationError, model_validator
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import Document, Frozen, first_error_text, is_printable
-from zkp_nb.formats.methods.steps import step_sentences
+from zkp_nb.formats.methods.steps import check_notes, condition_sentences, step_sentences
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.note import Signer, VerifierKey, decode_base64
 from zkp_nb.formats.plan.expression_text import identifier
@@ -26,7 +26,7 @@ from zkp_nb.util.files import beginning, save
 from zkp_nb.util.text import printable
 
 SUFFIX: Final = ".method"
-VERSION: Final = 1
+VERSION: Final = 2
 MAX_BYTES: Final = 16 * 1024 * 1024
 
 _FAMILIES: Final = {
@@ -78,7 +78,7 @@ class Method(Document):
     """
 
     kind: Literal["method"] = "method"
-    version: Literal[1] = VERSION
+    version: Literal[1, 2] = VERSION
     name: _Name
     sources: Mapping[_Name, MethodSource]
     approvals: Annotated[tuple[Approval, ...], Field(max_length=64)] = ()
@@ -98,6 +98,9 @@ class Method(Document):
             raise MethodError("The sources of the method are not the tables that its outputs read.")
         for template in templates:
             template.check()
+            if template.notes and self.version == 1:
+                raise MethodError("A method of version 1 has no notes.")
+            check_notes(template)
         for key in (key for source in self.sources.values() for key in source.signed_by):
             VerifierKey.parse(key, "signer")
         for approval in self.approvals:
@@ -113,7 +116,7 @@ class Method(Document):
     def message(self) -> bytes:
         """What is timestamped: a digest of everything but the approvals and timestamps."""
         content = canonical_json(self.model_dump(mode="json", exclude={"approvals", "timestamps"}))
-        return f"zkp-nb/method/v1\n{hashlib.sha256(content).hexdigest()}\n".encode()
+        return f"zkp-nb/method/v{self.version}\n{hashlib.sha256(content).hexdigest()}\n".encode()
 
     @property
     def id(self) -> str:
@@ -123,9 +126,12 @@ class Method(Document):
 
     @cached_property
     def steps(self) -> dict[str, list[str]]:
-        """The numbered steps of each output."""
+        """The numbered steps of each output. From version 2 on, its conditions follow them."""
         return {
-            name: [f"{number}. {step}" for number, step in enumerate(step_sentences(template), 1)]
+            name: [
+                f"{number}. {step}" for number, step in enumerate(step_sentences(template, self.version), 1)
+            ]
+            + (condition_sentences(template) if self.version > 1 else [])
             for name, template in self.outputs.items()
         }
 

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from zkp_nb.formats.methods.template import CATEGORY, FOR_EACH, CategoryRule, Template
+from zkp_nb.errors import MethodError
+from zkp_nb.formats.methods.template import CATEGORY, FOR_EACH, CategoryRule, Note, Template
 from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.conditions import Condition, conditions_of, is_check, without_checks
 from zkp_nb.formats.plan.expression_text import Sql, identifier, to_sql
-from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, call
+from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, Node, call, distinct_nodes
 from zkp_nb.formats.plan.measure_text import (
     aggregate_text,
     direction_text,
@@ -30,18 +33,72 @@ _PREPARATIONS: Final = ("Take ", "Select ")
 """Steps that say little without the one that follows, such as a join."""
 
 
-def step_sentences(template: Template) -> list[str]:
+def step_sentences(template: Template, version: int = 2) -> list[str]:
     """One sentence for each distinct operator and each rule. They refer to each other by their numbers, from 1."""
-    writer = _Writer()
+    writer, notes = _write(template, version), _notes_by_step(template)
+    return [text + _notes_text(notes.get(number, ())) for number, text in enumerate(writer.sentences, 1)]
+
+
+def condition_sentences(template: Template) -> list[str]:
+    """What the data must meet, for version 2. In version 1 the steps say that."""
+    writer, notes = _write(template, 2), dict[tuple[int, Expr], list[Note]]()
+    for note in template.notes:
+        if note.expr:
+            holds = writer.without_checks(note.expr.args[0] if is_check(note.expr) else note.expr)
+            notes.setdefault((note.step, holds), []).append(note)
+    checks = (
+        writer.describe_condition(condition)
+        + _notes_text(notes.get((writer.numbers[condition.operator], condition.holds), ()))
+        for condition in conditions_of(*template.plans)
+    )
+    return [*dict.fromkeys([*writer.listings, *checks])]
+
+
+def step_numbers(template: Template) -> dict[op.Plan, int]:
+    """The number of each operator's step in version 2. The `rows` of listed categories have their input's."""
+    return _write(template, 2).numbers
+
+
+def check_notes(template: Template) -> None:
+    """Raises `MethodError` unless each note is about a step, or about an expression in its step."""
+    exprs: dict[int, list[Expr]] = {}
+    for operator, number in step_numbers(template).items() if template.notes else ():
+        exprs.setdefault(number, []).extend(op.expressions_of(operator))
+    for number, notes in _notes_by_step(template).items():
+        if number not in exprs or not {note.expr for note in notes} <= {None, *distinct_nodes(exprs[number])}:
+            raise MethodError(f"A note is about step {number} or a part of it, which the method lacks.")
+
+
+def _write(template: Template, version: int) -> _Writer:
+    writer = _Writer(version)
     for rule in template.categories:
         writer.add_rule(rule)
     writer.add(template.plan, is_output=True)
-    return writer.sentences
+    for rows, number in writer.rule_numbers.items():
+        writer.numbers.setdefault(rows, number)
+    return writer
+
+
+def _notes_by_step(template: Template) -> dict[int, list[Note]]:
+    notes: dict[int, list[Note]] = {}
+    for note in template.notes:
+        notes.setdefault(note.step, []).append(note)
+    return notes
+
+
+def _notes_text(notes: Iterable[Note]) -> str:
+    """Names and places. Unusual ones are quoted, so that a note cannot pass for a part of its step."""
+    texts = []
+    for note in notes:
+        file = note.file if re.fullmatch("[A-Za-z0-9_./-]+", note.file) else identifier(note.file)
+        place = f"{file}, cell {note.cell}, line {note.line}" if note.cell else f"{file}:{note.line}"
+        texts.append(f"{identifier(note.name)} at {place}" if note.name else place)
+    return f" [{'; '.join(dict.fromkeys(texts))}]" if texts else ""
 
 
 def first_difference(agreed: op.Plan, actual: op.Plan) -> tuple[str, str]:
     """The first step of each plan that the other lacks at that place; two empty strings if they read the same."""
-    writers = _Writer(), _Writer()
+    writers = _Writer(1), _Writer(1)  # In this wording, the steps also show a difference in a condition.
     for writer, plan in zip(writers, (agreed, actual), strict=True):
         writer.add(plan, is_output=True)
     ours, theirs = ([*writer.sentences, "Nothing more."] for writer in writers)
@@ -59,37 +116,58 @@ def first_difference(agreed: op.Plan, actual: op.Plan) -> tuple[str, str]:
 
 
 class _Writer:
-    def __init__(self) -> None:
+    def __init__(self, version: int) -> None:
         self.sentences: list[str] = []
-        self._numbers: dict[op.Plan, int] = {}
+        self.listings: list[str] = []
+        self.rule_numbers: dict[op.Plan, int] = {}
+        self.numbers: dict[op.Plan, int] = {}
         self._special: dict[str, Sql] = {}
+        self._version = version
+        self._unchecked: dict[Node, Node] = {}
 
     def add(self, plan: op.Plan, *, is_output: bool = False) -> int:
         """Adds the steps of a plan that are new, and returns the number of its last."""
-        if plan not in self._numbers or is_output:
+        if plan not in self.numbers or is_output:
             inputs = [self.add(source) for source in op.inputs_of(plan)]
-            readable = op.map_expressions(plan, self._replace_template_calls)
+            readable = op.map_expressions(plan, self._readable)
             text = self._describe_operator(readable, [f"step {number}" for number in inputs], is_output)
             if len(inputs) == 1 and inputs[0] != len(self.sentences):
                 text = f"From step {inputs[0]}: {text[0].lower()}{text[1:]}"
             self.sentences.append(f"{text}.")
-            self._numbers[plan] = len(self.sentences)
-        return self._numbers[plan]
+            self.numbers[plan] = len(self.sentences)
+        return self.numbers[plan]
 
     def add_rule(self, rule: CategoryRule) -> None:
-        values = f"{self._sql(rule.rows.columns[0].expr)} in step {self.add(rule.rows.input)}"
+        number = self.add(rule.rows.input)
+        values = f"{self._sql(self._readable(rule.rows.columns[0].expr))} in step {number}"
         if rule.values is not None:
             literals = ", ".join(self._sql(Literal(type=rule.type, value=value)) for value in rule.values)
-            self.sentences.append(f"Require that the values of {values} are exactly {literals}.")
+            sentences = self.sentences if self._version == 1 else self.listings
+            sentences.append(f"Require that the values of {values} are exactly {literals}.")
         else:
             but = ", except the least" if rule.drop_first else ""
             self.sentences.append(f"Let {rule.token} stand for each value of {values}{but}.")
+        self.rule_numbers[rule.rows] = len(self.sentences) if rule.values is None else number
+
+    def describe_condition(self, condition: Condition) -> str:
+        holds, where = (self._sql(self._readable(expr)) for expr in (condition.holds, condition.where))
+        steps = " and ".join(f"step {self.numbers[rows]}" for rows in op.inputs_of(condition.operator))
+        scope = "" if condition.where == TRUE else f" where {where}"
+        return f"Require that {holds} in every row of {steps}{scope}."
+
+    def without_checks(self, expr: Expr) -> Expr:
+        return without_checks(expr, self._unchecked)
+
+    def _readable(self, expr: Expr) -> Expr:
+        return self._replace_template_calls(expr if self._version == 1 else self.without_checks(expr))
 
     def _describe_operator(self, plan: op.Plan, inputs: Sequence[str], is_output: bool) -> str:
         match plan:
             case op.Scan():
                 numbers = "" if plan.position is None else f", numbered from 0 as {identifier(plan.position)}"
                 return f"Take the rows of {identifier(plan.table)}{numbers}"
+            case op.Filter() if self._version > 1 and plan.predicate == TRUE:
+                return "Keep all rows"
             case op.Filter():
                 return f"Keep the rows where {self._sql(plan.predicate)}"
             case op.Project():

@@ -11,6 +11,7 @@ from typing import Annotated, Final, TypeAlias, TypeVar, cast
 from pydantic import Field
 
 from zkp_nb.errors import MethodError
+from zkp_nb.formats.documents import is_printable
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import (
     NULL,
@@ -93,15 +94,34 @@ class CategoryRule(Node):
         return [Literal(type=self.type, value=value) for value in ascending]
 
 
+class Note(Node):
+    """The script's own name and place for a step, or for an expression in it. Nothing proves a note.
+
+    Attributes:
+        step: its number in `steps.step_numbers`.
+        name: may be empty.
+        cell: of a notebook, from 1; 0 for any other file.
+    """
+
+    step: Annotated[int, Field(ge=1, lt=2**31)]
+    name: Annotated[str, Field(max_length=200)]
+    file: Annotated[str, Field(min_length=1, max_length=400)]
+    line: Annotated[int, Field(ge=1, lt=2**31)]
+    cell: Annotated[int, Field(ge=0, lt=2**31)] = 0
+    expr: Expr | None = None
+
+
 class Template(Node):
     """The whole computation of one output.
 
     Attributes:
         plan: scans the sources by their names. A column whose name has a rule's token exists once for each category.
+        notes: from version 2 of methods on.
     """
 
     plan: op.Project
     categories: Annotated[tuple[CategoryRule, ...], Field(max_length=16)] = ()
+    notes: tuple[Note, ...] = Field(default=(), exclude_if=lambda notes: not notes)
 
     @property
     def plans(self) -> tuple[op.Project, ...]:
@@ -125,6 +145,8 @@ class Template(Node):
             raise MethodError("A rule for categories must have one column, and no empty list of values.")
         if len({rule.name for rule in rules}) < len(rules):
             raise MethodError("Two rules for categories have the same name.")
+        if not all(is_printable(note.name + note.file) for note in self.notes):
+            raise MethodError("A name in a note has an unprintable character.", todo="Rename it.")
         _check_node_limit(sum(1 for _ in nodes_of(self)))
         # One category is enough to show whether each `category` and `for_each` has a meaning.
         labels = {
@@ -142,7 +164,9 @@ class Template(Node):
             rule.model_copy(update={"rows": op.with_renamed_tables(rule.rows, names)})
             for rule in self.categories
         )
-        return Template(plan=op.with_renamed_tables(self.plan, names), categories=tuple(rules))
+        return Template(
+            plan=op.with_renamed_tables(self.plan, names), categories=tuple(rules), notes=self.notes
+        )
 
     def instance(self, categories: Categories, columns: Sequence[str]) -> op.Project:
         """The plan to prove. It has a proof only if these are exactly the categories in the data.

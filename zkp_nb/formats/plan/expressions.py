@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import hashlib
+import json
 import typing
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from datetime import date, datetime
 from decimal import Decimal
-from typing import Annotated, Any, Final, TypeAlias
+from typing import Annotated, Any, Final, TypeAlias, TypeVar, cast
 
 from pydantic import BaseModel, ConfigDict, Field
 
@@ -19,9 +21,41 @@ class Unsupported(StatementError):
 
 
 class Node(BaseModel):
-    """A part of a plan: immutable, and equal to any other with the same content."""
+    """A part of a plan: immutable, and equal to any other with the same content.
+
+    Nodes are compared by a cached SHA-256 of their content, since plans share parts and are far larger as trees.
+    """
+
+    __slots__ = ("_digest",)  # Unlike an attribute, a slot is not passed on to changed copies.
 
     model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, Node):
+            return NotImplemented
+        return self is other or (type(self) is type(other) and _digest_of(self) == _digest_of(other))
+
+    def __hash__(self) -> int:
+        return hash(_digest_of(self))
+
+
+AnyNode = TypeVar("AnyNode", bound=Node)
+
+_DIGEST: Final = vars(Node)["_digest"]
+
+
+def _digest_of(node: Node) -> str:
+    try:
+        digest: str = _DIGEST.__get__(node)
+    except AttributeError:
+        for child in children_of(node):  # The encoder would take five times the stack.
+            _digest_of(child)
+        digest = hashlib.sha256(_CONTENT.encode([type(node).__name__, vars(node)]).encode()).hexdigest()
+        _DIGEST.__set__(node, digest)
+    return digest
+
+
+_CONTENT: Final = json.JSONEncoder(sort_keys=True, default=lambda node: {"node": _digest_of(node)})
 
 
 class Column(Node):
@@ -104,6 +138,47 @@ def nodes_of(value: object) -> Iterator[Node]:
         yield from nodes_of(part)
     if isinstance(value, Node):
         yield value
+
+
+def children_of(node: Node) -> list[Node]:
+    """The nodes in its fields, in order."""
+    fields = (value if isinstance(value, tuple) else (value,) for value in vars(node).values())
+    # `isinstance` is slow for the strings, since models are abstract classes.
+    return [part for parts in fields for part in parts if Node in type(part).__mro__]
+
+
+def distinct_nodes(roots: Sequence[Node], known: Container[Node] = ()) -> Iterator[Node]:
+    """Each distinct node in some parts of plans, after those that it contains. It does not enter `known` ones."""
+    seen: set[Node] = set()
+    stack = [(root, False) for root in reversed(roots)]
+    while stack:
+        node, is_complete = stack.pop()
+        if is_complete:
+            yield node
+        elif node not in seen and node not in known:
+            seen.add(node)
+            stack += [(node, True), *((child, False) for child in reversed(children_of(node)))]
+
+
+def rewrite(root: AnyNode, change: Callable[[Node], Node], done: dict[Node, Node] | None = None) -> AnyNode:
+    """Applies a change once to each distinct node, after the nodes in it.
+
+    Args:
+        done: the results so far, to share between calls with the same change.
+    """
+    results = {} if done is None else done
+
+    def replace(value: object) -> object:
+        if isinstance(value, tuple):
+            return tuple(map(replace, value))
+        return results[value] if isinstance(value, Node) else value
+
+    for node in distinct_nodes([root], results):
+        is_same = all(results[child] is child for child in children_of(node))
+        results[node] = change(
+            node if is_same else node.model_copy(update={name: replace(value) for name, value in node})
+        )
+    return cast(AnyNode, results[root])
 
 
 def columns_of(*exprs: Expr | None) -> set[str]:

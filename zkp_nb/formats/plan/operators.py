@@ -244,10 +244,8 @@ class Sort(Node):
     offset: Annotated[int, Field(ge=0, le=2**53 - 1)] = 0
 
 
-Plan: TypeAlias = Annotated[
-    Scan | Filter | Project | Aggregate | Window | Predict | Regress | Join | Union | Sort,
-    Field(discriminator="op"),
-]
+Operator: TypeAlias = Scan | Filter | Project | Aggregate | Window | Predict | Regress | Join | Union | Sort
+Plan: TypeAlias = Annotated[Operator, Field(discriminator="op")]
 
 AnyPlan = TypeVar("AnyPlan", bound=Plan)
 

@@ -168,7 +168,7 @@ def data_and_method(audit: Audit) -> Element:
 def _method(audit: Audit) -> Content:
     if (method := audit.method) is None:
         return "None was agreed. The author chose the steps."
-    steps = count_of(sum(map(len, method.steps.values())), "step")
+    steps = count_of(sum(line[0].isdigit() for lines in method.steps.values() for line in lines), "step")
     outcome = (
         f"The results follow its {steps}, and no others."
         if follows_method(audit)

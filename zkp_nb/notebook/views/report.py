@@ -142,7 +142,11 @@ def _method_steps(method: Method) -> Content:
         for name, source in method.sources.items()
     )
     outputs = (
-        [element("h3", name), element("ol", (element("li", step.partition(". ")[2]) for step in steps))]
+        [
+            element("h3", name),
+            element("ol", (element("li", step.partition(". ")[2]) for step in steps if step[0].isdigit())),
+            [element("p", condition) for condition in steps if not condition[0].isdigit()],
+        ]
         for name, steps in method.steps.items()
     )
     about = f"The method {fence(method.name)} has the id {method.id}. {' '.join(sources)}"

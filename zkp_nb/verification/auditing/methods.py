@@ -37,6 +37,12 @@ def check_approval(rule: MethodRule, endorsements: Collection[Endorsement]) -> I
     called = f"The method {fence(method.name)}"
     if rule.id and rule.id != method.id:
         yield Finding("method", False, f"{called} has the id {method.id}, and the policy names {rule.id}.")
+    if method.version == 1:
+        detail = (
+            f"{called} has version 1, so its steps may differ from its script on other data than the dummy data. "
+            "To compare them, run `zkp method check METHOD SCRIPT`."
+        )
+        yield Finding("method", True, detail)
     signers = {endorsement.key for endorsement in endorsements if endorsement.kind == "signature"}
     for key in rule.signed_by:
         signer = fence("+".join(key.split("+")[:2]))
