@@ -81,3 +81,14 @@ def test_a_change_that_cannot_be_redirected_is_refused(run, code):
 def test_it_recovers_from_a_script_that_never_ends(run):
     assert "does not end" in run("while True: pass", time_limit=0.2).failure.text
     assert [path.name for path in run("df.to_csv('out.csv')").frames.written] == ["out.csv"]
+
+
+def test_options_are_restored_without_matplotlib(run):
+    assert run("pd.options.display.max_rows = 3").failure is None
+    assert run("assert pd.options.display.max_rows > 3 and 'matplotlib' not in sys.modules").failure is None
+
+
+def test_a_worker_that_dies_reports_its_traceback(run):
+    text = run("import pickle; pickle.dumps = lambda _: 1 / 0").failure.text
+    assert "in _answer" in text
+    assert "ZeroDivisionError" in text

@@ -60,10 +60,24 @@ def fresh_state(*, sorts_stably: bool) -> Iterator[None]:
                 stack.enter_context(
                     patch.object(type_, name, partialmethod(getattr(type_, name), kind="stable"))
                 )
+        options = dict(_pandas_options(pd.options))
         yield
-        pd.reset_option("all")
+        # Not `reset_option("all")`: setting a plotting option imports matplotlib, which may be missing.
+        for name, value in _pandas_options(pd.options):
+            if value is not options.get(name, value):
+                pd.set_option(name, options[name])
         if pyplot := sys.modules.get("matplotlib.pyplot"):
             pyplot.close("all")
+
+
+def _pandas_options(group: object, prefix: str = "") -> Iterator[tuple[str, object]]:
+    for name in dir(group):
+        with warnings.catch_warnings(action="ignore"):  # Some are deprecated.
+            value = getattr(group, name)
+        if isinstance(value, type(pd.options)):
+            yield from _pandas_options(value, f"{prefix}{name}.")
+        else:
+            yield prefix + name, value
 
 
 def _write_without_proof(accessor: object, path: str | Path, **_: object) -> None:

@@ -21,6 +21,7 @@ _ENVIRONMENT: Final = {
     "MPLBACKEND": "agg", "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8", "ZKP_NB_SERVER": "",
     "OMP_NUM_THREADS": "1", "OPENBLAS_NUM_THREADS": "1",
 }  # fmt: skip
+_EXIT_SECONDS: Final = 10
 
 
 @dataclass(frozen=True)
@@ -80,15 +81,12 @@ class Worker:
 
     def __init__(self, scratch: Path) -> None:
         self.scratch = scratch.resolve()
+        self._errors = self.scratch / "errors.txt"
         self._process: subprocess.Popen[bytes] | None = None
 
     def run(self, request: Request, time_limit: float) -> Run:
         """Runs a script for at most so many seconds."""
-        process = self._process = self._process or subprocess.Popen(
-            [sys.executable, "-P", "-m", f"{__package__}.worker", self.scratch],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-            env=os.environ | _ENVIRONMENT | {"ZKP_NB_PROJECT": str(self.scratch / "project")},
-        )  # fmt: skip
+        process = self._process = self._process or self._start()
         # A thread, since Windows cannot wait for a pipe with a time limit.
         with ThreadPoolExecutor(1) as thread:
             answer = thread.submit(_exchange, process, request)
@@ -99,7 +97,7 @@ class Worker:
                     failure=Failure(f"does not end within {time_limit:.0f} s", "process"), seconds=time_limit
                 )
             except (EOFError, OSError, pickle.UnpicklingError):
-                return Run(failure=Failure("ends its process", "process"))
+                return Run(failure=Failure(self._cause_of_death(process), "process"))
             finally:
                 if not answer.done() or answer.exception():
                     self.close()
@@ -110,6 +108,20 @@ class Worker:
             with suppress(OSError), self._process as process:
                 process.kill()
             self._process = None
+
+    def _start(self) -> subprocess.Popen[bytes]:
+        with self._errors.open("wb") as errors:
+            return subprocess.Popen(
+                [sys.executable, "-P", "-m", f"{__package__}.worker", self.scratch],
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors,
+                env=os.environ | _ENVIRONMENT | {"ZKP_NB_PROJECT": str(self.scratch / "project")},
+            )  # fmt: skip
+
+    def _cause_of_death(self, process: subprocess.Popen[bytes]) -> str:
+        with suppress(subprocess.TimeoutExpired):
+            process.wait(_EXIT_SECONDS)
+        errors = self._errors.read_text("utf-8", "replace").partition("\nExtension modules:")[0].strip()
+        return f"ends its process with the code {process.returncode}" + (f":\n{errors}\n" if errors else "")
 
 
 def _exchange(process: subprocess.Popen[bytes], request: Request) -> Run:

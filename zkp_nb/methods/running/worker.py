@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import faulthandler
 import os
 import pickle
 import runpy
@@ -50,6 +51,10 @@ _source = cache(read_source)
 def serve(scratch: Path) -> None:
     """Answers requests until the input ends."""
     requests, answers = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
+    # The script's own output is discarded, but not the reason why this process dies.
+    errors = os.fdopen(os.dup(2), "w", buffering=1, encoding="utf-8", errors="replace")
+    faulthandler.enable(errors, all_threads=False)
+    sys.stderr = errors
     overlay = Overlay(Path(tempfile.mkdtemp(dir=scratch)))
     overlay.install()
     prepare_libraries(overlay)
