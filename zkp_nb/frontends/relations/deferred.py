@@ -153,6 +153,12 @@ def scans_of(rows: RowSet) -> list[RowSet]:
     return [_registry().sets[table] for table in op.tables_of(build(rows, [])[0])]
 
 
+def schemas() -> op.Schemas:
+    """The committed columns of the tables that have been scanned."""
+    bases = (rows.step for rows in _registry().sets.values() if isinstance(rows.step, Base))
+    return {base.plan.table: base.names[:-1] for base in bases if isinstance(base.plan, op.Scan)}
+
+
 def define(stem: str, definition: Definition) -> Column:
     """The column that has this definition."""
     registry = _registry()
