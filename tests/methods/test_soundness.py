@@ -38,7 +38,7 @@ def method_of(plan, *rules):
         (SEX.variable, [SEX], "outside a repetition"),
         (call("+", EACH_PAY), [], "outside a repetition"),
         (call("+", EACH_PAY), [SEX, SEX.model_copy(update={"drop_first": True})], "same name"),
-        (call("least", *[PAY] * MAX_NODES), [], "more than 20,000"),
+        (call("least", *[PAY] * MAX_NODES), [], "more than 1,000,000"),
         (Opaque(), [], "leaves a column open"),
     ],
 )

@@ -46,7 +46,7 @@ SUFFIX: Final = ".zkp"
 MAX_RECEIPT_BYTES: Final = 4 * 1024 * 1024
 """A longer file is refused before it is read as JSON."""
 
-VERSION: Final = 6
+VERSION: Final = 7
 """The newest receipt format. A receipt has the lowest version that can hold it; all versions up to this are read."""
 
 _ENDORSED: Final = 3
@@ -140,7 +140,7 @@ class ReceiptFile(Document):
         published: the values of the entry's output, if its owner published them. They need version 6.
     """
 
-    version: Literal[1, 2, 3, 4, 5, 6] = 1
+    version: Literal[1, 2, 3, 4, 5, 6, 7] = 1
     entry: Entry
     steps: Annotated[tuple[ProvenStep, ...], Field(max_length=MAX_STEPS)] = ()
     datasets: Annotated[tuple[NamedDataset, ...], Field(max_length=10_000)]

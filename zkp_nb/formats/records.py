@@ -46,6 +46,9 @@ from zkp_nb.formats.note import NoteError, decode_base64
 MAX_LEAF_BYTES: Final = 65_535
 """Longest leaf: the length prefix of a leaf in c2sp.org/tlog-tiles has 16 bits."""
 
+MAX_LARGE_ENTRY_BYTES: Final = 2 * 1024 * 1024
+"""Longest entry of a plan without its proofs, from version 7 on. Before that, it must fit a leaf."""
+
 ROLES: Final = ("inputs", "outputs", "witnesses")
 """Lists of a statement that name datasets."""
 
@@ -79,7 +82,7 @@ def named_datasets(statement: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
 class _Entry(Document):
     """Base of entries. Each has the lowest version that can hold it, so old readers take what they can."""
 
-    version: Literal[1, 2, 4, 5, 6] = 1
+    version: Literal[1, 2, 4, 5, 6, 7] = 1
 
     def named(self) -> dict[str, tuple[str, ...]]:
         """The ids of the datasets that this entry names, by role."""
@@ -288,7 +291,7 @@ class ProofEntry(_Claim, Proven):
         return value
 
     def leaf(self, canonical: bytes | None = None) -> bytes:
-        """The leaf: the entry itself, or its hash where only type proofs, parts or a plan's proofs are too large."""
+        """The leaf: the entry itself, or its hash where only type proofs, parts or a plan are too large."""
         leaf = canonical or self.canonical()
         parameters = self.statement.get("parameters")
         is_plan = self.statement.get("kind") in ("plan", "trained") or (
@@ -297,7 +300,9 @@ class ProofEntry(_Claim, Proven):
         if len(leaf) <= MAX_LEAF_BYTES or not (self.type_proofs or self.parts or is_plan):
             return super().leaf(leaf)
         beside = ["type_proofs", "parts", *(["proofs", "layouts"] if is_plan else [])]
-        _Claim.leaf(self.model_copy(update=dict.fromkeys(beside, ())))  # the limit holds for the rest
+        rest = self.model_copy(update=dict.fromkeys(beside, ()))
+        if not (is_plan and self.version > 6 and len(rest.canonical()) <= MAX_LARGE_ENTRY_BYTES):
+            _Claim.leaf(rest)  # the limit holds for the rest
         return HashedProofLeaf(entry_sha256=sha256_hex(leaf)).canonical()
 
 

@@ -65,11 +65,11 @@ def verify_entry(
 
 def entry_version(
     statement: Statement, type_proofs: Sized, unordered: Sized, parts: Sequence[PartProof] = ()
-) -> Literal[1, 2, 4, 5, 6]:
+) -> Literal[1, 2, 4, 5, 6, 7]:
     """The lowest format version of an entry that can hold these."""
     versions = {statement.format_version, *(parse(part.statement).format_version for part in parts)}
-    if 6 in versions:
-        return 6
+    if max(versions) > 5:
+        return max(versions)
     if 5 in versions or unordered or has_compact_records(parts):
         return 5
     return 2 if type_proofs and statement.format_version == 1 else statement.format_version

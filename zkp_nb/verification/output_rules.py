@@ -16,7 +16,7 @@ def plan_and_rule(statement: PlanStatement, records: Records) -> tuple[Plan, Out
     """As `split_plan_and_rule`, for a verified statement."""
     tables = zip(tables_of(statement.plan), statement.inputs, strict=True)
     schemas = {name: [column.name for column in records[table].data_columns] for name, table in tables}
-    return split_plan_and_rule(statement.plan, schemas)
+    return split_plan_and_rule(statement.plan, schemas, statement.version)
 
 
 def proven_rule(statement: Statement | None, records: Records) -> OutputRule | None:

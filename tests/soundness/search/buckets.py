@@ -16,7 +16,7 @@ from zkp_nb.circuits.partitions.buckets import Bucket, ExchangeChecksum
 from zkp_nb.circuits.partitions.checksums import Challenges
 from zkp_nb.circuits.partitions.exchanges import Exchange
 from zkp_nb.circuits.partitions.statement import Partitioned, Proof
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
+from zkp_nb.circuits.plans.circuit import USUAL, WIDTHS, Circuit
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.size_classes import SizedTask
 from zkp_nb.circuits.statement import Statement
@@ -51,7 +51,7 @@ class _PartTarget(Target):
         part = kind(
             inputs=(table.dataset_id,),
             witnesses=(checksums.dataset_id,),
-            version=LATEST,
+            version=USUAL,
             seed="ab" * 32,
             row=0,
             types=(ColumnType.integer().to_json(),),
@@ -59,7 +59,7 @@ class _PartTarget(Target):
             copied=(),
             **fields,
         )
-        circuit = Circuit(WIDTHS[0], tables={table.dataset_id: table.table}, version=LATEST)
+        circuit = Circuit(WIDTHS[0], tables={table.dataset_id: table.table}, version=USUAL)
         part.lower(circuit, Builder({table.dataset_id: table.record}))
         witnesses = [checksums, *(committed(own, "witness") for own in witness_tables_of(circuit))]
         chosen = {"choices": tuple(circuit.choices), "witnesses": tuple(own.dataset_id for own in witnesses)}

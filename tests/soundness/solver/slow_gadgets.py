@@ -9,7 +9,7 @@ from functools import cache
 
 import pytest
 
-from zkp_nb.circuits.plans.circuit import LATEST
+from zkp_nb.circuits.plans.circuit import USUAL
 
 from .conditions import Condition
 from .gadgets import GADGETS, CompiledGadget
@@ -18,14 +18,14 @@ from .queries import determined_cells, second_witness, witness_against
 SMALL, MEDIUM, LARGE = SIZES = 200, 5_000, 40_000
 """Row counts with limbs of 11, 13 and 16 bits. In the last, a comparison can stand in for a window."""
 
-VERSIONS = range(2, LATEST + 1)
+VERSIONS = range(2, USUAL + 1)
 
 SIGN_CHECKED_TWICE = ("division", "remainder", "round")
 """Their division also refuses a negative magnitude. `abs` and the comparisons need every check of the sign."""
 
 
 @cache
-def compile_gadget(name, rows, version=LATEST):
+def compile_gadget(name, rows, version=USUAL):
     return CompiledGadget(GADGETS[name], rows, version)
 
 

@@ -10,7 +10,7 @@ from itertools import product
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.plans.aggregates import RANKS
-from zkp_nb.circuits.plans.circuit import LATEST, Version
+from zkp_nb.circuits.plans.circuit import USUAL, Version
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import (
     TRUE,
@@ -80,13 +80,13 @@ class Distribution:
         groups: the exchanges so far, each after those that it reads. The two sides of a join are one group.
     """
 
-    def __init__(self, schemas: Schemas, large: Collection[str], version: Version = LATEST) -> None:
+    def __init__(self, schemas: Schemas, large: Collection[str], version: Version = USUAL) -> None:
         self._schemas, self._large, self._version = schemas, large, version
         self.groups: list[tuple[Exchange, ...]] = []
 
     def count_large_scans(self, plan: Plan) -> int:
         """How often a plan scans a large table."""
-        return sum(isinstance(it, op.Scan) and it.table in self._large for it in op.operators_of(plan))
+        return sum(isinstance(it, op.Scan) and it.table in self._large for it in op.occurrences_of(plan))
 
     def rewrite(self, plan: Plan, needed: Collection[str], filters: Sequence[Expr] = ()) -> Plan:
         """The plan with exchanges. One that scans a large table once and has no aggregate above it stays as it is.

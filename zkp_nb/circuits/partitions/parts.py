@@ -12,7 +12,7 @@ from pydantic import Field, JsonValue, model_validator
 from zkp_nb.circuits.partitions.checksums import Challenges, fold_terms
 from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, Computed, PartitionLowering, Slots, as_cells
 from zkp_nb.circuits.partitions.splitting import EXTREMES
-from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Subject, Suitable
+from zkp_nb.circuits.plans.circuit import USUAL, WIDTHS, Circuit, Subject, Suitable
 from zkp_nb.circuits.plans.column_types import ColumnTypes
 from zkp_nb.circuits.plans.constraints import (
     Balance,
@@ -99,6 +99,8 @@ class Part(Lowered):
     def _check_fields(self) -> Self:
         if not self.inputs or self.outputs or not self.witnesses or self.width not in WIDTHS:
             raise StatementError(f"A statement of kind {self.kind!r} names wrong datasets, or a wrong width.")
+        if self.version > USUAL:
+            raise StatementError(f"A statement of kind {self.kind!r} has no version {self.version}.")
         if self.narrow if self.version > 1 else self.max_proof != MAX_LARGE_PROOF or self.hides_magnitudes:
             raise StatementError(f"A statement of kind {self.kind!r} has a field that its version lacks.")
         return self
@@ -342,7 +344,7 @@ class RowsChecksum(Part):
 def _operand_names(plan: op.Plan) -> set[str]:
     """The names of all columns that a function reads, and those that they had before any renaming."""
     names = set[str]()
-    for operator in reversed([*op.operators_of(plan)]):
+    for operator in reversed([*op.occurrences_of(plan)]):
         names |= columns_of(*(it for it in op.expressions_of(operator) if not isinstance(it, Column)))
         named = (
             operator.columns

@@ -15,7 +15,7 @@ from zkp_nb.circuits.partitions.exchanges import (
 )
 from zkp_nb.circuits.partitions.stages import Rewrite, rewrite_of
 from zkp_nb.circuits.plans.aggregates import check_measure
-from zkp_nb.circuits.plans.circuit import LATEST, Version
+from zkp_nb.circuits.plans.circuit import USUAL, Version
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, Column, Expr, Literal, call, columns_of
 from zkp_nb.formats.plan.operators import Measure, Named, Plan, Schemas, inputs_of, operators_of
@@ -53,7 +53,7 @@ class Split(NamedTuple):
     limit: int = 0
 
 
-def split(plan: Plan, large: Sequence[str], schemas: Schemas, version: Version = LATEST) -> Split:
+def split(plan: Plan, large: Sequence[str], schemas: Schemas, version: Version = USUAL) -> Split:
     """Splits a plan at the first operator, inputs first, that reduces large tables to a small one.
 
     Raises:

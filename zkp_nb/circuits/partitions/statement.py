@@ -33,7 +33,7 @@ from zkp_nb.circuits.partitions.splitting import (
     totals_names,
     with_error_bounds,
 )
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Version
+from zkp_nb.circuits.plans.circuit import USUAL, WIDTHS, Version
 from zkp_nb.circuits.plans.floats.units import REACH
 from zkp_nb.circuits.plans.meaning.resolution import mixes_zones, null_columns, resolve
 from zkp_nb.circuits.plans.statement import PlanStatement, table_fields
@@ -378,7 +378,7 @@ class Outline:
         assert self.rest is not None
         if not isinstance(self.each, op.Aggregate):
             return self.rest
-        scans = (operator for operator in op.operators_of(self.each) if isinstance(operator, op.Scan))
+        scans = (operator for operator in op.occurrences_of(self.each) if isinstance(operator, op.Scan))
         rows = min(prod(self.tables[scan.table].n_rows + 1 for scan in scans), MAX_TERMS)
         sums = {measure.name for measure in self.each.measures if measure.function == "sum"}
         types = {column.name: ColumnType.from_json(column.type) for column in totals.columns}
@@ -473,7 +473,7 @@ class Outline:
 
 
 def plan_claim(
-    plan: op.Plan, tables: Mapping[str, DatasetRecord], output: DatasetRecord, version: Version = LATEST
+    plan: op.Plan, tables: Mapping[str, DatasetRecord], output: DatasetRecord, version: Version = USUAL
 ) -> PlanStatement:
     """The claim that the output is the result of a plan, in any order. Version 2 wrote it as version 1."""
     sources = {name: Source(tables[name].id, tables[name]) for name in op.tables_of(plan)}
@@ -502,7 +502,7 @@ def _exchange_part_factory(
     types = tuple(column.type for column in record.columns[:-1])
     return partial(
         ExchangeChecksum,
-        version=LATEST,
+        version=USUAL,
         witnesses=(checksums,),
         seed=seed,
         types=types,

@@ -27,13 +27,16 @@ if TYPE_CHECKING:
     from zkp_nb.formats.cells.columns import Column
     from zkp_nb.table import Table
 
-Version: TypeAlias = Literal[1, 2, 3]
+Version: TypeAlias = Literal[1, 2, 3, 4]
 
 Suitable: TypeAlias = Callable[[], Iterable[int]]
 """Gives the options of a choice with which the prover's rows can be proven, the best first."""
 
-LATEST: Final = 3
-"""The version of the lowering that the prover uses."""
+LATEST: Final = 4
+"""The newest version of the lowering."""
+
+USUAL: Final = 3
+"""The version for partitions, and for any plan that needs nothing of a later one, so that more verifiers read it."""
 
 WIDTHS: Final = (64, 128, 192)
 """The widths of range checks that a prover chooses from."""
@@ -75,7 +78,7 @@ class Circuit:
         width: no range check is wider. Any of `WIDTHS` is sound; one that is too small cannot be satisfied.
         choices: those that the prover made; None for the prover.
         tables: the data by dataset id, for the prover.
-        version: of the lowering. Versions 1 and 2 are released, so their constraints never change.
+        version: of the lowering. Versions 1 to 3 are released, so their constraints never change.
     """
 
     def __init__(

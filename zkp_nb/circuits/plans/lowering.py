@@ -11,6 +11,7 @@ from typing import Final
 from zkp_nb.circuits.plans.aggregates import Picking, aggregate, check_measure, group_by
 from zkp_nb.circuits.plans.circuit import SMALL, Circuit
 from zkp_nb.circuits.plans.column_types import ColumnTypes
+from zkp_nb.circuits.plans.conditions import Separation, UnmetCondition
 from zkp_nb.circuits.plans.floats.decisions import as_key
 from zkp_nb.circuits.plans.floats.leeway import float32_casts, leeway_of
 from zkp_nb.circuits.plans.floats.measures import Measures
@@ -33,6 +34,7 @@ from zkp_nb.circuits.plans.values import Value, of_column
 from zkp_nb.circuits.plans.windows import lower_window
 from zkp_nb.circuits.programs.size_classes import limb_bits, size_class
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import (
     Column,
@@ -44,7 +46,7 @@ from zkp_nb.formats.plan.expressions import (
     conjuncts,
     walk,
 )
-from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of, names_of
+from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.ties import number_tie_sites
 from zkp_nb.util.arrays import np
@@ -62,14 +64,20 @@ class Lowering:
 
     def __init__(self, circuit: Circuit, plan: Plan, sources: Mapping[str, Source], output: Source) -> None:
         self._records = {name: source.record for name, source in sources.items()}
+        self._schemas = {name: source.data_names for name, source in sources.items()}
+        self._separation = Separation(plan, self._schemas) if circuit.version > 3 else None
+        if self._separation:
+            check_shuffles(plan, circuit.version)
+            plan = self._separation.bundle
         if circuit.is_resolved:
             leeway_of(circuit).saw_float32 |= bool(float32_casts(plan))
             plan = resolve(plan, self._records)
         elif any(record.has_long_strings for record in (*self._records.values(), output.record)):
             raise Unsupported("Long packed strings need version 3 of plans.")
-        self._circuit, self._plan, self._sources, self._output = circuit, plan, sources, output
-        self._schemas = {name: source.data_names for name, source in sources.items()}
-        parts = (it for each in op.operators_of(plan) for expr in expressions_of(each) for it in walk(expr))
+        self._circuit, self._bundle, self._sources, self._output = circuit, plan, sources, output
+        self._plan, self._conditions = self._separation.split(plan) if self._separation else (plan, [])
+        self._names = op.names_by_operator(plan, self._schemas)
+        parts = walk(*(expr for each in op.operators_of(plan) for expr in expressions_of(each)))
         circuit.string_literals += [
             part.value for part in parts if isinstance(part, Literal) and part.type == "string"
         ]
@@ -91,15 +99,16 @@ class Lowering:
                 isinstance(operator, op.Aggregate) for operator in op.operators_of(self._plan)
             )
         plan, sort = self._plan, top_sort(self._plan)
-        exprs: list[Expr] = [Column(name=name) for name in names_of(plan, self._schemas)]
+        exprs: list[Expr] = [Column(name=name) for name in self._names[plan]]
         if isinstance(plan, op.Project):
             exprs, plan = [each.expr for each in plan.columns], plan.input
         keys = sort.keys if sort else ()
         if self._circuit.version > 1:
-            self._types = ColumnTypes(self._circuit, self._plan, self._sources, self._output)
+            self._types = ColumnTypes(self._circuit, self._bundle, self._sources, self._output)
         outputs = zip(exprs, self._output.columns, strict=False)
         shown = {expr.name: column for expr, column in outputs if isinstance(expr, Column)}
         self._mark_needed(plan, columns_of(*exprs, *(each.expr for each in keys)), shown)
+        self._require_conditions()
         relation = self._lower(plan)
         Budget.of(self._circuit).limit_for_output()
         order = Order.by_keys(relation, keys)
@@ -127,8 +136,10 @@ class Lowering:
             self._types.close()
             self._circuit.has_total_order = bool(order.values) and not placement.site.is_open
             settled = (plan for plan, site in self._sites.items() if not site.is_open)
-            numbers = number_tie_sites(self._plan)
+            numbers = number_tie_sites(self._bundle)
             self._circuit.settled_ties = tuple(sorted(numbers[plan] for plan in settled if plan in numbers))
+        if self._separation:
+            self._circuit.settled_ties = self._separation.original_ties(self._circuit.settled_ties)
         if self._circuit.has_gates:
             from zkp_nb.circuits.plans.gates import rewrite_as_gates  # On first use, like trees.
 
@@ -139,9 +150,22 @@ class Lowering:
     def relation_for(self, exprs: Sequence[Expr]) -> Relation:
         """The rows of the plan, for a prover that needs the values of expressions before it can state a plan."""
         choose_label_encoding(self._circuit, self._sources.values(), self._output)
-        self._types = ColumnTypes(self._circuit, self._plan, self._sources, None)
+        self._types = ColumnTypes(self._circuit, self._bundle, self._sources, None)
         self._mark_needed(self._plan, columns_of(*exprs), {})
+        self._require_conditions()
         return self._lower(self._plan)
+
+    def _require_conditions(self) -> None:
+        """Requires each filter of a condition to keep all live rows of its input."""
+        for _, test in self._conditions:
+            self._mark_needed(test, (), {})
+        for condition, test in self._conditions:
+            relation = self._lower(*inputs_of(test))
+            holds = relation.all_true(expressions_of(test))
+            try:
+                relation.rows.require_zero(1 - holds)
+            except StatementFalse:
+                raise UnmetCondition.of(condition) from None
 
     def _tie_site(self, plan: Plan, words: str, values: Mapping[str, Value]) -> Site:
         site = self._sites[plan] = Site(self._circuit, words, [*values.values()])
@@ -162,7 +186,7 @@ class Lowering:
 
     def _mark_needed(self, plan: Plan, names: Collection[str], shown: Mapping[str, SourceColumn]) -> None:
         """Notes which columns of an operator and of its inputs are read, and which of them reach the output."""
-        own, is_new = names_of(plan, self._schemas), plan not in self._needed
+        own, is_new = self._names[plan], plan not in self._needed
         needed = self._needed.setdefault(plan, set())
         shown = self._shown[plan] = {**shown, **self._shown.get(plan, {})}
         if not is_new and needed.issuperset({*names}.intersection(own)):
@@ -186,7 +210,7 @@ class Lowering:
                 wanted, shown = columns_of(*expressions_of(plan)), {}
             case op.Union():
                 for child in plan.inputs:
-                    child_names = dict(zip(own, names_of(child, self._schemas), strict=True))
+                    child_names = dict(zip(own, self._names[child], strict=True))
                     theirs = {
                         child_names[name]: column for name, column in shown.items() if name in child_names
                     }
@@ -234,7 +258,7 @@ class Lowering:
 
                 return predict(self._lower(plan.input), plan, self._model(plan), needed)
             case op.Union():
-                names = names_of(plan, self._schemas)
+                names = self._names[plan]
                 return reduce(union, [self._lower_renamed(each, names, needed) for each in plan.inputs])
             case op.Sort():
                 relation = self._lower(plan.input)
@@ -246,7 +270,7 @@ class Lowering:
 
     def _model(self, plan: op.Predict) -> Source:
         """The table of a model. Its cells are untyped, so nothing else may read them."""
-        model, operators = self._sources[plan.model], op.operators_of(self._plan)
+        model, operators = self._sources[plan.model], op.operators_of(self._bundle)
         scanned = [self._sources[scan.table] for scan in operators if isinstance(scan, op.Scan)]
         if model.record.is_padded:
             raise Unsupported("The table of a model cannot be padded.")
@@ -318,7 +342,7 @@ class Lowering:
         return Relation(groups.heads, moved | exact.results(groups.heads, results))
 
     def _lower_renamed(self, plan: Plan, names: Sequence[str], needed: Collection[str]) -> Relation:
-        relation, pairs = self._lower(plan), zip(names, names_of(plan, self._schemas), strict=True)
+        relation, pairs = self._lower(plan), zip(names, self._names[plan], strict=True)
         return Relation(relation.rows, {name: relation.columns[its] for name, its in pairs if name in needed})
 
     def _flatten_joins(self, plan: op.Filter | op.Join) -> tuple[list[Plan], list[Expr]]:

@@ -8,7 +8,14 @@ from functools import lru_cache, partial
 from itertools import groupby
 from typing import Annotated, Any, ClassVar, Final, Self
 
-from pydantic import Field, model_validator
+from pydantic import (
+    Field,
+    SerializerFunctionWrapHandler,
+    ValidationInfo,
+    field_serializer,
+    field_validator,
+    model_validator,
+)
 
 from zkp_nb.circuits.compilation import Source as StatementSource
 from zkp_nb.circuits.decimals import ROUNDING_REACH, reach_text
@@ -39,6 +46,7 @@ from zkp_nb.formats.cells.types import MAX_SCALE
 from zkp_nb.formats.plan.expressions import Opaque
 from zkp_nb.formats.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
 from zkp_nb.formats.plan.positions import has_total_order, position_dependence, top_sort
+from zkp_nb.formats.plan.sharing import check_limits, from_shared, from_tree, to_shared
 from zkp_nb.formats.plan.shuffles import is_free_numbering, is_plain_split
 from zkp_nb.formats.plan.text import describe
 from zkp_nb.formats.plan.ties import number_tie_sites, ties_in_order
@@ -116,6 +124,20 @@ class PlanStatement(Lowered):
     total_order: bool = Field(default=False, exclude_if=lambda total: not total)
     withholds_choices: bool = Field(default=False, exclude_if=lambda withholds: not withholds)
 
+    @field_validator("plan", mode="before")
+    @classmethod
+    def _read_plan(cls, plan: Any, info: ValidationInfo) -> object:
+        is_shared = info.data.get("version", 1) > 3
+        if info.mode == "json":
+            return from_shared(plan) if is_shared else from_tree(plan)
+        if is_shared:
+            check_limits(plan)
+        return plan
+
+    @field_serializer("plan", mode="wrap")
+    def _write_plan(self, plan: Plan, as_tree: SerializerFunctionWrapHandler) -> Any:
+        return to_shared(plan) if self.version > 3 else as_tree(plan)
+
     @model_validator(mode="after")
     def _fits(self) -> Self:
         if (
@@ -134,7 +156,7 @@ class PlanStatement(Lowered):
     @property
     def format_version(self) -> FormatVersion:
         if self.version > 2:
-            return 6
+            return 7 if self.version > 3 else 6
         return 5 if self.version > 1 else 4 if self.floats and self.floats.compact else 1
 
     @property

@@ -9,17 +9,27 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 from os import PathLike
 from pathlib import Path
-from typing import Annotated, Final, Literal, Self, TypeAlias
+from typing import Annotated, Any, Final, Literal, Self, TypeAlias
 
-from pydantic import Field, ValidationError, model_validator
+from pydantic import (
+    Field,
+    SerializerFunctionWrapHandler,
+    ValidationError,
+    ValidationInfo,
+    field_serializer,
+    field_validator,
+    model_validator,
+)
 
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import Document, Frozen, first_error_text, is_printable
 from zkp_nb.formats.methods.steps import check_notes, condition_sentences, step_sentences
-from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.methods.template import Template, as_method_error
 from zkp_nb.formats.note import Signer, VerifierKey, decode_base64
+from zkp_nb.formats.plan.conditions import conditions_of
 from zkp_nb.formats.plan.expression_text import identifier
+from zkp_nb.formats.plan.sharing import check_extent, from_shared, from_tree, to_shared
 from zkp_nb.formats.published import output_name as output_name
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning, save
@@ -85,9 +95,34 @@ class Method(Document):
     timestamps: Annotated[tuple[str, ...], Field(max_length=16)] = ()
     outputs: Annotated[Mapping[_Name, Template], Field(min_length=1)]
 
+    @field_validator("outputs", mode="before")
+    @classmethod
+    def _read_outputs(cls, outputs: object, info: ValidationInfo) -> object:
+        if not isinstance(outputs, dict):
+            return outputs
+        read = from_tree if info.data.get("version") == 1 else from_shared
+        return {
+            name: form if isinstance(form, Template) else read(form, Template)
+            for name, form in outputs.items()
+        }
+
+    @field_serializer("outputs", mode="wrap")
+    def _write_outputs(self, outputs: Mapping[str, Template], as_trees: SerializerFunctionWrapHandler) -> Any:
+        if self.version == 1:
+            return as_trees(outputs)
+        return {name: to_shared(template) for name, template in outputs.items()}
+
     @model_validator(mode="after")
     def _check(self) -> Self:
         templates = self.outputs.values()
+        if self.version > 1:
+            with (
+                as_method_error()
+            ):  # Many outputs, each within the limits, would still take too long to print.
+                check_extent([*templates])
+                check_extent(
+                    [it.predicate for template in templates for it in conditions_of(*template.plans)]
+                )
         rules = [rule for template in templates for rule in template.categories]
         if not all(
             map(is_printable, (self.name, *self.sources, *self.outputs, *(rule.name for rule in rules)))
@@ -97,7 +132,7 @@ class Method(Document):
         if read != self.sources.keys() or read & self.outputs.keys():
             raise MethodError("The sources of the method are not the tables that its outputs read.")
         for template in templates:
-            template.check()
+            template.check(self.version)
             if template.notes and self.version == 1:
                 raise MethodError("A method of version 1 has no notes.")
             check_notes(template)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
+from functools import cache
 from typing import Final
 
 from zkp_nb.errors import MethodError
@@ -52,6 +53,13 @@ def condition_sentences(template: Template) -> list[str]:
         for condition in conditions_of(*template.plans)
     )
     return [*dict.fromkeys([*writer.listings, *checks])]
+
+
+def condition_sentence(template: Template, condition: Condition) -> str:
+    """The line for a condition of an instance, or "" if the template does not have it in that form."""
+    writer = _write(template, 2)
+    same = [own for own in conditions_of(*template.plans) if own.predicate == condition.predicate]
+    return " ".join(map(writer.describe_condition, [condition] if condition in same else same))
 
 
 def step_numbers(template: Template) -> dict[op.Plan, int]:
@@ -123,6 +131,7 @@ class _Writer:
         self.numbers: dict[op.Plan, int] = {}
         self._special: dict[str, Sql] = {}
         self._version = version
+        self._replace_once = cache(self._replace_template_calls)
         self._unchecked: dict[Node, Node] = {}
 
     def add(self, plan: op.Plan, *, is_output: bool = False) -> int:
@@ -152,14 +161,15 @@ class _Writer:
     def describe_condition(self, condition: Condition) -> str:
         holds, where = (self._sql(self._readable(expr)) for expr in (condition.holds, condition.where))
         steps = " and ".join(f"step {self.numbers[rows]}" for rows in op.inputs_of(condition.operator))
+        rows = "pair of rows" if isinstance(condition.operator, op.Join) else "row"
         scope = "" if condition.where == TRUE else f" where {where}"
-        return f"Require that {holds} in every row of {steps}{scope}."
+        return f"Require that {holds} in every {rows} of {steps}{scope}."
 
     def without_checks(self, expr: Expr) -> Expr:
         return without_checks(expr, self._unchecked)
 
     def _readable(self, expr: Expr) -> Expr:
-        return self._replace_template_calls(expr if self._version == 1 else self.without_checks(expr))
+        return self._replace_once(expr if self._version == 1 else self.without_checks(expr))
 
     def _describe_operator(self, plan: op.Plan, inputs: Sequence[str], is_output: bool) -> str:
         match plan:
@@ -218,7 +228,7 @@ class _Writer:
         """The expression, with a column that prints as its text in place of each call that SQL lacks."""
         if not isinstance(expr, Call):
             return expr
-        args = [*map(self._replace_template_calls, expr.args)]
+        args = [*map(self._replace_once, expr.args)]
         if expr.function == CATEGORY and len(args) == 1 and isinstance(args[0], Literal):
             text = f"{{{args[0].value}}}"
         elif expr.function == FOR_EACH and len(args) == 2:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import re
 import typing
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from decimal import Decimal
+from itertools import starmap
 from typing import Annotated, Final, TypeAlias, TypeVar, cast
 
 from pydantic import Field
@@ -13,6 +15,7 @@ from pydantic import Field
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import is_printable
 from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.conditions import conditions_of
 from zkp_nb.formats.plan.expressions import (
     NULL,
     TRUE,
@@ -22,16 +25,19 @@ from zkp_nb.formats.plan.expressions import (
     Literal,
     Node,
     Opaque,
+    Unsupported,
     call,
+    distinct_nodes,
     nodes_of,
     sum_of,
 )
+from zkp_nb.formats.plan.sharing import MAX_SIZE, check_extent, check_limits, check_size
 
 MAX_CATEGORIES: Final = 128
 """Of one rule."""
 
 MAX_NODES: Final = 20_000
-"""Operators and expressions of a template, and of an instance. No statement has room for so many."""
+"""Operators and expressions of a template of version 1, which shares none."""
 
 CATEGORY: Final = "category"
 """`category(rule)` is the current category of a rule."""
@@ -134,7 +140,7 @@ class Template(Node):
         plans = (self.plan, *(rule.rows for rule in self.categories))
         return tuple(dict.fromkeys(table for plan in plans for table in op.tables_of(plan)))
 
-    def check(self) -> None:
+    def check(self, version: int = 2) -> None:
         """Refuses a template that is too large, or whose steps would not say what its instances do.
 
         Raises:
@@ -147,12 +153,17 @@ class Template(Node):
             raise MethodError("Two rules for categories have the same name.")
         if not all(is_printable(note.name + note.file) for note in self.notes):
             raise MethodError("A name in a note has an unprintable character.", todo="Rename it.")
-        _check_node_limit(sum(1 for _ in nodes_of(self)))
+        if version == 1:
+            _check_node_limit(sum(1 for _ in nodes_of(self)))
+        else:
+            with as_method_error():
+                check_limits(self)
+                check_extent([condition.predicate for condition in conditions_of(*self.plans)])
         # One category is enough to show whether each `category` and `for_each` has a meaning.
         labels = {
             rule.token: [_Label(rule.token, rule.variable, NULL, "")] for rule in rules if rule.values is None
         }
-        for node in nodes_of((rules, _Expansion(labels, sum_of).expand(self.plan, None))):
+        for node in distinct_nodes((*rules, _Expansion(labels, sum_of).expand(self.plan, None))):
             if isinstance(node, Opaque):
                 raise MethodError("The method leaves a column open.")
             if isinstance(node, Call) and node.function in (CATEGORY, FOR_EACH):
@@ -185,7 +196,10 @@ class Template(Node):
                 rule, rule.sorted_literals(rule.values or categories.get(rule.name, ()))
             )
             rows = op.Join(how="inner", left=rows, right=guard)
-        return op.Project(input=op.with_inputs(sort, [rows]) if sort else rows, columns=plan.columns)
+        plan = op.Project(input=op.with_inputs(sort, [rows]) if sort else rows, columns=plan.columns)
+        with as_method_error():
+            check_limits(plan)
+        return plan
 
     def expand(
         self, categories: Categories, columns: Sequence[str], add: Callable[[Sequence[Expr]], Expr] = sum_of
@@ -223,6 +237,15 @@ def stated_categories(plan: op.Plan) -> dict[str, list[str]]:
                 literals = (value for value in values if isinstance(value, Literal))
                 categories[name.removeprefix("listed ")] = [literal.value for literal in literals]
     return categories
+
+
+@contextmanager
+def as_method_error() -> Iterator[None]:
+    """Reports a plan beyond the limits as a fault of its method."""
+    try:
+        yield
+    except Unsupported as error:
+        raise MethodError(error.what, todo=error.todo) from None
 
 
 def _check_node_limit(nodes: int) -> None:
@@ -268,15 +291,21 @@ class _Expansion:
     def __init__(self, labels: Mapping[str, Sequence[_Label]], add: Callable[[Sequence[Expr]], Expr]) -> None:
         self._labels, self._add = labels, add
         self._nodes = 0
+        self._done: dict[tuple[Node, _Label | None], Node] = {}
 
     def expand(self, part: Part, label: _Label | None) -> Part:
         """A part of a plan, in which `label` is the current category."""
         if isinstance(part, tuple):
-            return cast(Part, tuple(copy for item in part for copy in self._expand_per_category(item, label)))
+            copies = (copy for item in part for copy in self._copies(item, label))
+            return cast(Part, tuple(starmap(self.expand, copies)))
         if not isinstance(part, Node):
             return part
         self._nodes += 1
-        _check_node_limit(self._nodes)  # Nested repetitions grow exponentially.
+        if self._nodes > MAX_SIZE:
+            with as_method_error():
+                check_size(self._nodes)
+        if (part, label) in self._done:
+            return cast(Part, self._done[part, label])
         if label and part == label.variable:
             return cast(Part, label.literal)
         node: Node = part
@@ -291,16 +320,16 @@ class _Expansion:
         if isinstance(part, Call) and repeats:
             args = fields["args"]
             if args and (part.function == "+" or len(args) == 1):
-                return cast(Part, self._add(args))
-        return cast(Part, node.model_copy(update=fields))
+                return cast(Part, self._done.setdefault((node, label), self._add(args)))
+        return cast(Part, self._done.setdefault((node, label), node.model_copy(update=fields)))
 
-    def _expand_per_category(self, item: object, label: _Label | None) -> Iterator[object]:
+    def _copies(self, item: object, label: _Label | None) -> Iterator[tuple[object, _Label | None]]:
         labels: Sequence[_Label | None] = [label]
         if isinstance(item, op.Named | op.Measure):
             labels = next((own for token, own in self._labels.items() if token in item.name), labels)
         elif isinstance(item, Call) and (token := _for_each_token(item)) in self._labels:
             item, labels = item.args[1], self._labels[token]
-        return (self.expand(item, current) for current in labels)
+        return ((item, current) for current in labels)
 
 
 def _for_each_token(expr: object) -> str:

@@ -17,6 +17,7 @@ from zkp_nb.formats.output_rules.forms import (
 )
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.conditions import is_check, is_guard, without_checks
 from zkp_nb.formats.plan.expressions import (
     NULL,
     TRUE,
@@ -28,6 +29,7 @@ from zkp_nb.formats.plan.expressions import (
     call,
     columns_of,
     conjuncts,
+    nodes_of,
     substitute,
     walk,
 )
@@ -111,7 +113,8 @@ class Uses:
         by_aggregate: for each aggregate over source rows. Paths are in its columns.
     """
 
-    def __init__(self, plan: op.Plan, rule: OutputRule, schemas: op.Schemas) -> None:
+    def __init__(self, plan: op.Plan, rule: OutputRule, schemas: op.Schemas, version: int) -> None:
+        self._has_conditions = version > 3
         self._schemas, self._exact_totals = schemas, set[Expr]()
         self.by_aggregate: dict[op.Aggregate, list[Use]] = {}
         self._rule, self._numbers, self._steps = rule, count(), count()
@@ -126,16 +129,45 @@ class Uses:
         return Column(name=str(next(self._numbers)))
 
     def _charge_budget(self, expr: Expr) -> Expr:
-        if any(next(self._steps) > MAX_STEPS for _ in walk(expr)):
+        if any(next(self._steps) > MAX_STEPS for _ in nodes_of(expr)):
             raise OutputRuleError(
                 "Its formulas are too large to trace.", todo="Split it into several outputs."
             )
         return expr
 
     def _inline(self, expr: Expr, cells: _Cells) -> Expr:
+        if self._has_conditions and (checks := [*filter(is_check, walk(expr))]):
+            for check in checks:  # A proof tells that the condition holds.
+                if not self._only_excludes_zeros(holds := self._inline(without_checks(check.args[0]), cells)):
+                    self._record_uses(holds, Use("A condition"))
+            expr = without_checks(expr)
         return self._charge_budget(
             substitute(expr, {Column(name=name): cells.columns[name] for name in columns_of(expr)})
         )
+
+    def _only_excludes_zeros(self, condition: Expr) -> bool:
+        """Whether it tells no more than that some figures are not 0 or not null, as before a division."""
+        match condition:
+            case Call(function="and", args=terms):
+                return all(map(self._only_excludes_zeros, terms))
+            case Call(function="coalesce", args=(test, Literal())):
+                return self._only_excludes_zeros(test)
+            case Call(function="or", args=terms):
+                return any(map(self._only_excludes_zeros, terms)) and all(
+                    self._only_excludes_zeros(term) or self._only_excludes_zeros(call("not", term))
+                    for term in terms
+                )
+            case (
+                Call(function="!=" | ">", args=(figure, Literal(value="0")))
+                | Call(
+                    function="not",
+                    args=(Call(function="=" | "not_distinct", args=(figure, Literal(value="0"))),),
+                )
+                | Call(function="not", args=(Call(function="is_null", args=(figure,)),))
+            ):
+                functions = {part.function for part in walk(figure) if isinstance(part, Call)}
+                return functions <= {"+", "coalesce", "trunc"} and self._is_sum_of_measures(figure)
+        return False
 
     def _new_group(self, aggregate: op.Aggregate) -> _Group:
         group = _Group(aggregate, {self._new_symbol(): Column(name=key.name) for key in aggregate.keys})
@@ -171,13 +203,23 @@ class Uses:
                 return cells
             case op.Sort():
                 cells = self._trace(plan.input)
-                if plan.limit or plan.offset or plan is self._top_sort:
+                if (
+                    plan.limit
+                    or plan.offset
+                    or plan is self._top_sort
+                    or (self._has_conditions and plan == self._top_sort)
+                ):
                     self._record_row_uses(
                         cells, self._effective_sort_keys(plan, cells), "The order of the rows"
                     )
                 return cells
-            case op.Join(how="inner") if plan.on == TRUE and is_check_only(plan.right):
-                if self._rule.drop_small:
+            case op.Join(how="inner") if plan.on == TRUE and (
+                is_guard if self._has_conditions else is_check_only
+            )(plan.right):
+                has_groups = any(
+                    isinstance(it, op.Aggregate) and it.keys for it in op.operators_of(plan.right)
+                )
+                if self._rule.drop_small and (has_groups or not self._has_conditions):
                     raise OutputRuleError(
                         "A pivot names every category, however rare.", todo="Use a group-by."
                     )

@@ -53,10 +53,10 @@ class GroupChecks:
     """Builds conditions on the groups of an aggregate, with the hidden measures that they read.
 
     Args:
-        unfiltered: the aggregate's input without its filters.
+        unfiltered: the aggregate's groups without the filters of its input.
     """
 
-    def __init__(self, aggregate: op.Aggregate, unfiltered: op.Plan, rule: OutputRule) -> None:
+    def __init__(self, aggregate: op.Aggregate, unfiltered: op.Aggregate, rule: OutputRule) -> None:
         self._aggregate, self._unfiltered, self._rule = aggregate, unfiltered, rule
         self._size = op.Measure(name=f"{MARK}{rule}", function="count")
         self._measures: dict[tuple[str, Expr], op.Measure] = {}
@@ -117,7 +117,7 @@ class GroupChecks:
             rows = op.Window(input=rows, partition=partition, measures=tuple(self._maxima.values()))
         rows = op.Aggregate(input=rows, keys=keys, measures=(*measures, self._size, *self._measures.values()))
         if f"{PREFIX}groups" in columns_of(*conditions):
-            sizes = op.Aggregate(input=self._unfiltered, keys=keys, measures=(self._size,))
+            sizes = self._unfiltered.model_copy(update={"measures": (self._size,)})
             totals = (
                 op.Measure(name=f"{PREFIX}rows", function="sum", arg=Column(name=self._size.name)),
                 op.Measure(name=f"{PREFIX}groups", function="count"),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import suppress
+from dataclasses import replace
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.output_rules.cells import Use, Uses, has_measures
@@ -11,7 +12,8 @@ from zkp_nb.formats.output_rules.checks import FALSE, MARK, GroupChecks, any_of,
 from zkp_nb.formats.output_rules.rows import SourceRows, trace_rows, with_unique_partner_check
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import NULL, Expr, nodes_of
+from zkp_nb.formats.plan.conditions import without_checks as without_conditions
+from zkp_nb.formats.plan.expressions import NULL, AnyNode, Expr, distinct_nodes
 
 
 class Rewrite:
@@ -19,19 +21,23 @@ class Rewrite:
 
     Args:
         only: keep only the checks with this message, to find out which one fails.
+        version: of `plan`. From 4 on, a value with a condition counts as that value.
 
     Attributes:
         messages: what the failure of each check means. They hold no value.
     """
 
-    def __init__(self, plan: op.Plan, rule: OutputRule, schemas: op.Schemas, only: str | None = None) -> None:
+    def __init__(
+        self, plan: op.Plan, rule: OutputRule, schemas: op.Schemas, only: str | None = None, version: int = 4
+    ) -> None:
         op.names_of(plan, schemas)  # refuses unknown and repeated columns
         if any(isinstance(operator, op.Regress) for operator in op.operators_of(plan)):
             raise OutputRuleError(
                 "No rule covers the estimates of a regression.", todo="Publish counts, sums or means."
             )
         self._rule, self._schemas, self._only = rule, schemas, only
-        self._uses = Uses(plan, rule, schemas).by_aggregate
+        self._version = version
+        self._uses = Uses(plan, rule, schemas, version).by_aggregate
         self._functions: dict[frozenset[str], str] = {}
         self.messages: dict[str, None] = {}
         # Several roundings or cuts of a count would together tell it exactly. Those of true counts take precedence.
@@ -68,7 +74,11 @@ class Rewrite:
         if not isinstance(plan, op.Aggregate) or plan not in self._uses:
             return op.with_inputs(plan, [*map(self._insert_checks, op.inputs_of(plan))])
         rows = trace_rows(plan.input, self._schemas, self._register_check)
-        checks = GroupChecks(plan.model_copy(update={"input": rows.plan}), rows.unfiltered, self._rule)
+        # The plan's own conditions need not hold on the unfiltered rows.
+        plain = self._plain(plan)
+        rows = replace(trace_rows(plain.input, self._schemas, self._register_check), plan=rows.plan)
+        unfiltered = op.Aggregate(input=rows.unfiltered, keys=plain.keys)
+        checks = GroupChecks(plan.model_copy(update={"input": rows.plan}), unfiltered, self._rule)
         conditions = [
             any_of(*map(is_not_true, use.path), condition)
             for use in dict.fromkeys(self._uses[plan])
@@ -76,6 +86,9 @@ class Rewrite:
             if self._register_check(f"{use.place} {failure}")
         ]
         return checks.checked_aggregate(conditions)
+
+    def _plain(self, part: AnyNode) -> AnyNode:
+        return without_conditions(part) if self._version > 3 else part
 
     def _is_suppression(self, use: Use) -> bool:
         """Whether it is a comparison that treats all counts up to the threshold alike."""
@@ -122,7 +135,7 @@ class Rewrite:
         is_count = checks.has_only_flags(measure) if may_be_count else FALSE
         is_count_mask = is_count if is_mask and measure.function == "sum" else FALSE
         yield too_few, any_of(is_count_mask, checks.has_enough_rows(measure))
-        amount = rows.amount(measure.arg or NULL)
+        amount = rows.amount(self._plain(measure.arg or NULL))
         if not (amount and amount.columns):
             failure = (
                 "adds up values that could encode a count or a single row. "
@@ -149,12 +162,14 @@ class Rewrite:
             )
 
 
-def split_plan_and_rule(plan: op.Plan, schemas: op.Schemas) -> tuple[op.Plan, OutputRule | None]:
+def split_plan_and_rule(
+    plan: op.Plan, schemas: op.Schemas, version: int = 4
+) -> tuple[op.Plan, OutputRule | None]:
     """The plan without its checks, and their rule. If they are not exactly a rule's, the plan itself and None."""
-    names = (node.name for node in nodes_of(plan) if isinstance(node, op.Measure))
+    names = (node.name for node in distinct_nodes([plan]) if isinstance(node, op.Measure))
     if mark := next((name for name in names if name.startswith(MARK)), None):
         with suppress(ZkpError, RecursionError):
             rule, original = OutputRule.read(mark.removeprefix(MARK)), without_checks(plan)
-            if Rewrite(original, rule, schemas).plan == plan:
+            if Rewrite(original, rule, schemas, version=version).plan == plan:
                 return original, rule
     return plan, None

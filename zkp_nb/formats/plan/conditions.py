@@ -52,6 +52,28 @@ def without_checks(part: AnyNode, done: dict[Node, Node] | None = None) -> AnyNo
     return rewrite(part, lambda node: node.args[1] if is_check(node) else node, done)
 
 
+def has_checks(plan: op.Plan) -> bool:
+    """Whether it has a condition."""
+    return any(map(is_check, distinct_nodes([plan])))
+
+
+def is_guard(plan: op.Plan) -> bool:
+    """Whether it is exactly one row without columns, so that a product with it only adds its conditions."""
+    return isinstance(plan, op.Project) and not plan.columns and has_one_row(plan)
+
+
+def has_one_row(plan: op.Plan) -> bool:
+    """Whether its form shows that it has exactly one row on any data."""
+    match plan:
+        case op.Project():
+            return has_one_row(plan.input)
+        case op.Filter(predicate=test) | op.Join(how="inner" | "left", on=test):
+            while is_check(test):
+                test = test.args[1]
+            return test == TRUE and all(map(has_one_row, {*op.inputs_of(plan)}))
+    return isinstance(plan, op.Aggregate) and not plan.keys
+
+
 def conditions_of(*plans: op.Plan) -> list[Condition]:
     """The distinct conditions of some plans, those of inputs and of arguments first.
 

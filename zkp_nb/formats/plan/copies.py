@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import partial
 from typing import TypeAlias
 
 from zkp_nb.formats.plan import operators as op
@@ -32,22 +33,23 @@ class Uses:
 def column_uses(plan: Plan, schemas: Schemas) -> Uses:
     """The uses in a plan whose names are valid."""
     uses = Uses()
-    uses.copies = [*_trace_origins(plan, schemas, uses).values()]
+    uses.copies = [*op.fold(plan, partial(_trace_origins, schemas, uses))[plan].values()]
     return uses
 
 
-def _trace_origins(plan: Plan, schemas: Schemas, uses: Uses) -> dict[str, Origin | None]:
-    inputs = [_trace_origins(source, schemas, uses) for source in op.inputs_of(plan)]
+def _trace_origins(
+    schemas: Schemas, uses: Uses, plan: Plan, inputs: list[dict[str, Origin | None]]
+) -> dict[str, Origin | None]:
+    seen: set[Expr] = set()
     known = {name: origin for source in inputs for name, origin in source.items()}
 
     def record_use(expr: Expr | None, into: set[Origin] = uses.operands) -> None:
         if isinstance(expr, Column) and (origin := known[expr.name]):
             into.add(origin)
-        for arg in expr.args if isinstance(expr, Call) else ():
-            record_use(
-                arg,
-                uses.null_tested if isinstance(expr, Call) and expr.function == "is_null" else uses.operands,
-            )
+        if isinstance(expr, Call) and expr not in seen:
+            seen.add(expr)
+            for arg in expr.args:
+                record_use(arg, uses.null_tested if expr.function == "is_null" else uses.operands)
 
     match plan:
         case op.Scan():

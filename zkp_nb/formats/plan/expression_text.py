@@ -88,15 +88,22 @@ def _literal_sql(literal: Literal) -> Sql:
 
 def to_sql(expr: Expr, columns: Mapping[str, Sql]) -> Sql:
     """The expression, with `columns` in place of the columns of those names."""
+    return _to_sql(expr, columns, {})
+
+
+def _to_sql(expr: Expr, columns: Mapping[str, Sql], done: dict[Expr, Sql]) -> Sql:
     if isinstance(expr, Column):
         return columns.get(expr.name) or Sql(identifier(expr.name))
     if isinstance(expr, Literal):
         return replace(_literal_sql(expr), constant=True)
     if isinstance(expr, Opaque):
         return Sql("not_proven()")
-    args = [to_sql(each, columns) for each in expr.args]
+    if expr in done:
+        return done[expr]
+    args = [_to_sql(each, columns, done) for each in expr.args]
     constant, aggregated = all(each.constant for each in args), any(each.aggregated for each in args)
-    return replace(_call_sql(expr, args), constant=constant, aggregated=aggregated)
+    done[expr] = replace(_call_sql(expr, args), constant=constant, aggregated=aggregated)
+    return done[expr]
 
 
 def _call_sql(expr: Call, args: Sequence[Sql]) -> Sql:

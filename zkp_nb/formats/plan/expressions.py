@@ -124,15 +124,20 @@ def call(function: str, *args: Expr) -> Call:
     return Call(function=function, args=args)
 
 
-def walk(expr: Expr) -> Iterator[Expr]:
-    """The expression and all that it contains."""
-    yield expr
-    for arg in expr.args if isinstance(expr, Call) else ():
-        yield from walk(arg)
+def walk(*exprs: Expr) -> Iterator[Expr]:
+    """The expressions and all that they contain. A call that occurs again is skipped."""
+    stack, seen = [*reversed(exprs)], set[Expr]()
+    while stack:
+        if type(expr := stack.pop()) is Call:
+            if expr in seen:
+                continue
+            seen.add(expr)
+            stack += reversed(expr.args)
+        yield expr
 
 
 def nodes_of(value: object) -> Iterator[Node]:
-    """All nodes in a part of a plan, the inputs first."""
+    """All nodes in a part of a plan as often as they occur, the inputs first. See also `distinct_nodes`."""
     parts = vars(value).values() if isinstance(value, Node) else value if isinstance(value, tuple) else ()
     for part in parts:
         yield from nodes_of(part)
@@ -183,14 +188,21 @@ def rewrite(root: AnyNode, change: Callable[[Node], Node], done: dict[Node, Node
 
 def columns_of(*exprs: Expr | None) -> set[str]:
     """The names of the columns that the expressions read."""
-    return {each.name for expr in exprs if expr for each in walk(expr) if isinstance(each, Column)}
+    return {each.name for each in walk(*filter(None, exprs)) if type(each) is Column}
 
 
 def substitute(expr: Expr, new: Mapping[Any, Expr]) -> Expr:
     """The expression with some of its parts replaced, the largest first."""
-    if not new or expr in new or not isinstance(expr, Call):
-        return new.get(expr, expr)
-    return call(expr.function, *(substitute(arg, new) for arg in expr.args))
+    done: dict[Expr, Expr] = {}
+
+    def replace(part: Expr) -> Expr:
+        if part in new or not isinstance(part, Call):
+            return new.get(part, part)
+        if part not in done:
+            done[part] = call(part.function, *map(replace, part.args))
+        return done[part]
+
+    return replace(expr) if new else expr
 
 
 def all_of(terms: Iterable[Expr]) -> Expr:

@@ -8,7 +8,7 @@ from typing import Final, TypeAlias
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Expr, Opaque, walk
-from zkp_nb.formats.plan.operators import Plan, Schemas, inputs_of
+from zkp_nb.formats.plan.operators import Plan, Schemas
 
 Origins: TypeAlias = frozenset[tuple[str, str] | Opaque | Plan]
 """Pairs of a table and its column, opaque expressions, and the operators that `ties` looks for."""
@@ -33,7 +33,7 @@ class Lineage:
 
     def origins(self, *exprs: Expr) -> Origins:
         """What expressions over its columns depend on."""
-        parts = [each for expr in exprs for each in walk(expr)]
+        parts = [*walk(*exprs)]
         opaque: Origins = frozenset(each for each in parts if isinstance(each, Opaque))
         return opaque.union(*(self.columns[each.name] for each in parts if isinstance(each, Column)))
 
@@ -46,7 +46,9 @@ class Tracer:
 
     def trace(self, plan: Plan) -> Lineage:
         """The lineage of a plan whose names are valid."""
-        inputs = [*map(self.trace, inputs_of(plan))]
+        return op.fold(plan, self._trace_operator)[plan]
+
+    def _trace_operator(self, plan: Plan, inputs: list[Lineage]) -> Lineage:
         both = Lineage(
             {name: it for each in inputs for name, it in each.columns.items()},
             frozenset().union(*(each.rows for each in inputs)),

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Annotated, Any, Final, Literal, Self, TypeAlias, TypeVar, cast
+from functools import partial
+from typing import Annotated, Any, Final, Literal, Self, TypeAlias, TypeVar
 
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import ColumnMissing, StatementError
 from zkp_nb.formats.plan import expressions
-from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Node, columns_of
+from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Node, columns_of, rewrite
 
 
 class Scan(Node):
@@ -248,6 +249,7 @@ Operator: TypeAlias = Scan | Filter | Project | Aggregate | Window | Predict | R
 Plan: TypeAlias = Annotated[Operator, Field(discriminator="op")]
 
 AnyPlan = TypeVar("AnyPlan", bound=Plan)
+Result = TypeVar("Result")
 
 Schemas: TypeAlias = Mapping[str, Sequence[str]]
 """The column names of each table."""
@@ -315,29 +317,46 @@ def with_renamed_columns(node: Any, names: Mapping[str, str]) -> Any:
     """A plan, or a part of one, with some of its own columns renamed."""
     if isinstance(node, tuple):
         return tuple(with_renamed_columns(part, names) for part in node)
-    if not isinstance(node, Node):
-        return node
-    fields = {
-        field: names.get(value, value)
-        if field in ("name", "position")
-        else with_renamed_columns(value, names)
-        for field, value in node
-    }
-    return node.model_copy(update=fields)
+    return rewrite(node, partial(_rename, ("name", "position"), names)) if isinstance(node, Node) else node
 
 
 def with_renamed_tables(plan: AnyPlan, names: Mapping[str, str]) -> AnyPlan:
     """The plan with other names for some of the tables that it reads."""
-    renamed = with_inputs(plan, [with_renamed_tables(source, names) for source in inputs_of(plan)])
-    tables = {field: names.get(name, name) for field, name in plan if field in ("table", "model")}
-    return cast(AnyPlan, renamed.model_copy(update=tables))
+    return rewrite(plan, partial(_rename, ("table", "model"), names))
+
+
+def _rename(fields: Sequence[str], names: Mapping[str, str], node: Node) -> Node:
+    changed = {field: names[name] for field, name in node if field in fields and name in names}
+    return node.model_copy(update=changed) if changed else node
 
 
 def operators_of(plan: Plan) -> Iterator[Plan]:
-    """All operators of a plan, inputs first."""
+    """The distinct operators of a plan, inputs first."""
+    seen: dict[Plan, None] = {}
+
+    def visit(operator: Plan) -> None:
+        if operator not in seen:
+            for source in inputs_of(operator):
+                visit(source)
+            seen[operator] = None
+
+    visit(plan)
+    return iter(seen)
+
+
+def occurrences_of(plan: Plan) -> Iterator[Plan]:
+    """The operators of a plan as often as they occur, inputs first."""
     for source in inputs_of(plan):
-        yield from operators_of(source)
+        yield from occurrences_of(source)
     yield plan
+
+
+def fold(plan: Plan, step: Callable[[Plan, list[Result]], Result]) -> dict[Plan, Result]:
+    """A result for each distinct operator, which `step` computes from those of its inputs and must not change."""
+    results: dict[Plan, Result] = {}
+    for operator in operators_of(plan):
+        results[operator] = step(operator, [results[source] for source in inputs_of(operator)])
+    return results
 
 
 def tables_of(plan: Plan) -> tuple[str, ...]:
@@ -355,7 +374,17 @@ def names_of(plan: Plan, schemas: Schemas, free: set[str] | None = None) -> tupl
     Raises:
         StatementError: an operator reads a column that its inputs lack, or two columns have one name.
     """
-    inputs = [names_of(each, schemas, free) for each in inputs_of(plan)]
+    return fold(plan, partial(_output_names, schemas, free))[plan]
+
+
+def names_by_operator(plan: Plan, schemas: Schemas) -> dict[Plan, tuple[str, ...]]:
+    """`names_of` each operator of a plan."""
+    return fold(plan, partial(_output_names, schemas, None))
+
+
+def _output_names(
+    schemas: Schemas, free: set[str] | None, plan: Plan, inputs: Sequence[tuple[str, ...]]
+) -> tuple[str, ...]:
     known = tuple(name for names in inputs for name in names)
     missing = columns_of(*expressions_of(plan)).difference(known)
     if free is not None:

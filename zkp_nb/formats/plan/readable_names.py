@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection
+from functools import partial
 from itertools import count
 from typing import Final
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, columns_of, nodes_of
+from zkp_nb.formats.plan.expressions import Column, columns_of, distinct_nodes
 
 _NUMBERED: Final = re.compile(r"(.*?)(?:#[0-9]+)+(?:_[0-9]+)*", re.DOTALL)
 _STEMS: Final = {"": "value", "row": "row_position", "row_number": "row_rank"}
@@ -22,8 +23,8 @@ def with_readable_names(plan: op.Plan, columns: Collection[str]) -> op.Plan:
         columns: those of its tables and of its result, which keep their names.
     """
     scanned: set[str] = set()
-    outputs = _defined_columns(plan, scanned)
-    nodes = [node for node in nodes_of(plan) if isinstance(node, _NAMING)]
+    outputs = op.fold(plan, partial(_defined_columns, scanned))[plan]
+    nodes = [node for node in distinct_nodes([plan]) if isinstance(node, _NAMING)]
     positions = [
         node.position for node in op.operators_of(plan) if isinstance(node, op.Scan) and node.position
     ]
@@ -43,9 +44,8 @@ def with_readable_names(plan: op.Plan, columns: Collection[str]) -> op.Plan:
     return result
 
 
-def _defined_columns(plan: op.Plan, scanned: set[str]) -> set[str]:
+def _defined_columns(scanned: set[str], plan: op.Plan, inputs: list[set[str]]) -> set[str]:
     """The output columns that the plan defines. Those that it reads without defining them are added to `scanned`."""
-    inputs = [_defined_columns(source, scanned) for source in op.inputs_of(plan)]
     known = set[str]().union(*inputs)
     scanned |= columns_of(*op.expressions_of(plan)) - known
     match plan:

@@ -17,7 +17,7 @@ from zkp_nb.formats.plan.expressions import (
     Unsupported,
     all_of,
     call,
-    walk,
+    nodes_of,
 )
 from zkp_nb.formats.plan.operators import Measure, Named, Scan, SortKey
 from zkp_nb.frontends.relations import deferred
@@ -205,7 +205,9 @@ def unused(name: str, taken: Collection[str]) -> str:
 def shared(expr: Expr, stem: str = "value") -> Expr:
     """The same values, as a deferred column if the expression is large. Use it before an expression is copied."""
     return (
-        define(stem, deferred.Computed(expr)) if any(True for _ in islice(walk(expr), _LARGE, None)) else expr
+        define(stem, deferred.Computed(expr))
+        if any(True for _ in islice(nodes_of(expr), _LARGE, None))
+        else expr
     )
 
 

@@ -17,7 +17,7 @@ import numpy as np
 
 from zkp_nb.circuits.operations.statement import OperationStatement
 from zkp_nb.circuits.plans import integers
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, Subject, Suitable, TooNarrow
+from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Subject, Suitable, TooNarrow
 from zkp_nb.circuits.plans.constraints import Balance, reads_positions, wires_of
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.integers import Integers
@@ -34,7 +34,7 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.distributed.tables import Lineage, RemoteTable
 from zkp_nb.proving.statements.plans import settings
-from zkp_nb.proving.statements.plans.statement import Evaluation, state_plan
+from zkp_nb.proving.statements.plans.statement import Evaluation, state_plan, version_for
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import Column, ColumnType, Table
 
@@ -193,7 +193,11 @@ class _PartitionCircuit(Circuit):
 
     def __init__(self, attempt: _Attempt, tables: Sequence[Table]) -> None:
         pairs = [*zip(attempt.records, tables, strict=True)]
-        super().__init__(attempt.width, tables={record.id: table for record, table in pairs}, version=LATEST)
+        super().__init__(
+            attempt.width,
+            tables={record.id: table for record, table in pairs},
+            version=version_for(attempt.plan),
+        )
         self.held = {record.n_rows: table.n_rows for record, table in pairs}
         if not tables[0].n_rows or any(self.held[record.n_rows] != table.n_rows for record, table in pairs):
             raise _not_row_wise()

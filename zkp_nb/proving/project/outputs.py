@@ -9,10 +9,11 @@ from functools import cached_property
 from typing import Protocol
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.plans.conditions import UnmetCondition
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.errors import MethodError, StatementError, StatementFalse, ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource, type_family
-from zkp_nb.formats.methods.steps import first_difference
+from zkp_nb.formats.methods.steps import condition_sentence, first_difference
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.plan import operators as op
@@ -258,6 +259,12 @@ class OutputStep:
         return fit_plan(plan, sources, self._output_content(sources).table)
 
     def _method_mismatch_error(self, agreed: Template, error: ZkpError) -> MethodError:
+        if isinstance(error, UnmetCondition):
+            return MethodError(
+                f"The data do not meet a condition of the method for {fence(self._name)}.",
+                why=condition_sentence(agreed, error.condition) or error.what,
+                todo="Correct the data, or agree on a method that handles this case.",
+            )
         why = _error_text(error)
         with suppress(ZkpError):
             steps = first_difference(agreed.plan, self.find_template().plan)
@@ -358,6 +365,6 @@ def _inputs_by_source_name(inputs: Sequence[Input], wanted: Mapping[str, MethodS
 
 
 def _error_text(error: ZkpError) -> str:
-    if isinstance(error, StatementFalse):
+    if isinstance(error, StatementFalse) and not isinstance(error, UnmetCondition):
         return "Its values are not those that the steps give from the sources."
     return f"{error.what} {error.todo}".strip()

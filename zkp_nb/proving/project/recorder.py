@@ -13,7 +13,14 @@ from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import EntryTooLarge, LedgerError
-from zkp_nb.formats.records import MAX_LEAF_BYTES, DatasetEntry, DatasetRecord, ProofEntry, TypeProof
+from zkp_nb.formats.records import (
+    MAX_LARGE_ENTRY_BYTES,
+    MAX_LEAF_BYTES,
+    DatasetEntry,
+    DatasetRecord,
+    ProofEntry,
+    TypeProof,
+)
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.ledger.log import AnyEntry
@@ -120,14 +127,15 @@ class Recorder:
     def _check_entry_size(self, task: Task) -> None:
         """Refuses, before any proof is made, an entry that the log or a verifier would refuse for its size."""
         self._tables.check_receipt_size(task.tables)
-        if len(task.statement.canonical()) <= MAX_LEAF_BYTES:  # or else compiling it is wasted
+        limit = MAX_LARGE_ENTRY_BYTES if task.statement.format_version > 6 else MAX_LEAF_BYTES
+        if len(task.statement.canonical()) <= limit:  # or else compiling it is wasted
             entry = self._build_entry(task, blank_proofs(task), self._types.blanks_for(task))
             self._tables.check_receipt_size(task.tables, entry)
             with suppress(LedgerError):
                 entry.leaf()
                 return
         raise EntryTooLarge(
-            f"The statement and its proofs exceed the {MAX_LEAF_BYTES:,} bytes of one entry of the log.",
+            f"The statement and its proofs exceed the {limit:,} bytes of one entry of the log.",
             why="Its size grows with the number of claims, columns, constants and published results.",
             todo="Claim less in one statement.",
         )

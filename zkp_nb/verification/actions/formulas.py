@@ -14,7 +14,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.plan.expression_text import Sql, to_sql
-from zkp_nb.formats.plan.expressions import Call, Column, Expr, call, walk
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, call, nodes_of, walk
 from zkp_nb.formats.plan.operators import Measure, SortKey
 
 GAP: Final = "\0"
@@ -96,7 +96,7 @@ class Formulas:
             return expr
         args = [self.inline(arg, columns) for arg in expr.args]
         whole = call(expr.function, *args)
-        if next(islice(walk(whole), _MAX_NODES, None), None) is None:
+        if next(islice(nodes_of(whole), _MAX_NODES, None), None) is None:
             return whole
         return self.add(Leaf(GAP, reads=self.leaves(*args)))
 

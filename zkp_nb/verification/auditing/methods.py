@@ -16,6 +16,7 @@ from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.steps import first_difference
 from zkp_nb.formats.methods.template import Template, stated_categories
+from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.operators import Plan, tables_of, with_renamed_tables
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.verification.auditing.endorsements import Endorsement, time_text
@@ -27,6 +28,9 @@ from zkp_nb.verification.provenance import Table, Trace
 
 _FIRST_VERSION: Final = 3
 """The lowest accepted version of `plan`. In earlier ones, a prover's choice could change what a constant means."""
+
+_CONDITIONS_VERSION: Final = 4
+"""The first that proves conditions as a method of version 2 prints them."""
 
 _RUN_AGAIN: Final = "Ask the sender to run `zkp run --method FILE SCRIPT`."
 
@@ -137,6 +141,8 @@ class MethodCheck:
             )
         if actual != agreed:
             return failure("The first step that differs:", *_diff_lines(agreed, actual))
+        if self._method.version > 1 and statement.version < _CONDITIONS_VERSION and has_checks(agreed):
+            return failure(f"Its proof has a version that does not bind every condition. {_RUN_AGAIN}")
         if strangers := [
             name_of(self._trace.names, dataset) for dataset in statement.inputs if dataset not in names
         ]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple, TypeAlias, cast
 
 from zkp_nb.circuits.plans.meaning.constants import (
     FLOAT32_LIMIT,
@@ -31,7 +31,17 @@ from zkp_nb.circuits.plans.meaning.logical_types import (
 )
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, Unsupported, call
+from zkp_nb.formats.plan.expressions import (
+    NULL,
+    Call,
+    Column,
+    Expr,
+    Literal,
+    Node,
+    Unsupported,
+    call,
+    distinct_nodes,
+)
 from zkp_nb.formats.plan.operators import Plan
 from zkp_nb.formats.plan.ties import number_tie_sites
 from zkp_nb.formats.records import DatasetRecord
@@ -109,18 +119,22 @@ class _Resolver:
 
     def resolve(self, plan: Plan) -> tuple[Plan, Columns]:
         """The resolved operator, and the types of its columns in their order."""
+        return op.fold(plan, self._resolve_operator)[plan]
+
+    def _resolve_operator(self, plan: Plan, inputs: Sequence[tuple[Plan, Columns]]) -> tuple[Plan, Columns]:
         if isinstance(plan, op.Scan):
             added = [] if plan.position is None else [plan.position]
             return plan, self._tables[plan.table] | dict.fromkeys(
                 added, column_type("", ColumnType.integer())
             )
-        inputs = [*map(self.resolve, op.inputs_of(plan))]
         if isinstance(plan, op.Union):
             return self._resolve_union(inputs)
         columns = {name: type_ for _, own in inputs for name, type_ in own.items()}
         if isinstance(plan, op.Join) and all(map(self._is_partitioned, op.inputs_of(plan))):
             columns = _types_after_storing(columns)
-        typed = {expr: self._resolve_expr(expr, columns) for expr in op.expressions_of(plan)}
+        typed: dict[Node, _Typed] = {}
+        for expr in distinct_nodes(op.expressions_of(plan)):
+            typed[expr] = self._resolve_expr(cast(Expr, expr), columns, typed)
         match plan:
             case op.Project():
                 columns = {column.name: typed[column.expr].type for column in plan.columns}
@@ -155,14 +169,14 @@ class _Resolver:
             is_unchanged = all(isinstance(expr, Column) for expr in exprs)
             plans.append(plan if is_unchanged else op.Project(input=plan, columns=named))
         types = (type_ for _, type_ in merged)
-        return op.Union(inputs=tuple(plans)), dict(zip(inputs[0][1], types, strict=True))
+        return op.Union.model_construct(inputs=tuple(plans)), dict(zip(inputs[0][1], types, strict=True))
 
-    def _resolve_expr(self, expr: Expr, columns: Columns) -> _Typed:
+    def _resolve_expr(self, expr: Expr, columns: Columns, typed: Mapping[Node, _Typed]) -> _Typed:
         if isinstance(expr, Column):
             return _Typed(expr, columns[expr.name])
         if not isinstance(expr, Call):
             return _Typed(expr, literal_type(expr) if isinstance(expr, Literal) else LogicalType())
-        args = [self._resolve_expr(arg, columns) for arg in expr.args]
+        args = [typed[arg] for arg in expr.args]
         if expr.function == "to_float32" and len(args) == 1:
             return self._cast_to_float32(args[0])
         if expr.function == "pow" and args and args[-1].type.folding.may_be_negative_constant:

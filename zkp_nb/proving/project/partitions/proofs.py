@@ -36,7 +36,7 @@ from zkp_nb.circuits.partitions.statement import (
     partitions_of,
     plan_claim,
 )
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
+from zkp_nb.circuits.plans.circuit import USUAL, WIDTHS, Circuit
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.type_safety import type_statement
@@ -478,7 +478,7 @@ class PartitionedProof:
                 [record.id for record in run.large] for run in outline.runs(exchange.plan, exchange.rows())
             ]
             choices += [own.choices for own in (*before, *after)]
-        fields, hides = {"version": LATEST, "max_proof": settings.max_proof()}, settings.hides_magnitudes()
+        fields, hides = {"version": USUAL, "max_proof": settings.max_proof()}, settings.hides_magnitudes()
         if isinstance(outline.claim, WidestFact):
             hides, choices = True, [own._replace(width=WIDTHS[-1]) for own in choices]
         parts = [

@@ -19,7 +19,7 @@ from zkp_nb.circuits.partitions.columns import PartitionLowering, Slots, as_cell
 from zkp_nb.circuits.partitions.parts import Part, PartCircuit, check_column_count, check_exact
 from zkp_nb.circuits.partitions.splitting import EXTREMES
 from zkp_nb.circuits.plans import column_types, integers
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, Subject, Suitable, TooNarrow
+from zkp_nb.circuits.plans.circuit import USUAL, WIDTHS, Circuit, Subject, Suitable, TooNarrow
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.joins import Strategy
 from zkp_nb.circuits.plans.leaks import Reveals
@@ -101,7 +101,7 @@ class _Circuit(PartCircuit):
     def __init__(
         self, least: Choices, tables: Mapping[str, Table], large: Sequence[str], small: set[int]
     ) -> None:
-        super().__init__(least.width, tables=tables, version=LATEST)
+        super().__init__(least.width, tables=tables, version=USUAL)
         self.is_part = True
         self._ranges = {(large[at], number): (low, high) for (at, number), low, high in least.ranges}
         self._least, self._small, self._large = least, small, large

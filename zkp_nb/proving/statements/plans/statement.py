@@ -9,7 +9,7 @@ from itertools import chain
 from typing import Any, Final, NamedTuple
 from weakref import WeakKeyDictionary, ref
 
-from zkp_nb.circuits.plans.circuit import DEFAULT_WIDTH, LATEST, WIDTHS, Circuit, TooNarrow, Version
+from zkp_nb.circuits.plans.circuit import DEFAULT_WIDTH, LATEST, USUAL, WIDTHS, Circuit, TooNarrow, Version
 from zkp_nb.circuits.plans.floats import compact
 from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
 from zkp_nb.circuits.plans.floats.relative import TIGHT
@@ -19,17 +19,34 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.operators import Plan, Regress, operators_of, tables_of
+from zkp_nb.formats.plan.sharing import check_extent
 from zkp_nb.proving.bound_table import BoundTable, records_of
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.witness_tables import WitnessTables, witness_tables_of
 from zkp_nb.table import Table
 from zkp_nb.verification.disclosure.choices import residual_leaks
 
+_MAX_TREE_BYTES: Final = 48_000
+_MAX_TREE_DEPTH: Final = 80
+"""Beyond these, a nested plan may not fit a leaf of the log, or the JSON parser."""
+
+
+def version_for(plan: Plan) -> Version:
+    """The lowest version that holds a plan and proves its conditions. Raises `Unsupported` if it is too large."""
+    size, depth = check_extent([plan])
+    is_small = (
+        depth <= _MAX_TREE_DEPTH
+        and size <= _MAX_TREE_BYTES
+        and len(plan.model_dump_json().encode()) <= _MAX_TREE_BYTES
+    )
+    return USUAL if is_small and not has_checks(plan) else LATEST
+
 
 def evaluated(
-    plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable, version: Version = LATEST
+    plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable, version: Version | None = None
 ) -> tuple[Circuit, int]:
     """The circuit with its witness, and the number of keys by which the output is ordered.
 
@@ -37,6 +54,7 @@ def evaluated(
         StatementFalse: the output is not the result of the plan.
         Unsupported: the plan cannot be proven for these types.
     """
+    version = version or version_for(plan)
     evaluate = partial(_evaluated, plan, tables, output, version)
     if version < 3 or not settings.withholds_choices():
         return evaluate(WIDTHS, withholds=False)

@@ -1,0 +1,156 @@
+"""The shared form of a plan: a list in which each distinct node is written once, after the nodes that it refers to."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Sequence
+from functools import cache
+from typing import Annotated, Final, NamedTuple
+
+from pydantic import Field, JsonValue, TypeAdapter
+
+from zkp_nb.formats.plan.expressions import (
+    Call,
+    Column,
+    Literal,
+    Node,
+    Opaque,
+    Unsupported,
+    children_of,
+    distinct_nodes,
+)
+from zkp_nb.formats.plan.operators import Operator
+
+MAX_BYTES: Final = 1024 * 1024
+"""Of the shared form."""
+
+MAX_SIZE: Final = 1_000_000
+"""Of a plan as a tree. A hundred shared nodes can stand for 2^100, and sentences write some of them out."""
+
+MAX_DEPTH: Final = 200
+
+_CHARACTERS_PER_NODE: Final = 32
+_SPLIT: Final = "Split it into several outputs, or use a group-by in place of a long loop or a wide pivot."
+
+
+class Extent(NamedTuple):
+    """Of a node as a tree. `size` counts its nodes, and one more for each 32 characters of a string."""
+
+    size: int
+    depth: int
+
+
+def check_extent(roots: Sequence[Node]) -> Extent:
+    """The extent of some nodes together. Raises `Unsupported` if it is beyond the limits."""
+    extents: dict[Node, Extent] = {}
+    try:
+        for node in distinct_nodes(roots):
+            below = _total(extents[child] for child in children_of(node))
+            own = sum(
+                len(text) // _CHARACTERS_PER_NODE for text in vars(node).values() if isinstance(text, str)
+            )
+            extents[node] = Extent(below.size + own + 1, below.depth + 1)
+    except RecursionError:
+        raise _too_deep() from None
+    return _total(extents[root] for root in roots)
+
+
+def _total(extents: Iterable[Extent]) -> Extent:
+    sizes, depths = zip(Extent(0, 0), *extents, strict=True)
+    if max(depths) > MAX_DEPTH:
+        raise _too_deep()
+    check_size(sum(sizes))
+    return Extent(sum(sizes), max(depths))
+
+
+def _too_deep() -> Unsupported:
+    return Unsupported(f"The plan nests more than {MAX_DEPTH} operators and expressions.", todo=_SPLIT)
+
+
+def check_size(size: int) -> None:
+    """Raises `Unsupported` above `MAX_SIZE`."""
+    if size > MAX_SIZE:
+        raise Unsupported(
+            f"Written out in full, the plan has more than {MAX_SIZE:,} operators and expressions.",
+            todo=_SPLIT,
+        )
+
+
+def check_limits(root: Node) -> None:
+    """Raises `Unsupported` if a reader would refuse its shared form."""
+    check_extent([root])
+    _check_bytes(to_shared(root))
+
+
+def _check_bytes(items: object) -> None:
+    size = len(json.dumps(items, ensure_ascii=False, separators=(",", ":")).encode(errors="replace"))
+    if size > MAX_BYTES:
+        raise Unsupported(
+            f"The plan takes {size:,} bytes, and at most {MAX_BYTES:,} are allowed.", todo=_SPLIT
+        )
+
+
+def to_shared(root: Node) -> list[JsonValue]:
+    """An item for each operator and expression, and the root last. `{"ref": n}` stands for item n, from 0."""
+    numbers: dict[Node, int] = {}
+    items: list[JsonValue] = []
+
+    def write(value: Node | tuple[Node, ...] | JsonValue) -> JsonValue:
+        if isinstance(value, tuple):
+            return [*map(write, value)]
+        if not isinstance(value, Node):
+            return value
+        if value in numbers:
+            return {"ref": numbers[value]}
+        return {name: write(field) for name, field in value}
+
+    for node in distinct_nodes([root]):
+        # The reason of an opaque column is private, so it must not tell two of them apart either.
+        public = Opaque() if isinstance(node, Opaque) else node
+        if public not in numbers and ("op" in vars(node) or node is root):
+            items.append({"op": "opaque"} if isinstance(node, Opaque) else write(node))
+            numbers[public] = len(items) - 1
+        if public in numbers:
+            numbers[node] = numbers[public]
+    return items
+
+
+def from_shared(items: object, root_type: type[Node] | None = None) -> Node:
+    """The inverse of `to_shared`. `root_type` is needed for a root that is no operator or expression.
+
+    Raises:
+        ValueError: `to_shared` does not write these items.
+        Unsupported: they are beyond the limits.
+    """
+    if not isinstance(items, list) or not items:
+        raise ValueError("it is not a list of nodes")
+    _check_bytes(items)
+    nodes: list[Node] = []
+
+    def read(value: object) -> object:
+        match value:
+            case {"ref": number}:
+                if type(number) is not int or not 0 <= number < len(nodes):
+                    raise ValueError("a reference is not to an earlier node")
+                return nodes[number]
+            case dict():
+                return {name: read(field) for name, field in value.items()}
+        return tuple(map(read, value)) if isinstance(value, list) else value
+
+    for number, item in enumerate(items, 1):
+        parse = root_type.model_validate if root_type and number == len(items) else _items().validate_python
+        nodes.append(parse(read(item)))
+    check_extent(nodes[-1:])
+    if to_shared(nodes[-1]) != items:
+        raise ValueError("its nodes are repeated, unused, incomplete or out of order")
+    return nodes[-1]
+
+
+def from_tree(fields: object, root_type: type[Node] | None = None) -> Node:
+    """Reads the nested form of earlier versions from parsed JSON. Raises `ValueError`."""
+    return (root_type.model_validate_json if root_type else _items().validate_json)(json.dumps(fields))
+
+
+@cache
+def _items() -> TypeAdapter[Node]:
+    return TypeAdapter(Annotated[Operator | Column | Literal | Call | Opaque, Field(discriminator="op")])
