@@ -23,7 +23,7 @@ from tests.differential.choices import OPTIONS, TYPES, Choices, covering_choices
 from tests.differential.partitions import PartitionProver
 from tests.differential.single_table import SingleTableProver
 from zkp_nb.circuits.freedom import MAX_ABSOLUTE, Cause
-from zkp_nb.circuits.plans.circuit import LATEST
+from zkp_nb.circuits.plans.circuit import LATEST, USUAL
 from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.formats.plan.operators import Join, operators_of, tables_of
 from zkp_nb.formats.plan.ties import tie_sensitive_operators
@@ -189,8 +189,8 @@ def compare(case, runs=None, *, version=LATEST, checks_witness=True):
     except StatementError:
         return Comparison(Verdict.NO_PLAN)
     outcomes, results, subjects = {}, [], _subjects(case, plan)
-    # The prover of partitions has only the latest version.
-    splittable = [name for name in tables_of(plan) if len(case.tables[name]) and version == LATEST]
+    # The prover of partitions has no earlier version.
+    splittable = [name for name in tables_of(plan) if len(case.tables[name]) and version >= USUAL]
     pending = [*(runs or covering_choices(case.query, subjects, splittable))]
     while pending:
         choice = pending.pop(0)

@@ -20,8 +20,8 @@ def test_edits_and_damage_are_refused(analyst):
     text = path.read_text()
     for changed, message in {
         text.replace("pay > 2500", "pay > 0"): "was edited",
-        text.replace('"2500"', '"0"'): "was edited",
-        text.replace("2500", "0"): "was edited",
+        text.replace('"2500"', '"2501"'): "was edited",
+        text.replace("2500", "2501"): "was edited",
         text.replace('"kind"', '"steps": {}, "kind"'): "not a method file",
         text.replace('"version": 2', '"version": 3'): "Upgrade",
         text.replace('"table":"staff"', '"table":"other"'): "not the tables",

@@ -10,7 +10,7 @@ from tests.methods.conftest import staff_table
 from tests.methods.running import LENIENT
 from zkp_nb.errors import MethodError, StatementError
 from zkp_nb.formats.methods.document import MethodSource
-from zkp_nb.formats.methods.template import MAX_NODES, CategoryRule, Template
+from zkp_nb.formats.methods.template import CategoryRule, Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, Opaque, call
 
@@ -38,7 +38,7 @@ def method_of(plan, *rules):
         (SEX.variable, [SEX], "outside a repetition"),
         (call("+", EACH_PAY), [], "outside a repetition"),
         (call("+", EACH_PAY), [SEX, SEX.model_copy(update={"drop_first": True})], "same name"),
-        (call("least", *[PAY] * MAX_NODES), [], "more than 1,000,000"),
+        (call("least", *[call("least", *[PAY] * 1000)] * 1000), [], "more than 1,000,000"),
         (Opaque(), [], "leaves a column open"),
     ],
 )
@@ -53,7 +53,7 @@ def test_nested_repetitions_are_cut_off():
     expr = PAY
     for _ in range(30):
         expr = call("+", call("for_each", SEX.variable, expr))
-    with pytest.raises(MethodError, match="more than 20,000"):
+    with pytest.raises(MethodError, match="more than 1,000,000"):
         method_of(select(expr), SEX).outputs["out"].instance({"sex": ["F", "M"]}, [])
 
 

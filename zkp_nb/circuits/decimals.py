@@ -17,7 +17,7 @@ _DECIMAL: Final = re.compile(r"-?[0-9]{1,200}(\.[0-9]{1,100})?", re.ASCII)
 RESULT_LIMIT: Final = 2**252
 """Two integers of smaller magnitude differ by less than r, so at most one of them equals a given sum modulo r."""
 
-ROUNDING_REACH: Final = {1: Fraction(1), 2: Fraction(51, 100), 3: Fraction(51, 100)}
+ROUNDING_REACH: Final = {1: Fraction(1), 2: Fraction(51, 100), 3: Fraction(51, 100), 4: Fraction(51, 100)}
 """By version, how many units a rounded column may be from the result. Floating point moves the halves a little."""
 
 Digits = Annotated[str, Field(pattern=r"^-?[0-9]{1,200}(\.[0-9]{1,100})?( s)?$")]

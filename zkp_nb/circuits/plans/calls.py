@@ -16,7 +16,7 @@ from zkp_nb.circuits.plans.functions import Function, apply, is_true
 from zkp_nb.circuits.plans.keys import chain, match, public_table
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.shuffles import shuffle_position
-from zkp_nb.circuits.plans.strings.encodings import pack_label_literals
+from zkp_nb.circuits.plans.strings.labels import pack_label_literals
 from zkp_nb.circuits.plans.terms import ONE, ZERO, all_bits, any_bit
 from zkp_nb.circuits.plans.values import Value, key_of, need_reals, unify
 from zkp_nb.formats.plan.expressions import Unsupported

@@ -11,7 +11,7 @@ from typing import Final, TypeAlias
 
 from zkp_nb.circuits.plans.floats import functions as floats
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.strings.encodings import pack_label_literals, unify_encoding
+from zkp_nb.circuits.plans.strings.labels import pack_label_literals, unify_encoding
 from zkp_nb.circuits.plans.strings.order import as_ranks
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
 from zkp_nb.circuits.plans.values import Value, as_number, kind_name, unify

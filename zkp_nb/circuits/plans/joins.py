@@ -30,7 +30,7 @@ from zkp_nb.circuits.plans.keys import (
 from zkp_nb.circuits.plans.leaks import Leak
 from zkp_nb.circuits.plans.relation import Relation, null_unless, union
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.strings.encodings import unify_encoding
+from zkp_nb.circuits.plans.strings.labels import unify_encoding
 from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, any_bit, overflow_error
 from zkp_nb.circuits.plans.values import Value, key_of, need_reals, of_literal, rebuild, terms_of, unify
 from zkp_nb.circuits.wording import quoted

@@ -27,7 +27,7 @@ from zkp_nb.circuits.plans.quantizing import find_quantize_calls, require_quanti
 from zkp_nb.circuits.plans.relation import Relation, union
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.shuffles import check_shuffles
-from zkp_nb.circuits.plans.strings.encodings import choose_label_encoding
+from zkp_nb.circuits.plans.strings.labels import choose_label_encoding
 from zkp_nb.circuits.plans.strings.order import Budget
 from zkp_nb.circuits.plans.ties import Site
 from zkp_nb.circuits.plans.values import Value, of_column

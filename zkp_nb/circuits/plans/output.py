@@ -18,7 +18,7 @@ from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.leaks import bit_leak
 from zkp_nb.circuits.plans.placement import Placement
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.strings.encodings import unify_encoding
+from zkp_nb.circuits.plans.strings.labels import unify_encoding
 from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, overflow_error
 from zkp_nb.circuits.plans.times import date_of_local_midnight
 from zkp_nb.circuits.plans.values import Value, of_column, rebuild, terms_of, unify

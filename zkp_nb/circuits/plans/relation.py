@@ -9,7 +9,7 @@ from zkp_nb.circuits.plans.calls import evaluate
 from zkp_nb.circuits.plans.floats.reals import coarsen_units_to_fit, to_fixed
 from zkp_nb.circuits.plans.functions import is_true
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.strings.encodings import pack_label_literals, unify_encoding
+from zkp_nb.circuits.plans.strings.labels import pack_label_literals, unify_encoding
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, select
 from zkp_nb.circuits.plans.values import Value, need_reals, of_literal, rebuild, terms_of, unify
 from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Opaque, Unsupported

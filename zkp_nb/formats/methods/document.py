@@ -116,9 +116,8 @@ class Method(Document):
     def _check(self) -> Self:
         templates = self.outputs.values()
         if self.version > 1:
-            with (
-                as_method_error()
-            ):  # Many outputs, each within the limits, would still take too long to print.
+            # Many outputs, each within the limits, would still take too long to print.
+            with as_method_error():
                 check_extent([*templates])
                 check_extent(
                     [it.predicate for template in templates for it in conditions_of(*template.plans)]

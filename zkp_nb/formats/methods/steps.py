@@ -42,24 +42,52 @@ def step_sentences(template: Template, version: int = 2) -> list[str]:
 
 def condition_sentences(template: Template) -> list[str]:
     """What the data must meet, for version 2. In version 1 the steps say that."""
-    writer, notes = _write(template, 2), dict[tuple[int, Expr], list[Note]]()
-    for note in template.notes:
-        if note.expr:
-            holds = writer.without_checks(note.expr.args[0] if is_check(note.expr) else note.expr)
-            notes.setdefault((note.step, holds), []).append(note)
-    checks = (
-        writer.describe_condition(condition)
-        + _notes_text(notes.get((writer.numbers[condition.operator], condition.holds), ()))
-        for condition in conditions_of(*template.plans)
-    )
-    return [*dict.fromkeys([*writer.listings, *checks])]
+    writer = _write(template, 2)
+    return [*dict.fromkeys([*writer.listings, *_sentences_by_condition(template, writer).values()])]
 
 
 def condition_sentence(template: Template, condition: Condition) -> str:
-    """The line for a condition of an instance, or "" if the template does not have it in that form."""
-    writer = _write(template, 2)
-    same = [own for own in conditions_of(*template.plans) if own.predicate == condition.predicate]
-    return " ".join(map(writer.describe_condition, [condition] if condition in same else same))
+    """The line for a condition of an instance, with its place in the script; "" if it is none of the template's.
+
+    It is in the template's words, since those of the instance can name a category of the data.
+    """
+    sentences = _sentences_by_condition(template, _write(template, 2))
+    if condition in sentences:
+        return sentences[condition]
+    same = [own for own in sentences if own.predicate == condition.predicate]
+    similar = same or [own for own in sentences if _may_expand_to(own.holds, condition.holds, template)]
+    return " Or: ".join(dict.fromkeys(sentences[own] for own in similar))
+
+
+def _may_expand_to(general: Expr, actual: Expr, template: Template) -> bool:
+    """Whether the expressions differ only where the first depends on a category."""
+    if isinstance(general, Column) and any(rule.token in general.name for rule in template.categories):
+        return isinstance(actual, Column) and actual.name.startswith(general.name.partition("{")[0])
+    if not isinstance(general, Call) or general == actual:
+        return general == actual
+    if general.function == CATEGORY or any(
+        isinstance(arg, Call) and arg.function == FOR_EACH for arg in general.args
+    ):
+        return True
+    return (
+        isinstance(actual, Call)
+        and (general.function, len(general.args)) == (actual.function, len(actual.args))
+        and all(_may_expand_to(*pair, template) for pair in {*zip(general.args, actual.args, strict=True)})
+    )
+
+
+def _sentences_by_condition(template: Template, writer: _Writer) -> dict[Condition, str]:
+    """A condition without a note of its own takes those of its whole step."""
+    notes: dict[tuple[int, Expr | None], list[Note]] = {}
+    for note in template.notes:
+        holds = note.expr and writer.without_checks(note.expr.args[0] if is_check(note.expr) else note.expr)
+        notes.setdefault((note.step, holds), []).append(note)
+    sentences = {}
+    for condition in conditions_of(*template.plans):
+        step = writer.numbers[condition.operator]
+        own = notes.get((step, condition.holds)) or notes.get((step, None), ())
+        sentences[condition] = writer.describe_condition(condition) + _notes_text(own)
+    return sentences
 
 
 def step_numbers(template: Template) -> dict[op.Plan, int]:

@@ -64,13 +64,17 @@ def is_guard(plan: op.Plan) -> bool:
 
 def has_one_row(plan: op.Plan) -> bool:
     """Whether its form shows that it has exactly one row on any data."""
+    return op.fold(plan, _gives_one_row)[plan]
+
+
+def _gives_one_row(plan: op.Plan, inputs: Sequence[bool]) -> bool:
     match plan:
-        case op.Project():
-            return has_one_row(plan.input)
+        case op.Project() | op.Window():
+            return inputs[0]
         case op.Filter(predicate=test) | op.Join(how="inner" | "left", on=test):
             while is_check(test):
                 test = test.args[1]
-            return test == TRUE and all(map(has_one_row, {*op.inputs_of(plan)}))
+            return test == TRUE and all(inputs)
     return isinstance(plan, op.Aggregate) and not plan.keys
 
 
@@ -106,6 +110,12 @@ def conditions_of(*plans: op.Plan) -> list[Condition]:
                 for check, where in merge(op.expressions_of(node), is_case=False).items()
             ]
     return [*dict.fromkeys(conditions)]
+
+
+def predicates_in(expr: Expr) -> list[Expr]:
+    """What the checks in an expression require of each row on which it is evaluated."""
+    rows = op.Filter(input=op.Scan(table=""), predicate=expr)
+    return [condition.predicate for condition in conditions_of(rows)]
 
 
 def _tests_before(args: Sequence[Expr], place: int) -> Iterable[Expr]:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from typing import Any, Final
 
+from zkp_nb.formats.plan.conditions import predicates_in, without_checks
 from zkp_nb.formats.plan.expressions import (
     NULL,
     TRUE,
@@ -204,11 +205,13 @@ def unused(name: str, taken: Collection[str]) -> str:
 
 def shared(expr: Expr, stem: str = "value") -> Expr:
     """The same values, as a deferred column if the expression is large. Use it before an expression is copied."""
-    return (
-        define(stem, deferred.Computed(expr))
-        if any(True for _ in islice(nodes_of(expr), _LARGE, None))
-        else expr
-    )
+    if not any(True for _ in islice(nodes_of(expr), _LARGE, None)):
+        return expr
+    # The column is computed on all rows. Its checks stay here, so that a `case` around the result still scopes them.
+    value: Expr = define(stem, deferred.Computed(without_checks(expr)))
+    for predicate in predicates_in(expr):
+        value = call("checked", shared(predicate, "condition"), value)
+    return value
 
 
 def as_condition(expr: Expr) -> Expr:

@@ -14,12 +14,13 @@ from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.errors import MethodError, StatementError, StatementFalse, ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource, type_family
 from zkp_nb.formats.methods.steps import condition_sentence, first_difference
-from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.methods.template import Template, as_method_error
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, columns_of
 from zkp_nb.formats.plan.positions import top_sort
-from zkp_nb.formats.records import MAX_LEAF_BYTES, DatasetRecord
+from zkp_nb.formats.plan.sharing import check_limits
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.progress import Progress
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.disclosure.policy import ACCEPT_STEPS, STEPS_DISCLOSE
@@ -311,11 +312,8 @@ class OutputStep:
 
 def fit_plan(plan: op.Plan, sources: Mapping[str, BoundTable], output: Table) -> Planned:
     """Checks that a table can be proven as the result of a plan, or raises `StatementError` or `MethodError`."""
-    if (size := len(plan.model_dump_json().encode())) > MAX_LEAF_BYTES:
-        raise MethodError(
-            f"Its plan takes {size:,} bytes, and an entry of the log holds {MAX_LEAF_BYTES:,}.",
-            todo="Split it into several outputs, or use a group-by in place of a wide pivot.",
-        )
+    with as_method_error():
+        check_limits(plan)
     planned, sort = Planned(plan, sources), top_sort(plan)
     evaluation = planned.evaluate(output)
     if evaluation.fields["ordered_by"] < (len(sort.keys) if sort else 0):

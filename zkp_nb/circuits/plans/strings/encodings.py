@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import cache, partial
 from typing import Final
 
-from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import public_table
 from zkp_nb.circuits.plans.rows import Rows
@@ -27,12 +26,9 @@ from zkp_nb.circuits.plans.strings.lookups import (
 from zkp_nb.circuits.plans.strings.memory import HashedMemory, Memory, Strings, gather_to_live_rows
 from zkp_nb.circuits.plans.strings.symbols import Symbols
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term
-from zkp_nb.circuits.plans.values import NOMINAL, Value, pack_literals
-from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.plans.values import NOMINAL, Value
 from zkp_nb.formats.cells import packed
 from zkp_nb.util.arrays import np
-
-_LABELS: Final = "packed labels"
 
 _SYMBOLS_PER_BLOCK: Final = 256
 """How many symbols of packed strings cost about as much to order as one block of SHA-256."""
@@ -43,36 +39,7 @@ def memory_of(rows: Rows, *values: Value) -> Memory:
     return (PackedMemory if any(each.words for each in values) else HashedMemory).of(rows.circuit)
 
 
-def choose_label_encoding(circuit: Circuit, inputs: Collection[Source], output: Source) -> None:
-    """Lets strings that no column gives be packed, if a table has packed strings and no new column is hashed."""
-    given = [column for source in inputs for column in source.columns if column.type.kind == "text"]
-    shown = [column for column in output.columns if column.type.kind == "text"]
-    hashed = {column.name for column in given if not column.type.words}
-    is_packed = any(column.type.words for column in (*given, *shown)) and all(
-        column.type.words or column.name in hashed for column in shown
-    )
-    circuit.once(_LABELS, lambda: circuit.version > 1 and is_packed)
-
-
-def packs_labels(circuit: Circuit) -> bool:
-    """Whether strings that come from literals or numbers alone are packed."""
-    return circuit.once(_LABELS, bool)
-
-
-def pack_label_literals(rows: Rows, values: Sequence[Value]) -> list[Value]:
-    """The values that a row chooses from, with their literals packed unless a hashed string is among them."""
-    only_literals = not any(value.tail and not value.literal for value in values)
-    return pack_literals(values, always=only_literals and packs_labels(rows.circuit))
-
-
-def unify_encoding(rows: Sequence[Rows], values: Sequence[Value]) -> list[Value]:
-    """Values, each on its own rows, with all strings packed or all hashed. Literals take the encoding of the others."""
-    if not any(each.tail and not each.literal for each in values):
-        return pack_literals(values)
-    return [_to_hashed(own, each) if each.words else each for own, each in zip(rows, values, strict=True)]
-
-
-def _to_hashed(rows: Rows, value: Value) -> Value:
+def to_hashed(rows: Rows, value: Value) -> Value:
     """The prover supplies a hash, and the packed string walks through its message."""
     if value.null == ONE:
         return Value("text", ZERO, ONE, tail=ZERO, clean=True)
@@ -90,7 +57,7 @@ def _to_hashed(rows: Rows, value: Value) -> Value:
         present.require_zero(address - strings.address)
         return replace(hashed, null=value.null)
 
-    return rows.once((_to_hashed, value.terms), make)
+    return rows.once((to_hashed, value.terms), make)
 
 
 def _address(table: Symbols, memory: Memory) -> Term:

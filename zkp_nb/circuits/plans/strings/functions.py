@@ -16,7 +16,8 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings import letters, parsing, programs
 from zkp_nb.circuits.plans.strings.acceptors import accept_bit
 from zkp_nb.circuits.plans.strings.ascii_case import map_ascii_case
-from zkp_nb.circuits.plans.strings.encodings import PackedMemory, memory_of, packs_labels, unify_encoding
+from zkp_nb.circuits.plans.strings.encodings import PackedMemory, memory_of
+from zkp_nb.circuits.plans.strings.labels import packs_labels, unify_encoding
 from zkp_nb.circuits.plans.strings.long_strings import is_long
 from zkp_nb.circuits.plans.strings.machines import complexity_error
 from zkp_nb.circuits.plans.strings.memory import HashedMemory, Strings

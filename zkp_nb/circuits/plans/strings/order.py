@@ -9,9 +9,6 @@ from typing import Final
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.leaks import bit_leak
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.strings.encodings import memory_of
-from zkp_nb.circuits.plans.strings.long_strings import is_long
-from zkp_nb.circuits.plans.strings.memory import MAX_BLOCKS
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -22,9 +19,9 @@ MAX_SORTED_BLOCKS: Final = 4096
 
 @dataclass
 class Budget:
-    """How many more blocks the prover is ready to hash for a sort key."""
+    """How many more blocks the prover is ready to hash for a sort key. None stands for all that fit."""
 
-    blocks: int = MAX_BLOCKS
+    blocks: int | None = None
 
     @classmethod
     def of(cls, circuit: Circuit) -> Budget:
@@ -40,9 +37,14 @@ def sort_key(rows: Rows, value: Value) -> list[Value] | None:
     """The rank of each string, or None if the prover chooses not to prove their order, as it does beyond its budget."""
 
     def fits(present: Rows) -> bool:
+        from zkp_nb.circuits.plans.strings.encodings import memory_of  # As in `ranks`.
+        from zkp_nb.circuits.plans.strings.memory import MAX_BLOCKS
+
         memory, blocks = memory_of(rows, value), Budget.of(rows.circuit).blocks
         try:
-            return memory.has_room(memory.texts_of(present, value)[0], blocks)
+            return memory.has_room(
+                memory.texts_of(present, value)[0], MAX_BLOCKS if blocks is None else blocks
+            )
         except Unsupported:
             return False
 
@@ -75,8 +77,10 @@ def as_ranks(rows: Rows, *values: Value) -> Sequence[Value]:
 
 def ranks(rows: Rows, *values: Value) -> list[Term]:
     """Numbers that compare as the strings do, within and between the values; 0 for null."""
-    is_short = any(value.words for value in values) and not any(is_long(rows, value) for value in values)
     # Plans that do not order strings are verified without these modules.
+    from zkp_nb.circuits.plans.strings.long_strings import is_long
+
+    is_short = any(value.words for value in values) and not any(is_long(rows, value) for value in values)
     if rows.circuit.version > 1 and is_short:
         from zkp_nb.circuits.plans.strings.packed_order import packed_ranks
 

@@ -7,7 +7,7 @@ from zkp_nb.circuits.plans.constraints import Balance, PublicRows
 from zkp_nb.circuits.plans.floats.gadgets import signed_range_check
 from zkp_nb.circuits.plans.keys import chain, copy_terms, look_up, match
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.strings.encodings import unify_encoding
+from zkp_nb.circuits.plans.strings.labels import unify_encoding
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term
 from zkp_nb.circuits.plans.trees import layout
 from zkp_nb.circuits.plans.values import Value, key_of, of_column, unify
