@@ -21,6 +21,7 @@ from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.pandas.times import as_read
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.signatures.binding import Binding, bound_attribute
 from zkp_nb.frontends.symbolic import Result, Source, Symbolic, Unknown
 
 _NUMBERS: Final[dict[type, c.Kind]] = {int: "int", float: "float", Decimal: "float"}
@@ -70,6 +71,10 @@ class Constructor:
     """Stands for a class. Its attributes are the methods, as in `agg(pd.Series.nunique)`."""
 
     def __init__(self, make: Callable[..., Any], real: type, **others: Any) -> None:
+        make = Binding(make, "pandas:", real.__name__).as_function()
+        others = {
+            name: Binding(it, f"pandas:{real.__name__}", name).as_function() for name, it in others.items()
+        }
         vars(self).update(others, _make=make, _real=real, __name__=real.__name__)
 
     def __call__(self, *args: Any, **options: Any) -> Any:
@@ -86,7 +91,7 @@ class Constructor:
             raise AttributeError(name)
 
         def unbound(value: Any, *args: Any, **options: Any) -> Any:
-            return value.attribute(name)(*args, **options)
+            return bound_attribute(value, name)(*args, **options)
 
         unbound.__name__ = name
         return unbound

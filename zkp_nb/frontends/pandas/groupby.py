@@ -33,6 +33,7 @@ from zkp_nb.frontends.pandas.table import Level, Scope, Table, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows, shared
+from zkp_nb.frontends.signatures.binding import bound_method
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, ignore
 
 _TRANSFORMS: Final = (*SEQUENTIAL, "fillna", "cumprod")
@@ -75,6 +76,10 @@ class GroupBy(Symbolic):
         if name in ("rolling", "expanding", "ewm"):
             return lambda *args, **options: getattr(self.inside(), name)(*args, **options).then(self._stacked)
         return super().__getattr__(name)
+
+    @property
+    def _stands_for(self) -> str:
+        return f"pandas.api.typing:{'Series' if isinstance(self.table, Series) else 'DataFrame'}GroupBy"
 
     def attribute(self, name: str) -> Any:
         is_column = name in self.whole.columns and not hasattr(DataFrameGroupBy, name)
@@ -250,7 +255,7 @@ class GroupBy(Symbolic):
     def agg(self, func: Any = None, /, *args: Any, **options: Any) -> Any:
         func = options.pop("func", func)
         if isinstance(func, str):
-            return getattr(self, func)(*args, **options)
+            return bound_method(self, func)(*args, **options)
         table, whole = self.inside(), self.inside(self.whole)
         is_series = isinstance(table, Series)
         cells: list[tuple[Any, Any, Any]]

@@ -13,6 +13,7 @@ from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.values import Values, labels_index, method
+from zkp_nb.frontends.signatures.binding import bound_attribute
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
 
 _TOKENS: Final = re.compile(r"""("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')|`([^`]*)`|@(\w+)|([&|])""")
@@ -82,7 +83,7 @@ class _Reader:
             case ast.Call(ast.Name(name), [arg], []) if name in arithmetic.UNARY:
                 return self.value(arg).each(arithmetic.UNARY[name])
             case ast.Attribute(owner, name) if not name.startswith("_"):
-                return self._stand_in(owner).attribute(name)
+                return bound_attribute(self._stand_in(owner), name)
             case ast.Subscript(owner, key):
                 return self._stand_in(owner)[self.value(key)]
             case ast.Call(ast.Attribute() as function, args, keywords):

@@ -13,6 +13,7 @@ from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.python import branches
+from zkp_nb.frontends.signatures.binding import bound_method
 from zkp_nb.frontends.symbolic import Symbolic
 
 _OPERATOR: Any = None
@@ -154,7 +155,7 @@ def method(*classes: type, names: str = "") -> Callable[[F], F]:
 def invoked(function: Any, value: Values, *args: Any, **options: Any) -> Any:
     """Calls a function that the user passed, or names by a string, on a stand-in."""
     if isinstance(function, str):
-        return getattr(value, function)(*args, **options)
+        return bound_method(value, function)(*args, **options)
     name = getattr(function, "__name__", "")
     if any(function is each for each in (len, int, float, str, bool, sum, min, max, list, set, sorted)):
         return value.as_argument_of(name, *args, **options)

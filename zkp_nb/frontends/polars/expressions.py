@@ -15,7 +15,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.pandas.values import Values, by_cases, invoked
-from zkp_nb.frontends.polars import elementwise, namespaces, sequences
+from zkp_nb.frontends.polars import dtypes, elementwise, namespaces, sequences
 from zkp_nb.frontends.polars.values import Scope, Series, Value, combined, masked, sort_keys
 from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore
 
@@ -133,14 +133,18 @@ class Expr(Symbolic):
             "is_between", elementwise.between, parsed(lower_bound), parsed(upper_bound), closed
         )
 
-    def is_in(self, other: Any, **options: Any) -> Expr:
+    def is_in(self, other: Any, *, nulls_equal: bool = False) -> Expr:
         if not isinstance(other, Symbolic) or isinstance(other, Unknown):
-            return self.applied("is_in", elementwise.is_in, other, **options)
+            return self.applied("is_in", elementwise.is_in, other, nulls_equal=nulls_equal)
         rows, wanted = (other.rows, other.col) if isinstance(other, Values) else other.as_column()
         keys = rows.group([wanted.expr])
 
         def test(col: Col) -> Col:
-            found = Col(keys.lookup(c.constant(True).expr, keys.key, [col.expr]), "bool")
+            found = Col(
+                keys.lookup(c.constant(True).expr, keys.key, [col.expr], nulls_match=nulls_equal), "bool"
+            )
+            if nulls_equal:
+                return c.not_null(found)
             return c.case([(c.not_null(col), c.not_null(found))], c.constant(None))
 
         return self.applied("is_in", test)
@@ -149,6 +153,8 @@ class Expr(Symbolic):
         def mapped(col: Col) -> Col:
             argument = Scalar(replace(col, masked=False, nullable=col.nullable and not skip_nulls))
             (found,), _ = by_cases(lambda: invoked(function, argument), lambda result: [c.constant(result)])
+            if return_dtype is not None and dtypes.kind_of(dtypes.resolved(return_dtype)) == "float":
+                found = replace(c.number(found), kind="float")
             return c.case([(c.not_null(col), found)], c.constant(None)) if skip_nulls else found
 
         return self.applied("map_elements", mapped)
@@ -183,6 +189,11 @@ class _Lenient(dict[str, Col]):
 class _Namespace(Symbolic):
     def __init__(self, expr: Expr, name: str, methods: Mapping[str, Callable[..., Col]], *bound: Any) -> None:
         self._expr, self._name, self._methods, self._bound = expr, name, methods, bound
+
+    @property
+    def _stands_for(self) -> str:
+        title = {"str": "String", "dt": "DateTime", "list": "List"}.get(self._name)
+        return f"polars.expr.{title.lower()}:Expr{title}NameSpace" if title else ""
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import polars as pl
@@ -16,6 +17,7 @@ from zkp_nb.frontends.polars.expressions import Expr
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.polars.values import Value
 from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.signatures.counterparts import real_owners
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, ignore
 
 if TYPE_CHECKING:
@@ -23,16 +25,21 @@ if TYPE_CHECKING:
 
 
 class _Deferred(Symbolic):
-    """A method or namespace of an expression over a series."""
+    """A namespace of an expression over a series."""
 
     def __init__(self, series: Series, target: Any) -> None:
         self._series, self._target = series, target
 
-    def __getattr__(self, name: str) -> Any:
-        return _Deferred(self._series, getattr(self._target, name))
+    @property
+    def _stands_for(self) -> str:
+        return real_owners(self._target)
 
-    def __call__(self, *args: Any, **options: Any) -> Any:
-        found = self._target(*args, **options)
+    def __getattr__(self, name: str) -> Any:
+        member = getattr(self._target, name)
+        return partial(self._call, member) if callable(member) else _Deferred(self._series, member)
+
+    def _call(self, function: Callable[..., Any], /, *args: Any, **options: Any) -> Any:
+        found = function(*args, **options)
         return self._series.computed(found) if type(found) is Expr else _Deferred(self._series, found)
 
 
@@ -42,7 +49,7 @@ class Series(Table):
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_") or name in ("sample", "shuffle", "scatter", "append", "extend"):
             return super().__getattr__(name)
-        return _Deferred(self, getattr(self.as_expr(), name))
+        return getattr(_Deferred(self, self.as_expr()), name)
 
     def __hash__(self) -> int:
         return id(self)
@@ -92,6 +99,8 @@ class Series(Table):
 
     def head(self, n: int = 10) -> Any:
         return super().head(n)
+
+    limit = head
 
     def tail(self, n: int = 10) -> Any:
         return super().tail(n)

@@ -11,6 +11,7 @@ from typing import Any, Final
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python.scopes import Instance
+from zkp_nb.frontends.signatures.binding import bound_attribute, bound_member
 from zkp_nb.frontends.symbolic import Source, Symbolic, Unknown
 
 FRONT_ENDS: Final = {
@@ -78,7 +79,7 @@ class Library:
             return lambda value: value.clone() if "polars" in type(value).__module__ else value.copy()
         api = front_end(self.name)
         if api is not None and name in api.__all__:
-            return getattr(api, name)
+            return bound_member(self.name, name, getattr(api, name))
         if (self.name, name) == ("numpy", "random"):
             return Library("numpy.random")
         if self.name == "sklearn":
@@ -113,4 +114,4 @@ def attribute(value: Any, name: str) -> Any:
     is_pure = module.partition(".")[0] in _PURE_TYPES and not _WRITES.match(name)
     if name.startswith("_") or not (is_pure or module.startswith("zkp_nb.frontends.")):
         raise Unsupported(f"`{name}` is not supported.")
-    return value.attribute(name) if isinstance(value, Symbolic) else getattr(value, name)
+    return bound_attribute(value, name) if isinstance(value, Symbolic) else getattr(value, name)

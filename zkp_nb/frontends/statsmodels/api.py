@@ -13,6 +13,7 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.python.libraries import Library
+from zkp_nb.frontends.signatures.binding import Binding
 from zkp_nb.frontends.statsmodels.formulas import Formula
 from zkp_nb.frontends.statsmodels.results import Design, Results
 from zkp_nb.frontends.symbolic import Symbolic, ignore, refusal
@@ -33,6 +34,10 @@ class Model(Symbolic):
 
     def __init__(self, design: Design) -> None:
         self._design = design
+
+    @property
+    def _stands_for(self) -> str:
+        return f"statsmodels.api:{'OLS' if self._design.family == 'linear' else self._design.family.title()}"
 
     def fit(
         self, *, cov_type: str = "nonrobust", cov_kwds: Mapping[str, object] | None = None, use_t: bool | None = None,
@@ -55,10 +60,19 @@ class Model(Symbolic):
 class ModelClass:
     """Stands for a class such as `OLS`."""
 
-    def __init__(self, family: Family, *, is_weighted: bool = False) -> None:
-        self._family, self._is_weighted = family, is_weighted
+    def __init__(self, name: str, family: Family) -> None:
+        self._family, self._is_weighted, self.__name__ = family, name == "WLS", name
+        self._make = Binding(self._from_arrays, "statsmodels.api:", name).as_function()
+        self.from_formula = Binding(
+            self._from_formula, f"statsmodels.api:{name}", "from_formula"
+        ).as_function()
 
-    def __call__(self, endog: object, exog: object, weights: object = None, **options: object) -> Model:
+    def __call__(self, *args: object, **options: object) -> object:
+        return self._make(*args, **options)
+
+    def _from_arrays(
+        self, endog: object, exog: object, *, weights: object = None, **options: object
+    ) -> Model:
         ignore(options, "missing hasconst check_rank")
         data, has_labels = _table(exog), not (_table(exog).by_position and _table(endog).by_position)
         features = _numbers(data)
@@ -68,7 +82,7 @@ class ModelClass:
             Design(self._family, data, target, features, weight, labels if has_labels else None, _numbers)
         )
 
-    def from_formula(
+    def _from_formula(
         self, formula: str, data: object, subset: object = None, *, weights: object = None, **options: object
     ) -> Model:
         ignore(options, "missing hasconst check_rank")
@@ -94,9 +108,9 @@ class ModelClass:
         return c.number(_column(data, weights)) if self._is_weighted and weights is not None else None
 
 
-OLS, WLS = ModelClass("linear"), ModelClass("linear", is_weighted=True)
-Logit, Poisson = ModelClass("logit"), ModelClass("poisson")
-ols, wls, logit, poisson = (model.from_formula for model in (OLS, WLS, Logit, Poisson))
+OLS, WLS = ModelClass("OLS", "linear"), ModelClass("WLS", "linear")
+Logit, Poisson = ModelClass("Logit", "logit"), ModelClass("Poisson", "poisson")
+ols, wls, logit, poisson = (model._from_formula for model in (OLS, WLS, Logit, Poisson))
 
 
 def add_constant(data: object, prepend: bool = True, has_constant: str = "skip") -> Any:

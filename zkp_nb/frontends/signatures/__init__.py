@@ -1,0 +1,1 @@
+"""Binds the arguments of every stand-in by the signature of the real function."""
