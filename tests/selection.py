@@ -90,6 +90,8 @@ RULES: dict[str, dict[str, int]] = {
         "safe_outputs/test_routes.py::test_padding_changes": 3,
         "methods/test_dishonest.py": NONE,
         "methods/test_manual.py": NONE,
+        "methods/test_plain_run.py::test_a_notebook*": ALL,
+        "methods/test_plain_run.py": NONE,
         "methods/test_queries.py::test_a_run*": NONE,
         "methods/test_jobs.py::*pay_gap.py-small": ALL,
         "methods/test_jobs.py": NONE,

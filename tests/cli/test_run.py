@@ -216,7 +216,7 @@ def test_a_file_that_holds_another_table(here: Path) -> None:
 
 def test_a_notebook_is_run_as_a_script(here: Path) -> None:
     cells = [
-        "%load_ext zkp_nb\n%zkp_track on",
+        "%load_ext zkp_nb\n%zkp_track on\n%matplotlib inline",
         "import pandas as pd\npeople = pd.read_csv('people.csv')\npeople.head()",
         "def grown(df):\n    return df[df.age >= 18]",
         "adults = grown(people)\n!echo from a shell > said.txt",

@@ -57,6 +57,7 @@ def make(
     """
     # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
     from zkp_nb.formats.methods.document import SUFFIX, output_name
+    from zkp_nb.methods.script import Script
     from zkp_nb.notebook import session
     from zkp_nb.notebook.publishing.tables import method_of
     from zkp_nb.notebook.scripts.publishing import Job
@@ -65,7 +66,7 @@ def make(
     signers, new_names = [*map(_signer, custodians)], dict(map(_rename, renames))
     if misplaced := {argument.partition("=")[0] for argument in arguments} & {"--custodian", "--publish"}:
         raise click.UsageError(f"Write {min(misplaced)} before {script}: what follows it goes to the script.")
-    job = Job(script, arguments, module, Path.cwd())
+    job = Job(Script(script, Path.cwd(), tuple(arguments), module))
     out = out or Path(output_name(script))
     out = out if out.suffix else out.with_suffix(SUFFIX)
     if not quiet:
@@ -92,9 +93,9 @@ def make(
                 agreed = method_of(chosen, name or output_name(script), new_names, signers, progress)
         finally:
             session.close()
-    if force or not (job.folder / out).exists():
-        agreed.save(job.folder / out)
-    elif _id_in(job.folder / out) != agreed.id:  # It may carry signatures.
+    if force or not (job.script.folder / out).exists():
+        agreed.save(job.script.folder / out)
+    elif _id_in(job.script.folder / out) != agreed.id:  # It may carry signatures.
         raise MethodError(
             f"{out} exists already.", todo="Name another file with --out, or replace it with --force."
         )

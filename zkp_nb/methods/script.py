@@ -6,8 +6,10 @@ import ast
 import json
 import re
 from bisect import bisect_right
+from collections.abc import Container
 from dataclasses import dataclass
 from importlib.util import decode_source
+from itertools import count
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -55,6 +57,7 @@ class SourceText:
 
     Attributes:
         cell_starts: the line of `code` at which each code cell begins.
+        cells: the code cells as they were typed.
         unknown_magics: lines of magics and shell commands that may change the result. `code` has `pass` there.
     """
 
@@ -62,11 +65,35 @@ class SourceText:
     code: str
     cell_starts: tuple[int, ...] = ()
     unknown_magics: tuple[int, ...] = ()
+    cells: tuple[str, ...] = ()
 
     def location(self, line: int) -> Location:
         """Where a line of `code` stands in the file."""
         cell = bisect_right(self.cell_starts, line)
         return Location(self.name, line - self.cell_starts[cell - 1] + 1 if cell else line, cell)
+
+    def refuse_unknown_magics(self) -> None:
+        """Raises `ZkpError` if `code` may not do what the notebook does."""
+        if self.unknown_magics:
+            places = "; ".join(str(self.location(line)) for line in self.unknown_magics)
+            raise ZkpError(
+                f"{places}: A magic or shell command may change the result, and is not run here.",
+                todo="Write it in Python, or run it beforehand and remove it.",
+            )
+
+
+def notebook_names() -> dict[str, object]:
+    """Replaces the names that IPython gives to every notebook."""
+    from unittest.mock import MagicMock  # Slow to import.
+
+    return {"display": lambda *values, **_: print(*values, sep="\n"), "get_ipython": MagicMock()}
+
+
+def source_name(path: Path, taken: Container[str]) -> str:
+    """The name of a file without its suffixes. Later sources of that name get a number, as in `payroll 2`."""
+    stem = path.name.split(".")[0] or path.name
+    names = (f"{stem} {number}" if number > 1 else stem for number in count(1))
+    return next(name for name in names if name not in taken)
 
 
 def read_source(path: Path, folder: Path) -> SourceText:
@@ -93,7 +120,7 @@ def read_source(path: Path, folder: Path) -> SourceText:
         code, magics = _without_magics(cell)
         unknown += [starts[-1] + offset for offset in magics]
         lines += code
-    return SourceText(name, "\n".join(lines) + "\n", tuple(starts), tuple(unknown))
+    return SourceText(name, "\n".join(lines) + "\n", tuple(starts), tuple(unknown), tuple(cells))
 
 
 def _without_magics(cell: str) -> tuple[list[str], list[int]]:

@@ -87,6 +87,11 @@ def compare_table(template: Template, tables: Tables, frame: object) -> Mismatch
     return next(iter(mismatches), None)
 
 
+def mismatch_place(plan: op.Project, tables: Tables, written: Table) -> str:
+    """The first `Mismatch.place`, or "". Raises as `evaluate`."""
+    return next((mismatch.place for mismatch in find_mismatches(evaluate_plan(plan, tables), written)), "")
+
+
 def find_mismatches(result: Result, written: Table) -> Iterator[Mismatch]:
     """Yields the difference in shape, or else each cell that differs by more than a rounding error."""
     if result.columns != written.names:

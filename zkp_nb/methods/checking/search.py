@@ -46,11 +46,11 @@ def check_method(
         renames: the method's names for the sources of the script.
 
     Raises:
-        ZkpError: the script cannot be read.
+        ZkpError: the script cannot be read, or has a magic whose effect is unknown.
     """
     compilation = compilation or Compilation()
     if not (script.is_module or script.is_query):
-        read_source(script.folder / script.path, script.folder)
+        read_source(script.folder / script.path, script.folder).refuse_unknown_magics()
     if progress:
         progress(_STAGE, 0, MAX_TABLES)
     with TemporaryDirectory(ignore_cleanup_errors=True) as scratch, closing(Worker(Path(scratch))) as worker:

@@ -145,8 +145,9 @@ class Trials:
             options = {(option, repr(value)) for option, value in file.options.items()}
             own = [call for call in calls if os.path.realpath(call.path) == path]
             calls = sorted(own, key=lambda call: len(options ^ {*call.options}))[:1] or calls
-        named = [call for call in calls if call.name == name][-1:]
-        calls = named or [call for call in calls if call.name not in self._method.sources] or calls
+        names = {call: own for own, call in self.dummy_run.frames.calls_by_name().items()}
+        named = [call for call in calls if names[call] == name]
+        calls = named or [call for call in calls if names[call] not in self._method.sources] or calls
         if len({call.path for call in calls}) != 1:
             raise MethodError(
                 f"{'several files' if calls else 'no file'} that the script reads with pandas or polars can be the "

@@ -7,7 +7,7 @@ import os
 import re
 import threading
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
 from functools import wraps
 from pathlib import Path
@@ -18,6 +18,7 @@ import pandas as pd
 import polars as pl
 
 from zkp_nb.methods.running.written import Frame, frame_as_written
+from zkp_nb.methods.script import source_name
 
 _WRITERS: Final = re.compile(r"(to|write|sink)_(csv|parquet|feather|ipc)")
 _READERS: Final = re.compile(r"(read|scan)_(?!sql|database|clipboard)\w+")
@@ -32,11 +33,6 @@ class ReadCall(NamedTuple):
     reader: str
     options: tuple[tuple[str, str], ...] = ()
 
-    @property
-    def name(self) -> str:
-        """That of the file, without suffixes."""
-        return self.path.name.split(".")[0] or self.path.name
-
 
 @dataclass
 class Captured:
@@ -49,6 +45,13 @@ class Captured:
     read: dict[ReadCall, Frame] = field(default_factory=dict)
     read_back: dict[ReadCall, Frame] = field(default_factory=dict)
     written: dict[Path, Frame] = field(default_factory=dict)
+
+    def calls_by_name(self) -> dict[str, ReadCall]:
+        """Each way in which a file was read, under the name that it has as a source."""
+        calls: dict[str, ReadCall] = {}
+        for call in self.read:
+            calls[source_name(call.path, calls)] = call
+        return calls
 
 
 class Capture:
@@ -121,7 +124,9 @@ class Capture:
             return copy.lazy() if isinstance(copy, pl.DataFrame) and reader.startswith("scan") else copy
         result = call()
         if isinstance(result, pd.DataFrame | pl.DataFrame | pl.LazyFrame):
-            (self.frames.read_back if is_own else self.frames.read)[key] = _copy(result)
+            # A scan may fail only in a column that the script never collects.
+            with suppress(pl.exceptions.PolarsError, OSError):
+                (self.frames.read_back if is_own else self.frames.read)[key] = _copy(result)
         return result
 
     def _write(self, writer: str, arguments: dict[str, object], call: Function) -> object:

@@ -19,7 +19,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from types import FrameType, ModuleType
 from typing import Final, TypeAlias
-from unittest.mock import MagicMock, patch
+from unittest.mock import patch
 
 from pandas.errors import IntCastingNaNError, MergeError
 from polars.exceptions import ColumnNotFoundError
@@ -28,7 +28,7 @@ from zkp_nb.methods.running.capture import Capture
 from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
 from zkp_nb.methods.running.overlay import Overlay
 from zkp_nb.methods.running.runs import Failure, Request, Run
-from zkp_nb.methods.script import Location, Script, read_source
+from zkp_nb.methods.script import Location, Script, notebook_names, read_source
 
 _LIBRARIES: Final = tuple(
     os.path.join(folder, "")
@@ -112,7 +112,7 @@ def _execute(script: Script, files: list[str]) -> None:
             return
         main.__file__ = str(path)
         if path.suffix == ".ipynb":
-            vars(main).update(display=print, get_ipython=MagicMock())
+            vars(main).update(notebook_names())
         sys.modules["__main__"] = main
         try:
             exec(compile(_source(path, script.folder).code, path, "exec", dont_inherit=True), vars(main))  # noqa: S102

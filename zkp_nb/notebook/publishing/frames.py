@@ -13,6 +13,7 @@ from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.code import WholeCode
+from zkp_nb.notebook.publishing.plain_run import CURRENT_RUN
 from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.progress import progress_bar
 from zkp_nb.receipt import Receipt
@@ -31,7 +32,8 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
         raise TableError(
             "Only a pandas or polars frame can be published.", todo="Collect or convert it first."
         )
-    agreed = None if method is None else Method.read(method)
+    run = CURRENT_RUN.get()
+    agreed = Method.read(method) if method is not None else run.method if run else None
     try:
         file.parent.mkdir(parents=True, exist_ok=True)
         if session.tracking is not None:
@@ -39,7 +41,7 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
                 session.tracking.wait(progress)
         with TemporaryDirectory(dir=file.parent) as scratch, session.watched(quiet) as progress:
             draft, is_csv = Path(scratch, file.name), file.suffix.lower() == ".csv"
-            written = WrittenTable(draft, frame, WholeCode(frame))
+            written = WrittenTable(draft, frame, run.sources() if run else WholeCode(frame))
             if isinstance(table, pl.DataFrame):
                 (table.write_csv if is_csv else table.write_parquet)(draft)
             else:
@@ -56,4 +58,6 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
         ) from None
     receipt.save(f"{file}{SUFFIX}")
     session.published[receipt.ledger_id, receipt.index] = receipt
+    if run and agreed == run.method:
+        run.published.add(file.absolute())
     return receipt

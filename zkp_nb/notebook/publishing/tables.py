@@ -20,6 +20,7 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule, OutputRuleError
 from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.methods.checking.comparison import mismatch_place
 from zkp_nb.methods.published import check_published_file, published_rows
 from zkp_nb.notebook import session
 from zkp_nb.progress import Progress
@@ -101,7 +102,7 @@ class WrittenTable:
                 todo=f"Name the file after {listed(map(fence, method.outputs), 'or')}.",
             )
         with self.step(method, progress) as step:
-            return step.prove(check, self.rule)
+            return step.prove(check, self.rule, mismatch_place)
 
     @contextmanager
     def step(self, method: Method | None, progress: Progress | None) -> Iterator[OutputStep]:

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from zkp_nb.methods.script import Script
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts.outputs import Input, published_receipt, saved
 from zkp_nb.notebook.scripts.recording import Followed as Followed
 from zkp_nb.notebook.scripts.recording import follow, merged_disclosure, receipt_place
-from zkp_nb.notebook.scripts.running import INTERRUPTED, is_query
+from zkp_nb.notebook.scripts.running import INTERRUPTED
 from zkp_nb.notebook.tracking import Tracker
 from zkp_nb.notebook.versions import Version
 from zkp_nb.progress import progress_bar
@@ -39,8 +40,8 @@ def run(
     Raises:
         ZkpError: there is no such script.
     """
-    here, out = Path.cwd(), out and out.absolute()
-    if method or publish or rule is not None or is_query(script, module) or session.is_outputs_only():
+    program, out = Script(script, Path.cwd(), tuple(arguments), module), out and out.absolute()
+    if method or publish or rule is not None or program.is_query or session.is_outputs_only():
         # Imported on first use: the front ends and the SQL parser take a second to load.
         from zkp_nb.formats.methods.document import Method
         from zkp_nb.notebook.publishing.tables import under_rule
@@ -48,13 +49,13 @@ def run(
 
         agreed = Method.read(method) if method else None
         with under_rule(rule):
-            return run_outputs(Job(script, arguments, module, here), agreed, publish, out, quiet)
-    ran = follow(script, arguments, _note_file, module=module, logs_steps=True)
+            return run_outputs(Job(program), agreed, publish, out, quiet)
+    ran = follow(program, _note_file, logs_steps=True)
     code, tracking = ran.code, ran.tracking
     if not tracking.logs_steps:  # the script has set outputs_only itself
         from zkp_nb.notebook.scripts.publishing import Job, run_outputs
 
-        return run_outputs(Job(script, arguments, module, here), None, (), out, quiet, ran=ran)
+        return run_outputs(Job(program), None, (), out, quiet, ran=ran)
     if code == INTERRUPTED:
         tracking.stop()
         return Followed(code)
@@ -65,7 +66,7 @@ def run(
     inputs = (Input(file, each.name, each.id) for file, each in committed if each is not None)
     published = {file: receipt for file in ran.written if (receipt := published_receipt(file))}
     outputs = (
-        saved(file, published.get(file, found), made, receipt_place(file, here, out))
+        saved(file, published.get(file, found), made, receipt_place(file, program, out))
         for file, found in ran.written.items()
         if isinstance(found, Version | str)
     )

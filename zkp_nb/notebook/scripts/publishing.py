@@ -1,4 +1,4 @@
-"""Runs a script, a notebook or a SQL file for its outputs alone: to make a method, or to publish by one."""
+"""Runs a script, a notebook or a SQL file for its outputs alone."""
 
 from __future__ import annotations
 
@@ -15,11 +15,12 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.script import Script
 from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.code import WholeCode
+from zkp_nb.notebook.publishing.plain_run import plain_run
 from zkp_nb.notebook.publishing.query import write_results
 from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.notebook.scripts.outputs import Input, Output, published_receipt, saved_steps
 from zkp_nb.notebook.scripts.recording import Followed, Note, Ran, follow, merged_disclosure, receipt_place
-from zkp_nb.notebook.scripts.running import INTERRUPTED, is_query
+from zkp_nb.notebook.scripts.running import INTERRUPTED, run_script
 from zkp_nb.notebook.versions import copy_of
 from zkp_nb.progress import progress_bar
 from zkp_nb.receipt import Receipt
@@ -31,30 +32,33 @@ class Job:
     """What to run.
 
     Attributes:
-        script, arguments, module: as in `scripts.run`.
-        folder: the working directory at the start.
         read: the digest of the table in each file that the run has read.
+        published: as in `PlainRun`.
     """
 
-    script: str
-    arguments: Sequence[str]
-    module: bool
-    folder: Path
+    script: Script
     read: dict[Path, bytes] = field(default_factory=dict)
+    published: set[Path] = field(default_factory=set)
 
-    def run(self, out: Path | None) -> tuple[int, list[WrittenTable], str]:
+    def run(self, out: Path | None, method: Method | None = None) -> tuple[int, list[WrittenTable], str]:
         """Its exit code, the tables that it wrote, and why it was not followed to the end, if so. It logs nothing.
 
         Args:
             out: the folder for the result of a SQL file.
         """
-        if is_query(self.script, self.module):
-            tables, digests = write_results(Script(self.script, self.folder, tuple(self.arguments)), out)
+        if self.script.is_query:
+            tables, digests = write_results(self.script, out)
             self.read.update(digests)
             return 0, tables, ""
-        return self.finish(
-            follow(self.script, self.arguments, snapshot, module=self.module, logs_steps=False)
-        )
+        # Any frame can be a source of version 1, such as one that is written out in the code. Only tracing finds it.
+        if method is None or method.version == 1:
+            return self.finish(follow(self.script, snapshot, logs_steps=False))
+        with plain_run(method) as run:
+            code = run_script(self.script)
+        self.published.update(run.published)
+        sources, calls = run.sources(), run.frames.calls_by_name()
+        self.read.update({calls[name].path: table.digest for name, table in sources.tables.items()})
+        return code, [WrittenTable(file, frame, sources) for file, frame in run.frames.written.items()], ""
 
     def finish(self, ran: Ran[Note]) -> tuple[int, list[WrittenTable], str]:
         """As `run`, for a script that has run with `snapshot`."""
@@ -76,9 +80,9 @@ class Job:
 
     def matches(self, file: Path, pattern: str) -> bool:
         """Whether a path or a pattern with `*` names the file, or a folder above it."""
-        wanted = Path(os.path.abspath(self.folder / pattern))
+        wanted = Path(os.path.abspath(self.script.folder / pattern))
         return file.is_relative_to(wanted) or fnmatchcase(
-            os.path.relpath(file, self.folder), os.path.normpath(pattern)
+            os.path.relpath(file, self.script.folder), os.path.normpath(pattern)
         )
 
     def unmatched(self, tables: Sequence[WrittenTable], patterns: Sequence[str]) -> list[str]:
@@ -112,7 +116,7 @@ def run_outputs(
     Args:
         ran: the job, if it has run already.
     """
-    code, tables, trouble = job.finish(ran) if ran else job.run(out)
+    code, tables, trouble = job.finish(ran) if ran else job.run(out, method)
     if code == INTERRUPTED:
         return Followed(code)
     agreed = method.outputs if method else {}
@@ -124,14 +128,15 @@ def run_outputs(
     receipts: list[Receipt] = []
     with progress_bar(quiet) as progress:
         for table in chosen:
-            own = None if table in public else published_receipt(table.file)
+            own = (
+                None if table in public and table.file not in job.published else published_receipt(table.file)
+            )
             try:
                 receipts.append(own or (table.publish if table in public else table.prove)(method, progress))
             except ZkpError as error:
                 outputs.append(Output(table.file, "failed", reasons=(str(error),)))
                 continue
-            is_in_place = is_query(job.script, job.module) and job.matches(table.file, str(out or ""))
-            place = table.file if is_in_place else receipt_place(table.file, job.folder, out)
+            place = receipt_place(table.file, job.script, out)
             outputs.append(
                 saved_steps(table.file, receipts[-1].file.entry.named()["outputs"][0], receipts[-1:], place)
             )

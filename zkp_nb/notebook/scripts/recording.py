@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, fields
 from pathlib import Path
 from typing import Any, Generic, TypeVar
 
+from zkp_nb.methods.script import Script
 from zkp_nb.notebook.scripts.files import FileCall
 from zkp_nb.notebook.scripts.outputs import Input, Output
 from zkp_nb.notebook.scripts.running import run_script
@@ -53,14 +54,7 @@ class Ran(Generic[Note]):
     trouble: str
 
 
-def follow(
-    script: str,
-    arguments: Sequence[str],
-    note: Callable[[Tracker, object, bool], Note],
-    *,
-    module: bool,
-    logs_steps: bool,
-) -> Ran[Note]:
+def follow(script: Script, note: Callable[[Tracker, object, bool], Note], *, logs_steps: bool) -> Ran[Note]:
     """Runs a script as Python would.
 
     Args:
@@ -85,14 +79,20 @@ def follow(
                 written[after] = written.pop(before)
 
     sys.addaudithook(on_event)
-    follower = Follower(Path.cwd() if module else Path(script).resolve().parent, shell, on_file)
-    code = run_script(script, arguments, follower, module=module)
+    follower = Follower(
+        script.folder if script.is_module else Path(script.path).resolve().parent, shell, on_file
+    )
+    code = run_script(script, follower)
     return Ran(code, tracking, read, written, follower.trouble)
 
 
-def receipt_place(file: Path, here: Path, out: Path | None) -> Path:
+def receipt_place(file: Path, script: Script, out: Path | None) -> Path:
     """The path prefix of a file's receipts: the file itself, or its mirror in `out`."""
-    return file if out is None else out / (file.relative_to(here) if file.is_relative_to(here) else file.name)
+    here = script.folder
+    # A SQL file writes its results into `out`.
+    if out is None or (script.is_query and file.is_relative_to(_place(here / out))):
+        return file
+    return out / (file.relative_to(here) if file.is_relative_to(here) else file.name)
 
 
 def merged_disclosure(several: Sequence[Disclosure]) -> Disclosure:

@@ -5,70 +5,59 @@ It runs as the module `__main__`, with its folder, or the working directory, fir
 
 from __future__ import annotations
 
-import json
 import linecache
 import os
 import sys
-from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
 from importlib.machinery import ModuleSpec
 from importlib.util import find_spec
 from pathlib import Path
 from types import ModuleType
-from typing import Any, Final
+from typing import Final
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.methods.script import Script, SourceText, notebook_names, read_source
 
 INTERRUPTED: Final = 130
 """Exit code after Ctrl-C."""
 
 
-def is_query(script: str, module: bool) -> bool:
-    """Whether it is a SQL file."""
-    return not module and script.lower().endswith(".sql")
-
-
-def run_script(
-    script: str, arguments: Sequence[str], around: AbstractContextManager[object], *, module: bool = False
-) -> int:
+def run_script(script: Script, follower: AbstractContextManager[object] | None = None) -> int:
     """Runs the script and returns Python's exit code. Exceptions are printed as Python prints them.
 
     Args:
-        script: a Python file, or a notebook, whose cells then are one script.
-        around: entered just before its first line.
-        module: `script` is the name of a module or package.
+        script: a Python file, a module, or a notebook, whose cells then are one script.
+        follower: entered just before its first line. Without one, a notebook runs as it is compiled: without magics.
 
     Raises:
         ZkpError: it cannot be read.
     """
+    name = script.path
     main = ModuleType("__main__")
-    if module:
+    if script.is_module:
         _first_on_path(os.getcwd())
-        spec = _found(script)
-        script = path = str(spec.origin)
+        spec = _found(name)
+        name = path = str(spec.origin)
         vars(main).update(
             __spec__=spec, __package__=spec.parent, __loader__=spec.loader, __cached__=spec.cached
         )
     else:
-        path = os.path.abspath(script)
+        path = os.path.abspath(name)
         _first_on_path(os.path.dirname(os.path.realpath(path)))
     vars(main).update(__file__=path, __builtins__=__builtins__)
     try:
         text: bytes | str = Path(path).read_bytes()
-        if path.endswith(".ipynb"):
-            text = _as_script(json.loads(text), main)
-            linecache.cache[path] = len(text), None, text.splitlines(keepends=True), path
     except OSError as error:
-        raise ZkpError(
-            f"{script} cannot be read.", why=f"{error.strerror}.", todo="Check the path."
-        ) from None
-    except (ValueError, LookupError, TypeError):
-        raise ZkpError(f"{script} is not a notebook.", todo="Check the file: is it whole?") from None
+        raise ZkpError(f"{name} cannot be read.", why=f"{error.strerror}.", todo="Check the path.") from None
+    if path.endswith(".ipynb"):
+        text = _notebook_code(read_source(Path(path), script.folder), main, runs_magics=follower is not None)
+        linecache.cache[path] = len(text), None, text.splitlines(keepends=True), path
     sys.modules["__main__"] = main
-    sys.argv = [script, *arguments]
+    sys.argv = [name, *script.arguments]
     try:
         code = compile(text, path, "exec", dont_inherit=True)
-        with around:
+        with follower or nullcontext():
             exec(code, vars(main))  # noqa: S102 - this is what was asked for
     except SystemExit as end:
         return _exit_code(end)
@@ -103,8 +92,13 @@ def _found(module: str) -> ModuleSpec:
     return spec
 
 
-def _as_script(notebook: dict[str, Any], main: ModuleType) -> str:
-    """The code of a notebook's cells, with the shell that their magics need."""
+def _notebook_code(source: SourceText, main: ModuleType, *, runs_magics: bool) -> str:
+    """The code of a notebook's cells. `main` gets the names that a notebook has without an import."""
+    os.environ["MPLBACKEND"] = "agg"  # `plt.show()` must not wait for a window to close.
+    if not runs_magics:
+        source.refuse_unknown_magics()
+        vars(main).update(notebook_names())
+        return source.code
     from IPython.core.interactiveshell import InteractiveShell
     from IPython.display import display
     from traitlets.config import Config
@@ -113,9 +107,10 @@ def _as_script(notebook: dict[str, Any], main: ModuleType) -> str:
     config.HistoryManager.enabled = False
     shell = InteractiveShell.instance(config=config, user_module=main, user_ns=vars(main))
     vars(main).update(get_ipython=lambda: shell, display=display)
-    cells = (each for each in notebook["cells"] if each["cell_type"] == "code")
+    # This shell has no event loop and no place to show a plot.
+    shell.magics_manager.magics["line"]["matplotlib"] = lambda _: None
     code: Callable[[str], str] = shell.transform_cell
-    return "\n\n".join(code("".join(each["source"])) for each in cells)
+    return "\n\n".join(map(code, source.cells))
 
 
 def _exit_code(end: SystemExit) -> int:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Protocol
+from typing import Protocol, TypeAlias
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.conditions import UnmetCondition
@@ -34,6 +34,9 @@ from zkp_nb.proving.statements.plans.settings import withholds_choices
 from zkp_nb.receipt import Receipt
 from zkp_nb.table import ColumnType, Table, from_frame
 from zkp_nb.verification.auditing.versions import split_version
+
+Locate: TypeAlias = Callable[[op.Project, Mapping[str, BoundTable], Table], str]
+"""Names a place at which a table is not the result of a plan, without its cells."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -130,7 +133,7 @@ class OutputStep:
         advice = f"Nothing of it was logged. {STEPS_DISCLOSE} {ACCEPT_STEPS}"
         raise MethodError(
             f"{fence(self._name)} cannot be proven as one computation from its sources.",
-            why=reasons[0],
+            why=next(iter(reasons), ""),
             todo=advice if self._workspace.gate.policy.outputs_only else "",
         )
 
@@ -147,13 +150,17 @@ class OutputStep:
         }
 
     def prove(
-        self, check: Callable[[DatasetRecord, Table], None] | None = None, rule: OutputRule | None = None
+        self,
+        check: Callable[[DatasetRecord, Table], None] | None = None,
+        rule: OutputRule | None = None,
+        locate: Locate | None = None,
     ) -> Receipt:
         """Proves the method's plan, or else the computation's own, and logs it with the output and its sources.
 
         Args:
             check: gets the output before anything is proven or logged, and may refuse it.
             rule: is proven as well, or else `OutputRuleError` is raised.
+            locate: for the error, if the output is not the result.
 
         Raises:
             MethodError: the output is not its result, or it would disclose a private value.
@@ -164,6 +171,8 @@ class OutputStep:
         try:
             planned = self._fit_template(template)
         except (StatementError, MethodError) as error:
+            if locate and type(error) is StatementFalse and (place := self._mismatch_place(template, locate)):
+                error = MethodError(f"They differ in {place}.")
             raise self._method_mismatch_error(template, error) from None
         self._refuse_private_categories(template, planned)
         if rule:
@@ -214,6 +223,14 @@ class OutputStep:
                         f"it as {type_family(kinds[column])}.",
                         todo="Ask the custodian to run `zkp handover FILE --method METHOD`, and adopt it again.",
                     )
+
+    def _mismatch_place(self, template: Template, locate: Locate) -> str:
+        try:
+            plan = template.instance(self._category_values(template), self.columns)
+            sources = self._commit_sources(plan)
+            return locate(plan, sources, self._output_content(sources).table)
+        except ZkpError:
+            return ""
 
     def _commit_sources(self, plan: op.Plan) -> dict[str, BoundTable]:
         for name in sorted({*op.tables_of(plan)} - self._committed.keys()):
