@@ -76,3 +76,18 @@ def test_floats_may_decide_a_tie_of_calculated_values_only():
     assert compare(template_of("SELECT sum(pay) > 0.3 AS above FROM staff"), frames, above) is None
     assert compare(template_of("SELECT max(pay) > 0.2 AS above FROM staff"), frames, above)
     assert compare(template_of("SELECT sum(hours) > 2 AS above FROM staff"), frames, above)
+
+
+@pytest.mark.parametrize(
+    ("test", "differs"),
+    [
+        ("avg(hours) > 2.25", True),
+        ("sum(hours) / 10 > 0.9", True),
+        ("sum(pay) * 2 > 121", True),
+        ("sum(hours) / 10 * 100 > 90", False),
+        ("sum(pay * 0.1) - 6.05 > 0", False),
+    ],
+)
+def test_a_strict_comparison_differs_where_floats_are_right(test, differs):
+    template = template_of(f"SELECT {test} AS above FROM staff")
+    assert bool(compare(template, FRAMES, pd.DataFrame({"above": [True]}))) == differs

@@ -1,10 +1,12 @@
 """`check_method` on methods that are written by hand, so that they can be wrong."""
 
+import json
 from contextlib import closing, nullcontext
 
 import pandas as pd
 import pytest
 
+from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.frontends.sql import plan_of
@@ -32,10 +34,12 @@ def check(tmp_path, monkeypatch, worker):
     monkeypatch.setattr(search, "closing", lambda _: nullcontext(worker))
     monkeypatch.setattr(search, "BUDGETS", ((24, 0),))
 
-    def run(code, query=COUNT, write=WRITE, read="pd.read_csv('staff.csv')", **compiled):
+    def run(code, query=COUNT, write=WRITE, read="pd.read_csv('staff.csv')", script="job.py", **compiled):
         STAFF.to_csv(tmp_path / "staff.csv", index=False)
-        (tmp_path / "job.py").write_text(
-            f"import pandas as pd, polars as pl\ndf = {read}; n = len(df)\n{code}\n{write}"
+        cells = [f"import pandas as pd, polars as pl\ndf = {read}; n = len(df)", code, write]
+        notebook = json.dumps({"cells": [{"cell_type": "code", "source": cell} for cell in cells]})
+        (tmp_path / script).write_text(
+            {"job.py": "\n".join(cells), "job.ipynb": notebook, "out.sql": code}[script]
         )
         schemas = {"staff": [*STAFF]}
         method = Method(
@@ -43,7 +47,7 @@ def check(tmp_path, monkeypatch, worker):
             sources={"staff": MethodSource(columns={"sex": "string", "pay": "number"})},
             outputs={"out": Template(plan=whole_plan(plan_of(query, schemas), schemas))},
         )
-        return check_method(method, Script("job.py", tmp_path), Compilation(**compiled))
+        return check_method(method, Script(script, tmp_path, ("staff.csv",)), Compilation(**compiled))
 
     return run
 
@@ -119,3 +123,24 @@ def test_a_failure_on_the_dummy_data_has_its_own_cause(check, arguments, cause):
     (difference,) = check(**arguments).differences
     assert difference.table == "the dummy data"
     assert cause in difference.cause
+
+
+def test_a_print_that_raises_is_a_note(check):
+    report = check("print(\n  df.sex.value_counts()['F'])")
+    assert not report.differences
+    assert "KeyError" in report.notes[0]
+
+
+def test_a_notebook_is_checked_unless_a_magic_may_matter(check):
+    report = check("%matplotlib inline\ndisplay(df)\nassert df.pay.min() > 0", script="job.ipynb")
+    assert "cell 2, line 3" in report.differences[0].cause
+    with pytest.raises(ZkpError, match="cell 2, line 1: A magic"):
+        check("%run other.py", script="job.ipynb")
+
+
+def test_a_query_keeps_its_types_but_gets_nulls(check):
+    halves = "SELECT sum(trunc(pay / 2)) AS n FROM staff"
+    assert check("SELECT sum(pay // 2) AS n FROM staff", halves, script="out.sql").outcomes == {
+        "out": {Outcome.SAME: 24}
+    }
+    assert "nulls" in check("SELECT count(pay) AS n FROM staff", script="out.sql").differences[0].table

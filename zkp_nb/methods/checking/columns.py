@@ -12,6 +12,9 @@ from zkp_nb.methods.checking.constants import Constant
 from zkp_nb.methods.running.capture import ReadCall
 from zkp_nb.proving.disclosure.written import Written
 
+SQL_TABLE: Final = "sql"
+"""The reader of a query's table. Its types are kept, since they decide what the query means."""
+
 _READ_AS_NULL: Final = re.compile(r"#?N/?A|n/a|<NA>|-?(NaN|nan)|NULL|null|None")
 _TIME_FORMATS: Final = (
     "%Y-%m-%d", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%SZ", "%Y-%m",
@@ -45,6 +48,7 @@ class Domain:
         self._has_nulls = not self._is_whole and "False" not in map(
             options.get, ("na_filter", "keep_default_na")
         )
+        self._is_whole |= call.reader == SQL_TABLE and types <= {int}
         self._null_codes = Written.of([options.get("na_values", ""), options.get("null_values", "")])
 
     def admits(self, cell: object) -> bool:

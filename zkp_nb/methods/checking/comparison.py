@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import Final
 
@@ -31,6 +31,7 @@ from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project.committed_tables import inherited_types
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.table import Table, from_frame
+from zkp_nb.table.frames import is_pandas
 
 _TOLERANCE: Final = 1e-9
 _MAX_CANDIDATES: Final = 200
@@ -43,11 +44,13 @@ class Mismatch:
 
     Attributes:
         place: such as `row 2, column "pay"`. Unlike what the script and the method have there, it holds no cell.
+        is_tie: rounding errors can explain every difference.
     """
 
     place: str
     script: str
     method: str
+    is_tie: bool = False
 
     def __str__(self) -> str:
         return f"{self.place}: the script gives {self.script}, the method {self.method}"
@@ -64,6 +67,12 @@ def compare(template: Template, frames: Mapping[str, object], written: object) -
 
 def compare_table(template: Template, tables: Tables, frame: object) -> Mismatch | None:
     """As `compare`."""
+    mismatch = first_mismatch(template, tables, frame)
+    return None if mismatch and mismatch.is_tie else mismatch
+
+
+def first_mismatch(template: Template, tables: Tables, frame: object) -> Mismatch | None:
+    """As `compare`, but it also gives a tie that floats decide and that has no proof."""
     try:
         written = from_frame(frame)
     except TableError as error:
@@ -77,14 +86,17 @@ def compare_table(template: Template, tables: Tables, frame: object) -> Mismatch
         return next(iter(mismatches), None)
     if _is_provable(plan, tables, written):
         return None
-    for nudged in nudged_plans(plan, tables):
+    tie = replace(mismatches[0], is_tie=True)
+    for nudged in nudged_plans(plan, tables, is_polars=not is_pandas(frame)):
         with suppress(StatementError, ConditionFailed):
             other = evaluate_plan(nudged, tables)
             if len(other.rows) == written.n_rows:
                 places = {mismatch.place for mismatch in find_mismatches(other, written)}
                 if not places or len(result.rows) == written.n_rows:
                     mismatches = [mismatch for mismatch in mismatches if mismatch.place in places]
-    return next(iter(mismatches), None)
+        if not mismatches:
+            return tie
+    return mismatches[0]
 
 
 def mismatch_place(plan: op.Project, tables: Tables, written: Table) -> str:

@@ -17,6 +17,7 @@ class Outcome(Enum):
 
     SAME = "same"
     DIFFERENT = "different"
+    TIE = "rounding errors may decide a tie"
     CONDITION = "a condition of the method fails"
     UNPROVABLE = "the method has no proof"
     ACCIDENT = "the script stops early"

@@ -16,7 +16,8 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.errors import MethodError, StatementError, StatementFalse, ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
-from zkp_nb.methods.checking.comparison import compare_table
+from zkp_nb.methods.checking.columns import SQL_TABLE
+from zkp_nb.methods.checking.comparison import first_mismatch
 from zkp_nb.methods.checking.evaluation import (
     ConditionFailed,
     Tables,
@@ -172,7 +173,7 @@ class Trials:
         if verdict.outcome is Outcome.CONDITION:
             condition = failed_condition(template, tables) or verdict.cause
             return f"a condition fails. {condition} Change the dummy data, or handle this case in the script"
-        if verdict.outcome is not Outcome.SAME:
+        if verdict.outcome not in (Outcome.SAME, Outcome.TIE):
             return verdict.cause
         try:
             for path in paths:
@@ -191,8 +192,10 @@ class Trials:
         template, paths, failure = self._method.outputs[output], self._paths_of(output, run), run.failure
         try:
             for path in paths:
-                if mismatch := compare_table(template, tables, run.frames.written[path]):
-                    return Verdict(Outcome.DIFFERENT, f"{_DIFFER} {mismatch}")
+                if mismatch := first_mismatch(template, tables, run.frames.written[path]):
+                    return Verdict(
+                        Outcome.TIE if mismatch.is_tie else Outcome.DIFFERENT, f"{_DIFFER} {mismatch}"
+                    )
             if paths:
                 return Verdict(Outcome.SAME)
             result = evaluate_plan(instantiate(template, tables), tables)
@@ -216,16 +219,17 @@ class Trials:
 
 def _run_queries(script: Script, replacements: Mapping[ReadCall, Frame], scratch: Path) -> Run:
     """Queries have no side effects, so they need no worker."""
-    from zkp_nb.methods.queries import READER, Queries  # The SQL parser is slow to import.
+    from zkp_nb.methods.queries import Queries  # The SQL parser is slow to import.
 
     queries = Queries(script)
     read = dict(replacements) or {
-        ReadCall(Path(table), READER): pl.DataFrame(read_file(file)) for table, file in queries.files.items()
+        ReadCall(Path(table), SQL_TABLE): pl.DataFrame(read_file(file))
+        for table, file in queries.files.items()
     }
     try:
         written = queries.run({str(call.path): frame for call, frame in read.items()})
     except StatementError as error:
-        return Run(Captured(read), Failure(f"fails ({error.what})", "library"))
+        return Run(Captured(read), Failure(f"fails ({error.what})", "accident"))
     files = {} if replacements else {path: scratch / path.name for path in written}
     for path, file in files.items():
         (written[path].write_parquet if path.suffix.lower() == ".parquet" else written[path].write_csv)(file)

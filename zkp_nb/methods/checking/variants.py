@@ -31,7 +31,8 @@ class Variant:
         if column in self.changed:
             return [*self.changed[column]]
         if isinstance(self.dummy, pl.DataFrame):
-            return self.dummy[column].gather([*self.rows]).to_list()
+            cells = self.dummy[column].gather([*self.rows])
+            return (cells.cast(pl.Float64) if cells.dtype.is_decimal() else cells).to_list()
         series = self.dummy.iloc[[*self.rows], column_names(self.dummy).index(column)]
         return [
             None if is_null else cell for cell, is_null in zip(series.tolist(), series.isna(), strict=True)

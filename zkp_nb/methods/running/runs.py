@@ -44,13 +44,14 @@ class Failure:
 
     Attributes:
         text: continues "the script".
-        origin: `library` if a library could not handle a table, and `process` if the worker gave no answer.
+        origin: `accident` if a library, a print or a plot could not handle a table, and `process` if the worker gave
+            no answer.
         stack: the script's own lines that were running, the innermost last.
         is_error: false for an exit with the code 0.
     """
 
     text: str
-    origin: Literal["script", "library", "process"]
+    origin: Literal["script", "accident", "process"]
     stack: tuple[Location, ...] = ()
     is_error: bool = True
 

@@ -28,6 +28,7 @@ from zkp_nb.methods.running.capture import Capture
 from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
 from zkp_nb.methods.running.overlay import Overlay
 from zkp_nb.methods.running.runs import Failure, Request, Run
+from zkp_nb.methods.running.showing import only_shows
 from zkp_nb.methods.script import Location, Script, notebook_names, read_source
 
 _LIBRARIES: Final = tuple(
@@ -141,7 +142,10 @@ def _failure(error: BaseException, script: Script) -> Failure:
         )
     message = str(error).strip().partition("\n")[0][:200]
     is_own = _is_local(lines[-1][0]) or isinstance(error, _MEANINGFUL)
-    return Failure(f"raises {type(error).__name__}({message})", "script" if is_own else "library", stack)
+    if own := [(file, line) for file, line in lines if _is_local(file)]:
+        file, line = own[-1]
+        is_own = is_own and not only_shows(_source(Path(os.path.abspath(file)), script.folder).code, line)
+    return Failure(f"raises {type(error).__name__}({message})", "script" if is_own else "accident", stack)
 
 
 @contextmanager
