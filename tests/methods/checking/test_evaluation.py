@@ -8,7 +8,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, Literal, call
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.methods.checking.comparison import compare
-from zkp_nb.methods.checking.evaluation import ConditionFailed, bind_frames, evaluate, failed_condition
+from zkp_nb.methods.checking.evaluation import ConditionFailed, evaluate
 from zkp_nb.proving.planner.templates import whole_plan
 
 STAFF = pd.DataFrame(
@@ -51,9 +51,9 @@ def test_a_guard_fails_although_the_output_is_empty():
     guard = op.Project(input=op.Filter(input=least, predicate=call("checked", condition, TRUE)), columns=())
     template = Template(plan=op.with_inputs(empty, [op.Join(how="inner", left=empty.input, right=guard)]))
     assert evaluate(template, {"staff": STAFF.assign(hours=1)}).empty
-    with pytest.raises(ConditionFailed):
+    with pytest.raises(ConditionFailed) as failed:
         evaluate(template, FRAMES)
-    assert "fewest > 0" in failed_condition(template, bind_frames(FRAMES))
+    assert "fewest > 0" in failed.value.describe(template)
 
 
 def test_categories_come_from_the_data_or_must_be_those_listed():

@@ -116,7 +116,7 @@ def test_tables_that_fail_a_condition_are_counted(check):
         ({"code": "1 / 0"}, "ZeroDivisionError"),
         ({"code": "", "write": ""}, "without writing it"),
         ({"code": "", "write": WRITE.replace("index=", "header=")}, "does not hold exactly the frame"),
-        ({"code": "", "query": "SELECT count(*) + (SELECT pay FROM staff) AS n FROM staff"}, "requires that"),
+        ({"code": "", "query": "SELECT count(*) + (SELECT pay FROM staff) AS n FROM staff"}, "Require that"),
     ],
 )
 def test_a_failure_on_the_dummy_data_has_its_own_cause(check, arguments, cause):
@@ -144,3 +144,7 @@ def test_a_query_keeps_its_types_but_gets_nulls(check):
         "out": {Outcome.SAME: 24}
     }
     assert "nulls" in check("SELECT count(pay) AS n FROM staff", script="out.sql").differences[0].table
+
+
+def test_a_draft_that_an_accident_leaves_behind_is_not_compared(check):
+    assert not check("df.to_csv('out.csv'); pd.qcut(df.pay, 4)").differences

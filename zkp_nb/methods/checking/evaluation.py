@@ -16,6 +16,7 @@ import numpy as np
 import pandas as pd
 
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, TooNarrow
+from zkp_nb.circuits.plans.conditions import UnmetCondition
 from zkp_nb.circuits.plans.floats.decoding import floats_of
 from zkp_nb.circuits.plans.floats.reals import nearest_floats
 from zkp_nb.circuits.plans.lowering import Lowering
@@ -26,10 +27,10 @@ from zkp_nb.circuits.plans.terms import ONE
 from zkp_nb.circuits.plans.values import Value, kind_name
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.errors import MethodError, StatementError, StatementFalse
+from zkp_nb.formats.methods.steps import condition_sentence
 from zkp_nb.formats.methods.template import CategoryRule, Template
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expression_text import to_sql
-from zkp_nb.formats.plan.expressions import Call, Column, Unsupported, walk
+from zkp_nb.formats.plan.expressions import Column, Unsupported
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
 from zkp_nb.proving.project.string_types import with_default_encodings
@@ -45,6 +46,13 @@ _NO_OUTPUT: Final = uncommitted(from_frame(pd.DataFrame({"none": np.zeros(0, np.
 
 class ConditionFailed(MethodError):
     """The tables do not meet a condition of the method, so it has no result on them."""
+
+    def describe(self, template: Template) -> str:
+        """The condition as the method prints it, if it can be told."""
+        cause = self.__cause__
+        return (
+            condition_sentence(template, cause.condition) if isinstance(cause, UnmetCondition) else ""
+        ) or self.what
 
 
 @dataclass(frozen=True)
@@ -97,26 +105,8 @@ def evaluate_plan(plan: op.Project, tables: Tables) -> Result:
             with suppress(TooNarrow):
                 return _read_witness(plan, tables, width)
         return _read_witness(plan, tables, WIDTHS[-1])
-    except StatementFalse:  # There is no output that could be wrong.
-        raise ConditionFailed("The data do not meet a condition of the method.") from None
-
-
-def failed_condition(template: Template, tables: Tables) -> str:
-    """A sentence that names the first condition that fails, or "". It evaluates a plan for each condition."""
-    try:
-        plans, reason = [instantiate(template, tables)], ""
-    except ConditionFailed as error:
-        plans, reason = [rule.rows for rule in template.categories], error.what
-    for operator in dict.fromkeys(operator for plan in plans for operator in op.operators_of(plan)):
-        parts = [part for expr in op.expressions_of(operator) for part in walk(expr)]
-        checks = (part for part in reversed(parts) if isinstance(part, Call) and part.function == "checked")
-        for condition in dict.fromkeys(check.args[0] for check in checks):
-            for rows in op.inputs_of(operator):
-                probe = op.Project(input=rows, columns=(op.Named(name="holds", expr=condition),))
-                with suppress(StatementError, ConditionFailed):  # It reads the other side of a join.
-                    if not all(holds for (holds,) in evaluate_plan(probe, tables).rows):
-                        return f"The method requires that {to_sql(condition, {}).text}."
-    return reason
+    except StatementFalse as error:  # There is no output that could be wrong.
+        raise ConditionFailed(error.what) from error
 
 
 def _categories(rule: CategoryRule, tables: Tables) -> list[str]:

@@ -23,7 +23,6 @@ from zkp_nb.methods.checking.evaluation import (
     Tables,
     bind_frames,
     evaluate_plan,
-    failed_condition,
     instantiate,
 )
 from zkp_nb.methods.checking.rehearsal import rehearse
@@ -163,7 +162,13 @@ class Trials:
         return bind_frames({name: select_columns(frames[name], [*sources[name].columns]) for name in sources})
 
     def _paths_of(self, output: str, run: Run) -> list[Path]:
-        return [path for path in run.frames.written if output_name(path) == output]
+        """A run that fails may leave a table that it would have overwritten."""
+        unfinished = (
+            self.dummy_run.frames.write_counts - run.frames.write_counts
+            if run.failure and run.failure.is_error
+            else ()
+        )
+        return [path for path in run.frames.written if output_name(path) == output and path not in unfinished]
 
     def _dummy_problem(self, output: str, tables: Tables) -> str:
         template, run = self._method.outputs[output], self.dummy_run
@@ -171,8 +176,9 @@ class Trials:
             return f"{run.failure or 'the script ends'} without writing it"
         verdict = self._verdict(output, run, tables)
         if verdict.outcome is Outcome.CONDITION:
-            condition = failed_condition(template, tables) or verdict.cause
-            return f"a condition fails. {condition} Change the dummy data, or handle this case in the script"
+            return (
+                f"a condition fails. {verdict.cause} Change the dummy data, or handle this case in the script"
+            )
         if verdict.outcome not in (Outcome.SAME, Outcome.TIE):
             return verdict.cause
         try:
@@ -200,7 +206,7 @@ class Trials:
                 return Verdict(Outcome.SAME)
             result = evaluate_plan(instantiate(template, tables), tables)
         except ConditionFailed as error:
-            return Verdict(Outcome.CONDITION, error.what)
+            return Verdict(Outcome.CONDITION, error.describe(template) if run is self.dummy_run else "")
         except ZkpError as error:
             return Verdict(Outcome.UNPROVABLE, f"it cannot be proven. {error}")
         types = {type(cell) for row in result.rows for cell in row}

@@ -6,6 +6,7 @@ import inspect
 import os
 import re
 import threading
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
@@ -40,11 +41,13 @@ class Captured:
 
     Attributes:
         read_back: from files that the run had written itself.
+        write_counts: how often each file was written.
     """
 
     read: dict[ReadCall, Frame] = field(default_factory=dict)
     read_back: dict[ReadCall, Frame] = field(default_factory=dict)
     written: dict[Path, Frame] = field(default_factory=dict)
+    write_counts: Counter[Path] = field(default_factory=Counter)
 
     def calls_by_name(self) -> dict[str, ReadCall]:
         """Each way in which a file was read, under the name that it has as a source."""
@@ -134,6 +137,7 @@ class Capture:
         file = next((arguments[name] for name in ("path_or_buf", "path", "file") if name in arguments), None)
         if path := self._path(file):
             self.frames.written[path] = frame_as_written(writer, path, arguments)
+            self.frames.write_counts[path] += 1
         return result
 
     def _rename(self, _: str, arguments: dict[str, object], call: Function) -> object:

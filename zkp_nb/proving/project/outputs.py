@@ -273,6 +273,8 @@ class OutputStep:
         return self._fit_plan(plan)
 
     def _fit_plan(self, plan: op.Plan) -> Planned:
+        with as_method_error():
+            check_limits(plan)  # Before the sources are committed, which takes long.
         sources = self._commit_sources(plan)
         return fit_plan(plan, sources, self._output_content(sources).table)
 
