@@ -185,6 +185,7 @@ class Context:
         assigned: the real values of the variables into which the current statement unpacks.
         result_rows: of the frame that is being explained, for code that makes up rows; 0 if they are not known.
         spreads: gives the labels of pivots and dummies, if the translation must hold for any data.
+        may_guess: it has `spreads`, but need only fit the data at hand.
         generator: numpy's global generator, once the code has seeded it.
         class_sizes: counts the values of a table's column; None unless the counts may be public.
     """
@@ -211,6 +212,7 @@ class Context:
         self.assigned: list[Any] = []
         self.result_rows = 0
         self.spreads: Spreads | None = None
+        self.may_guess = False
         self.generator: Symbolic | None = None
         self.class_sizes: Callable[[str, str], Mapping[object, int]] | None = None
         self._numbers = count(1)
@@ -222,7 +224,11 @@ class Context:
     @property
     def is_general(self) -> bool:
         """Whether the translation must hold for any data, as that of a method does."""
-        return self.spreads is not None
+        return self.spreads is not None and not self.may_guess
+
+    def assumes(self, fact: str) -> bool:
+        """As `guess`, but a general translation assumes nothing."""
+        return not self.is_general and self.guess(fact)
 
     def require(self, condition: Expr, value: Expr, error: type[Exception] | None = None) -> Expr:
         """A value that is right only where a condition, which is never null, holds. A general translation proves it.

@@ -77,19 +77,21 @@ def _reduction(name: str, value: Any, axis: Any = None, *, skipna: bool = False,
     return value if isinstance(value, Scalar) else getattr(value, name)(axis=axis, **options)
 
 
-def _quantile(scale: int, value: Any, q: Any, axis: Any = None) -> Any:
+def _quantile(scale: int, value: Any, q: Any, axis: Any = None, *, skipna: bool = False) -> Any:
     if getattr(value, "ndim", 1) == 2 and axis != 0:
         raise Unsupported("A quantile of a matrix is supported only along its columns.")
     fractions = np.round(np.divide(q, scale), 12).tolist()
-    return as_array(value.quantile(fractions))
+    return as_array(value.quantile(fractions, skipna=skipna or not c.is_general()))
 
 
 def _average(value: Any, axis: Any = None, weights: Any = None) -> Any:
-    return (
-        _reduction("mean", value, axis)
-        if weights is None
-        else (value * weights).sum(skipna=False) / weights.sum()
-    )
+    if weights is None:
+        return _reduction("mean", as_array(value) if c.is_general() else value, axis)
+
+    def mean(total: Col, weight: Col) -> Col:
+        return a.require_divisor(weight, a.divide(total, weight), ZeroDivisionError)
+
+    return elementwise(mean, (value * weights).sum(skipna=False), weights.sum())
 
 
 def _digitize(x: Any, bins: Any, right: bool = False) -> Any:
@@ -210,8 +212,10 @@ _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
         for name in ("round", "clip", "cumsum", "argmax", "argmin", "dot", "squeeze", "copy")
     },
     **dict.fromkeys(("array", "asarray"), _array),
-    **dict.fromkeys(("quantile", "nanquantile"), partial(_quantile, 1)),
-    **dict.fromkeys(("percentile", "nanpercentile"), partial(_quantile, 100)),
+    "quantile": partial(_quantile, 1),
+    "percentile": partial(_quantile, 100),
+    "nanquantile": partial(_quantile, 1, skipna=True),
+    "nanpercentile": partial(_quantile, 100, skipna=True),
     "amin": partial(_reduction, "min"),
     "amax": partial(_reduction, "max"),
     "around": _method("round"),

@@ -106,7 +106,7 @@ def with_item(array: Any, key: Any, value: Any) -> Any:
         array[key] = value
         return array
     # The second reading takes the numbers from the session, since a plan may have no room for all statistics.
-    if not CONTEXT.get().guess("statistics in arrays are followed"):
+    if not c.is_general() and not CONTEXT.get().guess("statistics in arrays are followed"):
         raise Unsupported("The array holds values of the data.")
     dtype = (array.dtype.metadata or {}).get("dtype", array.dtype)
     if array.dtype != object:

@@ -59,6 +59,9 @@ class Strings(_Accessor):
             return Parts(self._series.holding, col, pat, n, reverse=reverse)
         samples = [each for each in col.values() or [col.first()] if isinstance(each, str)]
         count = n + 1 if n > 0 else max((len(each.split(pat)) for each in samples), default=2)
+        if c.is_general():
+            most = self._series.holding(strings.part_count(col, pat)).max().col
+            col = c.require(arithmetic.compare(">=" if n > 0 else "=", most, c.constant(count)), col)
         return self._frame(
             {at: c.guarded(strings.part, col, pat, at, n, reverse=reverse) for at in range(count)}
         )
@@ -96,7 +99,7 @@ class Strings(_Accessor):
 
     def get_dummies(self, sep: str = "|") -> Any:
         col, values = self._series.col, self._series.col.values()
-        if values is None:
+        if values is None or (c.is_general() and not col.exact):
             raise Unsupported("`str.get_dummies` is supported only for a column with few values.")
         CONTEXT.get().computed = True
         padded = reduce(arithmetic.add, [c.constant(sep), col, c.constant(sep)])
@@ -126,6 +129,10 @@ def categories_of(col: Col) -> list[Any]:
     if col.categories is not None:
         return list(c.categories(col))
     values = col.values()
+    if c.is_general() and not (values and col.exact):
+        raise Unsupported(
+            "The data decide the categories. List them with `pd.Categorical(values, categories)`."
+        )
     if values is None:
         raise Unsupported("The values of the column are too many, or are not known.")
     CONTEXT.get().computed = True
@@ -145,6 +152,8 @@ class Categories(_Accessor):
         if col.kind == "bins":
             found = replace(col, kind="int")
         elif col.categories is None and (not col.exact or col.values() is None):
+            if col.domain and col.domain[0].members is not self._series.rows.members:
+                raise Unsupported("The codes depend on rows that are gone. Take them right after `astype`.")
             rank = self._series.rank(method="dense").col
             found = replace(arithmetic.subtract(rank, c.constant(1)), kind="int")
         else:
@@ -158,6 +167,7 @@ class Categories(_Accessor):
 
     def add_categories(self, new_categories: Any) -> Any:
         col, added = self._series.col, [new_categories] if isinstance(new_categories, str) else new_categories
+        col = replace(col, domain=None)
         return self._series.holding(replace(col, categories=col.categories and (*c.categories(col), *added)))
 
     def remove_categories(self, removals: Any) -> Any:
@@ -176,7 +186,11 @@ class Categories(_Accessor):
     def as_ordered(self) -> Any:
         return self._series.but()
 
-    as_unordered = remove_unused_categories = as_ordered
+    as_unordered = as_ordered
+
+    def remove_unused_categories(self) -> Any:
+        series = self._series
+        return series.each(replace, domain=(series.rows, series.col.expr) if c.is_general() else None)
 
 
 for _name, _accessor in {"str": Strings, "dt": Times, "cat": Categories}.items():

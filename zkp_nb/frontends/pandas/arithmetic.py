@@ -13,9 +13,11 @@ import pandas as pd
 from zkp_nb.formats.plan.expressions import NULL, Literal, Unsupported
 from zkp_nb.formats.plan.functions import FUNCTIONS
 from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import infinities
 from zkp_nb.frontends.pandas.cols import NUMERIC, TEXT, Col, computed, constant, number
 from zkp_nb.frontends.symbolic import CONTEXT
 
+DIVISIONS: Final = {"truediv": "/", "floordiv": "floor_div", "mod": "floor_mod"}
 _SPANS: Final = ("duration", "seconds")
 
 
@@ -77,6 +79,8 @@ def divide(a: Col, b: Col) -> Col:
 
 def true_divide(a: Col, b: Col) -> Col:
     """The user's `/`. The infinities of a division by zero make the plan longer, and so are a second reading."""
+    if c.is_general():
+        return ratio(a, b)
     if (
         isinstance(b.expr, Literal)
         or 0 not in (b.values() or [0])
@@ -86,6 +90,25 @@ def true_divide(a: Col, b: Col) -> Col:
     a, b, zero = c.once(a), c.once(b), constant(0)
     tests = [c.logic("and", [compare("=", b, zero), compare(each, a, zero)]) for each in (">", "<")]
     return c.case(list(zip(tests, map(constant, (math.inf, -math.inf)), strict=True)), divide(a, b))
+
+
+def _floor_divide(a: Col, b: Col) -> Col:
+    """`//`. For a divisor of zero, the result depends on the dtype."""
+    return require_divisor(b, _arithmetic("floor_div", a, b))
+
+
+def require_divisor(divisor: Col, value: Col, error: c.Error = None) -> Col:
+    """A value that needs a divisor other than zero."""
+    if not c.is_general() or infinities.is_nonzero(divisor.expr):
+        return value
+    return c.require(compare("!=", replace(number(divisor), masked=False), constant(0)), value, error)
+
+
+def divide_scalars(name: str, a: Col, b: Col) -> Col:
+    """One of `DIVISIONS`. Unlike numpy, Python raises for a divisor of zero."""
+    if c.is_general() and a.is_python and b.is_python:
+        return require_divisor(b, _arithmetic(DIVISIONS[name], a, b), ZeroDivisionError)
+    return BINARY[name](a, b)
 
 
 def power(a: Col, b: Col) -> Col:
@@ -121,6 +144,8 @@ def compare(function: str, a: Col, b: Col) -> Col:
         return compare(function.translate(str.maketrans("<>", "><")), b, a)
     if NULL in (a.expr, b.expr):
         return constant(None if a.masked else function == "!=")
+    if isinstance(b.expr, Literal) and infinities.is_infinity(c.value_of(b)):
+        a = infinities.with_infinities(a)
     if a.kind == "period" and b.kind == "string":
         b = constant(pd.Period(c.value_of(b)).start_time)
     elif isinstance(b.expr, Literal) and b.kind not in _SPANS:
@@ -156,6 +181,7 @@ def logical(function: str, a: Col, b: Col) -> Col:
 def is_in(col: Col, values: Iterable[Any]) -> Col:
     """Whether the value is among some constants and scalars."""
     listed = [c.plain(each) for each in values]
+    col = infinities.with_infinities(col) if any(map(infinities.is_infinity, listed)) else col
     keys = [c.key_for(col, it) for it in listed if constant(it).expr != NULL and c.comparable(col, it)]
     if isinstance(values, set | frozenset):
         keys.sort(key=lambda each: repr(each.expr))
@@ -171,12 +197,14 @@ def real(function: str, col: Col) -> Col:
 def whole(function: str, col: Col) -> Col:
     """`floor`, `ceil` or `trunc`."""
     col = number(col)
-    return col if col.kind == "int" else computed(function, "float", col)
+    if col.kind != "int":
+        return computed(function, "float", col)
+    return computed(function, "int", col) if col.whole_if else col
 
 
 def rounded(col: Col, decimals: Any = 0) -> Col:
     """Rounds halves to even. What is no number stays as it is."""
-    if col.kind not in ("float", "int") or (col.kind == "int" and decimals >= 0):
+    if col.kind not in ("float", "int") or (not c.may_be_float(col) and decimals >= 0):
         return col
     return computed("round_even", col.kind, col, decimals)
 
@@ -200,7 +228,22 @@ def clipped(col: Col, lower: Col, upper: Col) -> Col:
 
 def is_finite(col: Col) -> Col:
     """Neither NaN nor infinite."""
-    return c.definite(computed("is_finite", "bool", col)) if col.kind == "float" else c.not_null(col)
+    col = infinities.with_infinities(col, as_null=True)
+    return c.definite(computed("is_finite", "bool", col)) if c.may_be_float(col) else c.not_null(col)
+
+
+def _is_infinite(col: Col) -> Col:
+    return c.logic("and", [c.not_null(infinities.with_infinities(col)), c.negated(is_finite(col))])
+
+
+def ratio(a: Col, b: Col) -> Col:
+    """A quotient inside a function of the library, which is infinite for a divisor of zero."""
+    return infinities.require_finite(divide(a, b))
+
+
+def python_integer(function: Callable[[Col], Col], col: Col) -> Col:
+    """What `round` or `math.floor` gives."""
+    return replace(function(c.require_present(col, ValueError)), kind="int", whole_if=(), is_python=True)
 
 
 BINARY: Final[dict[str, Callable[[Col, Col], Col]]] = {
@@ -208,7 +251,7 @@ BINARY: Final[dict[str, Callable[[Col, Col], Col]]] = {
     "sub": subtract,
     "mul": multiply,
     "truediv": true_divide,
-    "floordiv": partial(_arithmetic, "floor_div"),
+    "floordiv": _floor_divide,
     "mod": partial(_arithmetic, "floor_mod"),
     "pow": power,
     **{name: partial(_bitwise, name) for name in ("and", "or", "xor")},
@@ -224,13 +267,13 @@ UNARY: Final[dict[str, Callable[[Col], Col]]] = {
     "abs": lambda col: computed("abs", number(col).kind, number(col)),
     "sign": lambda col: computed("sign", number(col).kind, number(col)),
     "square": lambda col: power(col, constant(2)),
-    "reciprocal": lambda col: divide(constant(1), col),
+    "reciprocal": lambda col: ratio(constant(1), col),
     "rint": rounded,
     "radians": lambda col: multiply(col, constant(math.pi / 180)),
     "degrees": lambda col: multiply(col, constant(180 / math.pi)),
     "isnan": c.is_null,
     "isfinite": is_finite,
-    "isinf": lambda col: c.logic("and", [c.not_null(col), c.negated(is_finite(col))]),
+    "isinf": _is_infinite,
     "logical_not": lambda col: c.negated(c.truth(col)),
     "invert": invert,
     **{name: partial(whole, name) for name in ("floor", "ceil", "trunc")},

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from functools import partial
@@ -12,7 +13,7 @@ import pandas as pd
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import conversions
+from zkp_nb.frontends.pandas import conditions, conversions
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.numbering import as_rank
@@ -95,9 +96,16 @@ def round_(self: Values, decimals: Any = 0) -> Any:
 
 @method(Values)
 def astype(self: Values, dtype: Any, errors: str = "raise") -> Any:
+    def cast(col: Col, dtype: Any) -> Col:
+        col = conversions.cast(col, dtype)
+        is_unlisted = isinstance(col.dtype, pd.CategoricalDtype) and col.categories is col.domain is None
+        if is_unlisted and isinstance(self, Table) and c.is_general():
+            return dataclasses.replace(col, domain=(self.rows, col.expr))
+        return col
+
     if isinstance(dtype, Mapping | pd.Series):
-        return _by_label(self, conversions.cast, dtype)
-    return self.each(conversions.cast, dtype)
+        return _by_label(self, cast, dtype)
+    return self.each(cast, dtype)
 
 
 @method(Values)
@@ -222,7 +230,10 @@ def _mapped(col: Col, arg: Any, *args: Any, na_action: str | None = None, **opti
     if isinstance(arg, Series):
         key = arg.index.col
         value = arg.rows.lookup(
-            arg.col.expr, [key.expr], [col.expr], nulls_match=key.nullable and col.nullable
+            arg.col.expr,
+            conditions.unique_labels(arg, pd.errors.InvalidIndexError),
+            [col.expr],
+            nulls_match=key.nullable and col.nullable,
         )
         return arg.col.moved(value, nullable=True)
     if isinstance(arg, Mapping | pd.Series | Row):
@@ -233,7 +244,9 @@ def _mapped(col: Col, arg: Any, *args: Any, na_action: str | None = None, **opti
     col = c.once(col)
 
     def followed() -> Col:
-        return by_cases(lambda: invoked(arg, Scalar(col), *args, **options), lambda it: [constant(it)])[0][0]
+        return by_cases(
+            lambda: invoked(arg, Scalar(col).item(), *args, **options), lambda it: [constant(it)]
+        )[0][0]
 
     def tabulated() -> Col:
         return c.tabulated(col, lambda value: arg(value, *args, **options), "")

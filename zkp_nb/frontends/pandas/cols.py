@@ -13,9 +13,10 @@ from typing import Any, Final, TypeAlias
 import numpy as np
 import pandas as pd
 
+from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Expr, Literal, Opaque, Unsupported, call, walk
 from zkp_nb.frontends.categories import is_placeholder
-from zkp_nb.frontends.relations.rows import FALSE, as_condition, shared
+from zkp_nb.frontends.relations.rows import FALSE, Rows, as_condition, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
 
 Kind: TypeAlias = typing.Literal[
@@ -27,6 +28,9 @@ Kind: TypeAlias = typing.Literal[
 For the last five, the expression is not what is committed: `seconds` stands for a duration, `months` for an offset,
 `period` for its start, `bins` for their numbers, and `mixed` for numbers among strings, as strings.
 """
+
+Error: TypeAlias = type[Exception] | None
+"""See `Context.require`."""
 
 _DTYPE_KINDS: Final[dict[str, Kind]] = {
     "i": "int", "u": "int", "f": "float", "b": "bool", "M": "time", "m": "duration", "U": "string",
@@ -51,6 +55,9 @@ class Col:
         first: one of its values, for formats that pandas infers.
         dtype: the real one, if it is known.
         unit: of a period or an offset, or the zone of a time.
+        is_python: a scalar of it is a number of Python and not of numpy, so dividing it by zero raises.
+        whole_if: an `int` is a float on other data unless these scalars are true, since readers infer that type.
+        domain: the rows and the expression whose values are its categories, if the code does not list them.
     """
 
     expr: Expr
@@ -63,10 +70,13 @@ class Col:
     first: Callable[[], Any] = lambda: None
     dtype: Any = None
     unit: str = ""
+    is_python: bool = False
+    whole_if: tuple[Expr, ...] = ()
+    domain: tuple[Rows, Expr] | None = None
 
     def moved(self, expr: Expr, *, nullable: bool = False) -> Col:
         """Some of the same values in other rows."""
-        return replace(self, expr=expr, nullable=self.nullable or nullable, exact=False)
+        return replace(self, expr=expr, nullable=self.nullable or nullable, exact=False, is_python=False)
 
 
 class DataCategories(tuple[Any, ...]):
@@ -77,6 +87,51 @@ def categories(col: Col) -> tuple[Any, ...]:
     """The categories of a column, for use as constants."""
     CONTEXT.get().computed |= isinstance(col.categories, DataCategories)
     return col.categories or ()
+
+
+def is_general() -> bool:
+    """See `Context.is_general`."""
+    return CONTEXT.get().is_general
+
+
+def require(condition: Col, value: Col, error: Error = None) -> Col:
+    """As `Context.require`. A condition that is null fails."""
+    if not is_general() or condition.expr == TRUE:
+        return value
+    holds = definite(replace(condition, masked=False)).expr
+    return replace(value, expr=CONTEXT.get().require(holds, value.expr, error))
+
+
+def require_present(col: Col, error: Error = None) -> Col:
+    """A column that may have no null."""
+    if not (is_general() and col.nullable):
+        return col
+    return present(require(not_null(replace(col, expr=without_checks(col.expr))), col, error))
+
+
+def require_parsed(strings: Col, parsed: Col, error: Error = ValueError) -> Col:
+    """The result of a parser, which gives null for a string that it cannot read."""
+    return require(logic("or", [is_null(strings), not_null(replace(parsed, nullable=True))]), parsed, error)
+
+
+def require_integers(col: Col) -> Col:
+    """A column that is about to be printed. With one null or fraction, pandas prints all integers as floats."""
+    if col.kind != "int" or col.masked or col.categories is not None:
+        return col
+    col = require(logic("and", (Col(test, "bool", False) for test in col.whole_if)), col)
+    return require_present(col)
+
+
+def may_be_float(col: Col) -> bool:
+    """Whether it has floats, on these data or on others."""
+    return col.kind == "float" or (col.kind == "int" and bool(col.whole_if))
+
+
+def _with_number_type(result: Col, operands: Sequence[Col]) -> Col:
+    tests = (test for col in operands if col.kind == result.kind == "int" for test in col.whole_if)
+    return replace(
+        result, is_python=all(col.is_python for col in operands), whole_if=(*dict.fromkeys(tests),)
+    )
 
 
 def opaque(reason: str, kind: Kind = "object") -> Col:
@@ -168,7 +223,14 @@ def constant(value: Any) -> Col:
     is_integer = expr.type == "number" and isinstance(value, int | np.integer)
     kind: Kind = "int" if is_integer else _LITERAL_KINDS[expr.type]
     listed = [] if expr == NULL else [value]
-    return Col(expr, kind, expr == NULL, values=lambda: listed, exact=True)
+    return Col(
+        expr,
+        kind,
+        expr == NULL,
+        values=lambda: listed,
+        exact=True,
+        is_python=not isinstance(value, np.generic),
+    )
 
 
 def value_of(col: Col) -> Any:
@@ -182,7 +244,8 @@ def computed(function: str, kind: Kind, *args: Any, nullable: bool = False) -> C
     """A function of columns and constants that is null where one of them is."""
     cols = [constant(each) for each in args]
     nullable = nullable or any(each.nullable for each in cols)
-    return Col(call(function, *(it.expr for it in cols)), kind, nullable, any(it.masked for it in cols))
+    result = Col(call(function, *(it.expr for it in cols)), kind, nullable, any(it.masked for it in cols))
+    return _with_number_type(result, cols)
 
 
 def once(col: Col) -> Col:
@@ -244,9 +307,14 @@ def number(col: Col) -> Col:
     """It as a number: flags count as 0 and 1."""
     if col.kind == "bool":
         nulls = [(negated(col), constant(0))] if col.nullable else []
-        return replace(case([(col, constant(1)), *nulls], constant(None if nulls else 0)), masked=col.masked)
+        return replace(
+            case([(col, constant(1)), *nulls], constant(None if nulls else 0)),
+            masked=col.masked,
+            is_python=col.is_python,
+        )
     if col.kind in ("string", "mixed") or (col.kind == "object" and isinstance(col.first(), str)):
-        return computed("to_number", "float", col, nullable=True)
+        parsed = computed("to_number", "float", col, nullable=True)
+        return require_parsed(col, parsed, None) if col.kind == "mixed" else parsed
     if col.kind == "duration":
         return computed("seconds", "seconds", col)
     return col
@@ -298,9 +366,10 @@ def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
     variable = [each for each in cols if not isinstance(each.expr, Literal)] or cols
     categories = variable[0].categories if len({each.categories for each in variable}) == 1 else None
     nullable, masked = any(it.nullable for it in cols), any(it.masked for it in cols)
-    return list(cols), Col(
+    shape = Col(
         NULL, kind, nullable, masked, categories, values, first=variable[0].first, unit=variable[0].unit
     )
+    return list(cols), _with_number_type(shape, cols)
 
 
 def as_time(col: Col, zone: str = "") -> Col:
@@ -403,6 +472,10 @@ def mapped(col: Col, mapping: Mapping[Any, Any], otherwise: Col | None = None) -
 def tabulated(col: Col, function: Callable[[Any], Any], what: str) -> Col:
     """A function of a column with few values, as the table of its results."""
     values = col.values()
+    if values is None and is_general():
+        raise Unsupported(
+            f"{what or 'The function'} is not supported in a method. Use `map` with a dictionary."
+        )
     if values is None or len(values) > MAX_TABULATED:
         raise Unsupported(f"{what} is supported only for a column with at most {MAX_TABULATED} values.")
     table = {each: function(each) for each in values if not pd.isna(each)}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from decimal import Decimal
 from functools import cache, partial
 from typing import Any, Final
@@ -10,6 +11,7 @@ from typing import Any, Final
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import NULL, Column, Unsupported
+from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -64,7 +66,20 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
         dtype=dtype,
         unit=str(getattr(dtype, "tz", None) or ""),
     )
-    return as_read(col, source.kinds.get(name))
+    return as_read(_for_any_data(col, Rows.scan(source)) if c.is_general() else col, source.kinds.get(name))
+
+
+def _for_any_data(col: Col, rows: Rows) -> Col:
+    """A source's column, without trust in the parts of its dtype that follow from its values."""
+    if col.categories is not None:
+        if [*col.categories] == sorted(col.categories):
+            return replace(col, categories=None, dtype=pd.CategoricalDtype(), domain=(rows, col.expr))
+        return c.require(arithmetic.is_in(col, [*c.categories(col), None]), col)
+    if col.kind != "int" or col.masked:
+        return col
+    is_float = arithmetic.compare("!=", col, c.computed("trunc", "float", col))
+    floats = rows.scalar("count", c.case([(is_float, constant(1))], constant(None)).expr)
+    return replace(col, whole_if=(arithmetic.compare("=", Col(floats, "int", False), constant(0)).expr,))
 
 
 class Constructor:

@@ -5,15 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from itertools import pairwise
 from typing import Any
 
 import numpy as np
 import pandas as pd
 
-from zkp_nb.formats.plan.expressions import NULL, Unsupported
+from zkp_nb.formats.plan.expressions import NULL, Literal, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import strings, times
+from zkp_nb.frontends.pandas import infinities, strings, times
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.reductions import Over, reduced
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
@@ -31,10 +32,13 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
         if col.kind == "bins":
             return col
         bins = [each for each in col.categories or () if re.fullmatch(r"[\[(]-?\d+, -?\d+[\])]", str(each))]
+        if bins and c.is_general():
+            col = c.require_present(col)
         if (
             bins and col.nullable and not CONTEXT.get().guess("no value outside the bins")
         ):  # with a null, pandas prints the edges as floats
             col = c.mapped(col, {it: re.sub(r"\d+", r"\g<0>.0", it) for it in c.categories(col)})
+        col = c.require_integers(col)
         col = c.text(col) if masked or c.COPY_ON_WRITE else c.filled(c.text(col), constant("nan"))
     elif kind == "bool":
         col = c.case([(c.is_null(col), constant(None))], c.truth(col)) if masked else c.truth(col)
@@ -43,14 +47,41 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
     elif kind in ("int", "float"):
         if col.kind in ("time", "duration", "period"):
             raise Unsupported("Times as numbers are not supported.")
-        was_float, col = col.kind == "float", c.number(col)
+        given, was_float, col = col, c.may_be_float(col), c.number(col)
+        col = c.require_parsed(given, col) if given.kind in ("string", "object") else col
         if kind == "int":
+            col = _require_integer(col, real, is_cut=was_float and not masked)
             col = replace(a.whole("trunc", col) if was_float else col, nullable=masked and col.nullable)
         elif was_float and real.name.lower() == "float32":
             col = computed("to_float32", "float", col)
     else:
         kind = col.kind
-    return replace(col, kind=kind, masked=masked, categories=None, dtype=None if real.kind == "U" else real)
+    return replace(
+        col,
+        kind=kind,
+        masked=masked,
+        categories=None,
+        dtype=None if real.kind == "U" else real,
+        domain=None,
+        whole_if=col.whole_if if real.kind == "O" else (),
+    )
+
+
+def _require_integer(col: Col, dtype: Any, *, is_cut: bool) -> Col:
+    """A number that is about to get an integer dtype. Unless it is cut, a fraction is an error."""
+    if not c.is_general():
+        return col
+    plain, is_masked = replace(col, masked=False), not isinstance(dtype, np.dtype)
+    if not is_masked:
+        col = c.require_present(col, ValueError)
+    if c.may_be_float(col) and not is_cut:
+        has_fraction = a.compare(">", plain, a.whole("floor", plain))
+        col = c.require(c.negated(has_fraction), col, TypeError if is_masked else ValueError)
+    if dtype.itemsize < 8 or dtype.kind == "u":
+        limits = np.iinfo(getattr(dtype, "numpy_dtype", dtype))
+        outside = a.compare("<", plain, constant(limits.min)), a.compare(">", plain, constant(limits.max))
+        col = c.require(c.negated(c.logic("or", outside)), col)
+    return col
 
 
 def categorical(col: Col, categories: Any = None, ordered: bool | None = None) -> Col:
@@ -67,11 +98,16 @@ def categorical(col: Col, categories: Any = None, ordered: bool | None = None) -
 def to_numeric(col: Col, errors: str = "raise", downcast: str | None = None) -> Col:
     """`pd.to_numeric`."""
     found = col if col.kind in c.NUMERIC else computed("to_number", "float", col, nullable=True)
+    if found is not col and errors != "coerce":
+        found = c.require_parsed(col, found, ValueError if errors == "raise" else None)
     return cast(found, "float32") if downcast == "float" else found
 
 
 def substituted(col: Col, pairs: Mapping[Any, Any], regex: bool = False) -> Col:
     """`replace`."""
+    if replacements := [constant(new).expr for old, new in pairs.items() if infinities.is_infinity(old)]:
+        has_null = any(constant(old).expr == NULL for old in pairs if not isinstance(old, re.Pattern))
+        col = infinities.with_infinities(col, as_null=replacements == [NULL, NULL] and not has_null)
     col = c.once(col)
     if regex and col.kind in c.TEXT:
         for old, new in pairs.items():
@@ -83,7 +119,7 @@ def substituted(col: Col, pairs: Mapping[Any, Any], regex: bool = False) -> Col:
                 col = c.case([(strings.applied("contains", col, old, na=False), constant(new))], c.once(col))
         return col
     pairs = {old: new for old, new in pairs.items() if constant(old).expr == NULL or c.comparable(col, old)}
-    if col.kind != "float":
+    if not c.may_be_float(col):
         pairs = {old: new for old, new in pairs.items() if old not in (np.inf, -np.inf) or old is pd.NA}
     kinds = {constant(each).kind for each in pairs.values()} - {"null"}
     if kinds and (col.kind in c.TEXT) != (kinds == {"string"}):
@@ -129,7 +165,8 @@ def cut(
         steps = (
             a.divide(a.multiply(a.subtract(high, low), constant(at)), constant(bins)) for at in range(1, bins)
         )
-        return _binned(col, [None, *(a.add(low, each) for each in steps), None], right, labels)
+        binned = _binned(col, [None, *(a.add(low, each) for each in steps), None], right, labels)
+        return _require_increasing([low, high], binned, None)
     if isinstance(bins, pd.IntervalIndex):
         labels, right, bins = bins, bins.closed == "right", [*bins.left, bins[-1].right]
     if labels is None and not any(isinstance(each, Symbolic) for each in bins):
@@ -138,7 +175,13 @@ def cut(
     for at, infinity in ((0, -np.inf), (-1, np.inf)):
         if isinstance(bins[at], float) and bins[at] == infinity:
             edges[at] = None
-    return _binned(col, edges, right, labels, include_lowest)
+    binned = _binned(col, edges, right, labels, include_lowest)
+    return _require_increasing([*filter(None, edges)], binned, ValueError if duplicates == "raise" else None)
+
+
+def _require_increasing(edges: Sequence[Col], binned: Col, error: c.Error) -> Col:
+    pairs = (pair for pair in pairwise(edges) if not all(isinstance(edge.expr, Literal) for edge in pair))
+    return c.require(c.logic("and", (a.compare("<", *pair) for pair in pairs)), binned, error)
 
 
 def qcut(
@@ -152,4 +195,9 @@ def qcut(
     """`pd.qcut`, if no two edges are equal."""
     fractions = [at / q for at in range(q + 1)] if isinstance(q, int) else list(q)
     edges = [None if each in (0, 1) else reduced("quantile", over(), col, each) for each in fractions]
-    return _binned(col, edges, True, labels, closed=True)
+    binned = _binned(col, edges, True, labels, closed=True)
+    if not c.is_general():
+        return binned
+    bounds = [edge or reduced("max" if at else "min", over(), col) for at, edge in enumerate(edges)]
+    is_error = duplicates == "raise" or not (labels is None or labels is False)
+    return _require_increasing(bounds, binned, ValueError if is_error else None)

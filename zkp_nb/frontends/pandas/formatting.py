@@ -11,6 +11,7 @@ from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conversions, strings, times
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
+from zkp_nb.frontends.pandas.infinities import is_never_negative
 from zkp_nb.frontends.symbolic import CONTEXT
 
 _SPEC: Final = re.compile(
@@ -51,15 +52,22 @@ def _number(col: Col, spec: re.Match[str]) -> Col:
             return c.text(number)
         return computed("format_number", "string", a.rounded(number, places), places, thousands)
 
+    col = col if is_fixed else c.require_integers(col)
     col = a.multiply(col, constant(100)) if spec["type"] == "%" else col
     plus = (spec["sign"] or "").strip("-")
     # A negative float that rounds to 0 keeps its sign. That makes the plan longer, and so is a second reading.
-    if plus or (is_fixed and col.kind == "float" and not CONTEXT.get().guess("no negative zero")):
+    if plus or (is_fixed and _may_be_negative_zero(col)):
         sign = c.case([(a.compare("<", col, constant(0)), constant("-"))], constant(plus))
         text = a.add(sign, digits(a.UNARY["abs"](col)))
     else:
         text = digits(col)
     return a.add(text, constant("%")) if spec["type"] == "%" else text
+
+
+def _may_be_negative_zero(col: Col) -> bool:
+    if c.is_general():
+        return c.may_be_float(col) and not is_never_negative(col.expr)
+    return col.kind == "float" and not CONTEXT.get().guess("no negative zero")
 
 
 def conversions_of(template: str) -> Iterator[tuple[str, str | None, str]]:

@@ -90,6 +90,8 @@ class DataFrame(Table):
 
     def chosen_by_data(self) -> Any:
         """A selection of columns that only the data decide: those of the result, if it has no others, or else all."""
+        if c.is_general():
+            raise Unsupported("The data decide which columns are kept. List the columns by name.")
         shown = CONTEXT.get().result_labels
         is_result = len(shown) > 0 and all(each in self.columns for each in shown)
         return self.column([each for each in self.columns if each in shown]) if is_result else self.but()

@@ -17,13 +17,14 @@ from pandas.api.typing import DataFrameGroupBy
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Unsupported, call
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import conditions
 from zkp_nb.frontends.pandas.accessors import categories_of
 from zkp_nb.frontends.pandas.cellwise import attempted
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.frequencies import Grouper, Intervals
 from zkp_nb.frontends.pandas.indexing import condition
-from zkp_nb.frontends.pandas.merging import concat, counter, listed_rows, merge, stacked
+from zkp_nb.frontends.pandas.merging import concat, counter, listed_rows, merge, require_end, stacked
 from zkp_nb.frontends.pandas.reductions import REDUCTIONS, UNPROVEN, reduced
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.sequences import SEQUENTIAL
@@ -92,7 +93,8 @@ class GroupBy(Symbolic):
     def get_group(self, name: Any) -> Any:
         pairs = zip(self.by, name if isinstance(name, tuple) else [name], strict=True)
         table = self.table if isinstance(self.table, Series) else self.whole
-        return table.kept(c.logic("and", (a.compare("=", key.col, constant(value)) for key, value in pairs)))
+        test = c.logic("and", (a.compare("=", key.col, constant(value)) for key, value in pairs))
+        return table.kept(conditions.require_rows(table, [test], test))
 
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         return self.ngroups if builtin == "len" else super().as_argument_of(builtin)
@@ -119,16 +121,19 @@ class GroupBy(Symbolic):
 
     def with_every_category(self) -> GroupBy:
         """With a group for every combination of the keys' values, if some key is categorical."""
-        if all(key.col.categories is None for key in self.by):
+        if all(key.col.categories is key.col.domain is None for key in self.by):
+            return self
+        if len(self.by) == 1 and (domain := self.by[0].col.domain) and domain[0] == self.whole.rows:
             return self
         values = (self._key_values(key.col).to_frame(f"key {at}") for at, key in enumerate(self.by))
         return self.padded(lambda: reduce(partial(merge, how="cross"), values))
 
     def _key_values(self, key: Col) -> Series:
         """The categories of a key, or else the values that occur."""
-        groups = self.whole.rows.group([key.expr])
+        rows, expr = key.domain or (self.whole.rows, key.expr)
+        groups = rows.group([expr])
         observed = Series(groups, None, None, key.moved(groups.key[0]))
-        if key.categories is None:
+        if key.categories is None or key.domain:
             return observed
         values = listed_rows(self.whole, labels_index(c.categories(key)))
         if key.nullable and not self.drops_nulls and len(self.by) > 1:
@@ -137,7 +142,7 @@ class GroupBy(Symbolic):
 
     def padded(self, every_key: Callable[[], Table]) -> GroupBy:
         """With a group for each row of a table of keys, in case that some have no data."""
-        if CONTEXT.get().guess("no empty group"):
+        if CONTEXT.get().assumes("no empty group"):
             return self
         whole, labels = self.whole, every_key()
         own = [*(each.col for each in whole.levels), *whole.cols]
@@ -331,7 +336,7 @@ class GroupBy(Symbolic):
         wider = replace(
             self, by=[*self.by, *counted], as_index=True, drops_nulls=False, is_sorted=bool(self.by)
         )
-        has_categories = any(level.col.categories is not None for level in counted)
+        has_categories = any(level.col.categories is not None or level.col.domain for level in counted)
         found = (wider.with_every_category() if has_categories else wider).size()
         keys = found.levels[: len(self.by)]
         tested = [*keys * self.drops_nulls, *found.levels[len(keys) :] * options.get("dropna", True)]
@@ -433,7 +438,7 @@ def every_interval(table: Table, grouper: Grouper, *, closed_end: bool = False) 
     """A row for each interval from the first to the last, with its label or its closed end."""
     numbers = counter(table.rows)
     edge, is_inside = intervals_of(table, grouper).following(numbers.col, closed_end=closed_end)
-    return numbers.holding(edge).kept(is_inside)
+    return numbers.holding(edge).kept(require_end(numbers.col, is_inside))
 
 
 def _key(table: Table, key: Any) -> Level:

@@ -116,7 +116,8 @@ def set_index(
     ]
     labels = [key for key, values in zip(keys, given, strict=True) if drop and not values]
     levels = [*(self.levels if append else []), *(each for part in parts for each in part)]
-    return self.picked(self.ruler().drop(columns=labels)).but(levels=levels)
+    indexed = self.picked(self.ruler().drop(columns=labels)).but(levels=levels)
+    return indexed.with_unique_index() if verify_integrity else indexed
 
 
 @method(Table)

@@ -11,7 +11,7 @@ import pandas as pd
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import merging, nearest
+from zkp_nb.frontends.pandas import conditions, merging, nearest
 from zkp_nb.frontends.pandas.cellwise import resolved
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -19,7 +19,7 @@ from zkp_nb.frontends.pandas.index import Index
 from zkp_nb.frontends.pandas.reductions import only, reduced
 from zkp_nb.frontends.pandas.scalars import Cursor, Row, Scalar, grid_of
 from zkp_nb.frontends.pandas.series import Series
-from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
+from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, may_match_nulls, sort_keys
 from zkp_nb.frontends.pandas.values import Values, labels_index, method
 from zkp_nb.frontends.relations.drawing import Draw
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
@@ -138,22 +138,44 @@ def _cells(self: Table, test: Col | None, name: Any = None, function: str = "fir
     over = self.over()
     cols = [each if test is None else c.case([(test, each)], constant(None)) for each in self.cols]
     cols = [c.guarded(reduced, function, over, it) if test is None else only(over, it) for it in cols]
-    return _row(self, cols, name)
+    return _row(self, [_require_row(self, test, col, by_place=name is None) for col in cols], name)
+
+
+def _require_row(table: Table, test: Col | None, cell: Col, *, by_place: bool) -> Col:
+    """A cell of the row that a test selects. A repeated label would give several rows."""
+    if not c.is_general():
+        return cell
+    cell = conditions.require_count(table, test, ">", 0, cell, IndexError if by_place else KeyError)
+    if by_place or conditions.is_key(table, [level.col.expr for level in table.levels]):
+        return cell
+    return conditions.require_count(table, test, "<=", 1, cell)
+
+
+def _require_labels(table: Table, key: Any, selection: Col) -> Col:
+    """The predicate of a selection by labels. pandas raises for a missing one, and slices by position."""
+    if not c.is_general() or _is_mask(key) or isinstance(key, Table | Unknown | Draw):
+        return selection
+    if isinstance(key, slice):
+        return conditions.require_ascending(table, table.levels[0].col, selection)
+    labels = key if _is_several(key) else [key]
+    return conditions.require_rows(table, [condition(table, label, False) for label in labels], selection)
 
 
 def _row(self: Table, cols: list[Col], name: Any) -> Any:
     return Scalar(cols[0]) if isinstance(self, Series) else Row(self.columns, cols, name)
 
 
-def _looked_up(self: Table, keys: tuple[Any, ...], by_place: bool) -> Any:
+def _looked_up(self: Table, keys: tuple[Any, ...], by_place: bool, *, must_exist: bool = True) -> Any:
     """The row whose label is a value of the data, which inside a loop or `apply` differs from row to row."""
     if _is_current(self, keys[0], by_place):
         return _row(self, keys[0].table.as_type(Series).brought(self.as_type(Series)).cols, keys[0])
-    own = [self.places().expr] if by_place else [each.col.expr for each in self.levels]
+    own = [self.places().expr] if by_place else conditions.unique_labels(self)
     wanted = [constant(each).expr for each in keys]
-    return _row(
-        self, [it.moved(self.rows.lookup(it.expr, own, wanted), nullable=True) for it in self.cols], keys[0]
-    )
+    cols = [it.moved(self.rows.lookup(it.expr, own, wanted), nullable=True) for it in self.cols]
+    if must_exist and c.is_general():
+        exists = c.not_null(Col(self.rows.lookup(TRUE, own, wanted), "bool"))
+        cols = [c.require(exists, col, None if by_place else KeyError) for col in cols]
+    return _row(self, cols, keys[0])
 
 
 def _rows(self: Table, key: Any, by_place: bool) -> Any:
@@ -178,10 +200,14 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
             return self.with_rows(key.rows)
         if by_place and key.rows.is_within(self.rows) and key.col.expr == self.places().expr:
             return self.with_rows(key.rows)
-        return _taken(self, key, by_place)
+        if not c.is_general():
+            return _taken(self, key, by_place)
+        taken = _taken(self.but(cols=[*self.cols, constant(True)]), key, by_place)
+        *cols, exists = taken.cols
+        return taken.but(cols=[c.require(exists, col, None if by_place else KeyError) for col in cols])
     rows, cols, first = self.__dict__.get("first_row", (None,) * 3)
     if rows is self.rows and cols is self.cols and isinstance(key, int) and key == 0:
-        return _row(self, first, 0)
+        return _row(self, [c.require_present(col) for col in first], 0)
     if (grid := grid_of(self)) and isinstance(key, str) and key in grid[0] and grid[0].nlevels == 1:
         return Row(self.columns, grid[1][grid[0].get_loc(key)], key)
     keys = key if isinstance(key, tuple) else (key,)
@@ -190,7 +216,9 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
         return _looked_up(self, keys, by_place)
     test = condition(self, key, by_place)
     if _is_several(key):
-        found = self.kept(test)
+        if by_place and isinstance(key, list) and key and not _is_mask(key):
+            test = conditions.require_count(self, test, "=", len(key), test)
+        found = self.kept(test if by_place else _require_labels(self, key, test))
         if isinstance(key, slice | Symbolic) or _is_mask(key):
             return found
         order = c.mapped(
@@ -201,9 +229,9 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
         ends = isinstance(key, int) and key in (0, -1) and not any(each.nullable for each in self.cols)
         return _cells(self, None, function="last" if key else "first") if ends else _cells(self, test)
     if any(map(_is_several, keys)) or _names_several(self, keys):
-        return self.kept(test)
+        return self.kept(_require_labels(self, key, test))
     if len(keys) < len(self.levels):
-        return self.kept(test).droplevel(list(range(len(keys))))
+        return self.kept(_require_labels(self, key, test)).droplevel(list(range(len(keys))))
     return _cells(self, test, key)
 
 
@@ -219,10 +247,13 @@ def _names_several(self: Table, keys: tuple[Any, ...]) -> bool:
 
 def _taken(self: Table, labels: Table, by_place: bool = False) -> Any:
     """One row for each label or position, null where there is none."""
-    own = [self.places().expr] if by_place else [level.col.expr for level in self.levels]
+    own = [self.places().expr] if by_place else conditions.unique_labels(self)
+    nulls = not by_place and may_match_nulls(self.levels, [Level(None, col) for col in labels.cols])
 
     def taken(col: Col) -> Col:
-        return col.moved(self.rows.lookup(col.expr, own, [it.expr for it in labels.cols]), nullable=True)
+        return col.moved(
+            self.rows.lookup(col.expr, own, [it.expr for it in labels.cols], nulls_match=nulls), nullable=True
+        )
 
     levels = [Level(name, col) for name, col in zip(labels.columns, labels.cols, strict=True)]
     if by_place:
@@ -260,8 +291,12 @@ class Indexer(Symbolic):
         if isinstance(columns, Symbolic):
             raise Unsupported("The choice of columns depends on the data.")
         if not self._by_place and _is_new(table, rows):
+            if _may_exist(table, rows) and not _is_all(columns):
+                return table.become(_upserted(table, rows, columns, value))
             return table.become(_enlarged(table, rows, columns, value))
         test = c.guarded(condition, table, rows, self._by_place)
+        if isinstance(rows, str | int):  # A missing label would add a row.
+            test = conditions.require_count(table, test, ">", 0, test, IndexError if self._by_place else None)
         if isinstance(table, Series):
             return table.become(table.holding(c.guarded(_written, table, table.col, test, value)))
         assert isinstance(table, DataFrame)
@@ -307,8 +342,27 @@ def _is_new(table: Table, label: Any) -> bool:
         return False
     known = range(table.rows.count) if table.rows.count and (col.expr,) == table.rows.key else col.values()
     if known is None and CONTEXT.get().spreads and c.comparable(col, label):
-        return CONTEXT.get().guess("the label is new")
+        return isinstance(label, str) if c.is_general() else CONTEXT.get().guess("the label is new")
     return not c.comparable(col, label) or (known is not None and label not in known)
+
+
+def _may_exist(table: Table, label: Any) -> bool:
+    """Whether other data could have a label that `_is_new` takes for new."""
+    col = table.levels[0].col
+    return c.is_general() and isinstance(label, str) and col.values() is None and c.comparable(col, label)
+
+
+def _upserted(table: Table, label: str, columns: Any, value: Any) -> Table:
+    """Sets some cells of a row, which is added if it is missing."""
+    is_missing = a.compare("=", conditions.row_count(table, condition(table, label, False)), constant(0))
+    row = table.but(
+        rows=table.rows.group(()).filter(is_missing.expr),
+        levels=[Level(table.levels[0].name, constant(label))],
+        cols=[constant(None)] * len(table.cols),
+    )
+    longer: DataFrame = merging.concat([table, row])
+    longer.loc[longer.series(None, condition(longer, label, False)), columns] = value
+    return longer
 
 
 def _enlarged(table: Table, label: Any, columns: Any, value: Any) -> Any:
@@ -316,7 +370,10 @@ def _enlarged(table: Table, label: Any, columns: Any, value: Any) -> Any:
     target = frame if _is_all(columns) else frame[listed(columns)]
     cells = [constant(value)] if isinstance(table, Series) else target.spread(value)
     row = frame.but(rows=frame.rows.group(()), columns=target.columns, cols=cells)
-    found = merging.concat([frame, row.but(levels=[Level(table.levels[0].name, constant(label))])])
+    key = constant(label)
+    if _may_exist(table, label):
+        key = conditions.require_count(table, condition(table, label, False), "=", 0, key)
+    found = merging.concat([frame, row.but(levels=[Level(table.levels[0].name, key)])])
     return found.as_type(type(table), columns=table.columns)
 
 
@@ -395,7 +452,8 @@ def drop(
     if index is None:
         return found
     key = index if level is None else (*[slice(None)] * self.level_at(level), index)
-    return found.kept(c.negated(condition(found, key, False)))
+    is_kept = c.negated(condition(found, key, False))
+    return found.kept(_require_labels(found, key, is_kept) if errors == "raise" else is_kept)
 
 
 @method(Table)
@@ -404,7 +462,8 @@ def xs(self: Table, key: Any, axis: Any = 0, level: Any = None, drop_level: bool
         return self.picked(self.ruler().xs(key, axis=1, level=level, drop_level=drop_level))
     if level is None:
         return self.loc[key]
-    found = self.kept(_label_test(self.levels[self.level_at(level)].col, key))
+    test = _label_test(self.levels[self.level_at(level)].col, key)
+    found = self.kept(conditions.require_rows(self, [test], test))
     return found.droplevel(level) if drop_level else found
 
 
@@ -435,7 +494,9 @@ def reindex(
         if is_listed and {*wanted} <= {*(own.values() or ())}:
             return found.loc[list(wanted)]
         index = merging.listed_rows(self, wanted).called(name)
-    if method and method in nearest.OPPOSITE and not CONTEXT.get().guess("the index ascends"):
+    if method and c.is_general():
+        index = index.holding(conditions.require_ascending(self, self.levels[0].col, index.col))
+    elif method and method in nearest.OPPOSITE and not CONTEXT.get().guess("the index ascends"):
         method = nearest.OPPOSITE[method]
     return reindexed(found, index, fill_value, method, limit, tolerance)
 
@@ -472,16 +533,21 @@ def take(self: Table, indices: Any, axis: Any = 0) -> Any:
 
 @method(Series)
 def get(self: Series, key: Any, default: Any = None) -> Any:
-    return _looked_up(self, key if isinstance(key, tuple) else (key,), False).fillna(default)
+    keys = key if isinstance(key, tuple) else (key,)
+    value = _looked_up(self, keys, False, must_exist=False)
+    if not (c.is_general() and self.col.nullable) or default is None:
+        return value.fillna(default)
+    return value.where(_looked_up(self.holding(constant(True)), keys, False, must_exist=False), default)
 
 
 @method(Table)
 def squeeze(self: Table, axis: Any = None) -> Any:
     if len(self.cols) > 1:
-        return self.iloc[0]
+        return self.iloc[0].each(lambda col: conditions.require_count(self, None, "=", 1, col))
     return self.ravel() if self.by_position else self.as_type(Series)
 
 
 @method(Series)
 def item(self: Series) -> Any:
-    return self.iloc[0]
+    first = c.guarded(only, self.over(), self.col) if c.is_general() else self.iloc[0].col
+    return Scalar(conditions.require_count(self, None, "=", 1, first, ValueError)).item()

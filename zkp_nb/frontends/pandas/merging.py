@@ -9,6 +9,7 @@ from typing import Any, Final
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import TRUE, Expr, Unsupported, all_of, call
+from zkp_nb.frontends.pandas import arithmetic, conditions
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -85,6 +86,10 @@ def merge(
         keys = [[it.named(name) for name, _ in min(keys, key=len)] for it in sides]
     if len(keys[0]) != len(keys[1]):
         raise Unsupported("The two sides of a join have different numbers of keys.")
+    for at, multiplicity in enumerate((validate or "").replace("_to_", ":").split(":")):
+        if multiplicity in ("1", "one"):
+            unique = conditions.require_unique(sides[at], [key.col for key in keys[at]], pd.errors.MergeError)
+            keys[at] = [Level(key.name, col) for key, col in zip(keys[at], unique, strict=True)]
     count, kind = (
         len(keys[0]),
         {"outer": "full", "cross": "inner", "left_anti": "left", "right_anti": "right"}.get(how, how),
@@ -184,7 +189,9 @@ def join(
         sides = [list(zip(it.columns, it.cols, strict=True)) for it in (self, self.brought(other))]
         named = suffixed(sides, (lsuffix, rsuffix))
         return self.but(columns=labels_index(it for it, _ in named), cols=[col for _, col in named])
-    return merge(self, other, how, None, on, None, on is None, True, sort, (lsuffix, rsuffix))
+    return merge(
+        self, other, how, None, on, None, on is None, True, sort, (lsuffix, rsuffix), validate=validate
+    )
 
 
 def _with_parsed_times(cols: Sequence[Col]) -> Sequence[Col]:
@@ -231,10 +238,16 @@ def counter(rows: Rows, count: int | None = None) -> Series:
     context, table = CONTEXT.get(), combining.largest_table(rows)
     if count is None:
         count = max(table.count or 0, context.result_rows)
-        if count < _LONG_RANGE and not context.guess("no range is longer than the tables"):
+        if count < _LONG_RANGE and not context.assumes("no range is longer than the tables"):
             count = _LONG_RANGE
     numbers = combining.counted(table, count)
     return Series(numbers, None, None, Col(numbers.position(), "int", False))
+
+
+def require_end(number: Col, is_inside: Col) -> Col:
+    """Which numbers of a `counter` are in a range, which must end before they do."""
+    is_last = arithmetic.compare("=", number, constant(_LONG_RANGE - 1))
+    return c.require(c.negated(c.logic("and", [is_last, is_inside])), is_inside)
 
 
 def listed_rows(table: Table, labels: pd.Index[Any]) -> Series:
@@ -310,6 +323,7 @@ def concat(
     found = DataFrame(
         rows, [Level(*each) for each in zip(titles, cols, strict=False)] or None, labels, cols[len(titles) :]
     )
+    found = found.with_unique_index() if verify_integrity else found
     if not are_series:
         return found
     return found.series(tables[0].name if len({each.name for each in tables}) == 1 else None, found.col)

@@ -28,7 +28,7 @@ def as_rank(rows: Rows, col: Col) -> Col:
     keys = {code.value: key for key, code in zip(literals[::2], literals[1::2], strict=True)}
     start = int("0" not in keys)
     codes = [str(each) for each in range(start, start + len(items) // 2)]
-    if keys.keys() != {*codes} or context.guess("a dictionary is public"):
+    if keys.keys() != {*codes} or context.is_general or context.guess("a dictionary is public"):
         return col
     listed = [_sort_key(keys[code]) for code in codes]
     missing = c.is_null(Col(source, "object"))

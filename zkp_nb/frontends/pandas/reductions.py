@@ -33,7 +33,7 @@ class Over:
     def of(self, function: str, col: Col, kind: c.Kind | None = None, **options: Any) -> Col:
         """A measure that is null without values. Without `kind` it is one of the column's values."""
         expr = self.measure(function, col.expr, **options)
-        found = col.moved(expr) if kind is None else Col(expr, kind, col.nullable)
+        found = col.moved(expr) if kind is None else Col(expr, kind, col.nullable, whole_if=col.whole_if)
         return replace(found, nullable=col.nullable or self.may_be_empty)
 
 
@@ -72,7 +72,7 @@ def _quantile(over: Over, col: Col, q: float = 0.5, interpolation: str = "linear
 
 
 def _nunique(over: Over, col: Col, dropna: bool = True) -> Col:
-    found = Col(over.measure("count", col.expr, distinct=True), "int", False)
+    found = Col(over.measure("count", col.expr, distinct=True), "int", False, is_python=True)
     return found if dropna or not col.nullable else a.add(found, _any(over, c.is_null(col)))
 
 
@@ -90,6 +90,15 @@ def _best(descending: bool, over: Over, col: Col, shown: Col | None = None) -> C
     return over.of(
         "first", shown, order=(SortKey(expr=c.codes(col).expr, descending=descending), *over.order)
     )
+
+
+def _best_label(descending: bool, over: Over, col: Col) -> Col:
+    label = _best(descending, over, col)
+    if not c.is_general():
+        return label
+    if over.label.nullable:  # `first` would skip a null label.
+        label = c.require(c.negated(_any(over, c.is_null(over.label))), label)
+    return c.require(a.compare(">", _count(over, col), constant(0)), label, ValueError)
 
 
 def _extreme(function: str, over: Over, col: Col) -> Col:
@@ -151,8 +160,8 @@ REDUCTIONS: Final[dict[str, Callable[..., Col]]] = {
     "nunique": _nunique,
     "any": _any,
     "all": _all,
-    "idxmax": partial(_best, True),
-    "idxmin": partial(_best, False),
+    "idxmax": partial(_best_label, True),
+    "idxmin": partial(_best_label, False),
 }
 UNPROVEN: Final = ("prod", "product")
 """Reductions that give an opaque value."""
@@ -205,6 +214,7 @@ def across(name: str, labels: Sequence[Any], cols: Sequence[Col], skipna: bool =
             return c.logic("and", (c.logic("or", [c.is_null(each), c.truth(each)]) for each in cols))
         case "idxmin" | "idxmax", _:
             best = c.once(across(name[3:], labels, cols))
+            best = c.require_present(best, ValueError)
             tests = [a.compare("=", each, best) for each in cols]
             return c.case(
                 [(test, constant(it)) for test, it in zip(tests, labels, strict=True)], constant(None)

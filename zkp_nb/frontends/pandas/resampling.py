@@ -17,7 +17,7 @@ from zkp_nb.frontends.pandas.frequencies import Grouper, Intervals
 from zkp_nb.frontends.pandas.groupby import GroupBy, every_interval, grouper_key, intervals_of
 from zkp_nb.frontends.pandas.index import Index
 from zkp_nb.frontends.pandas.indexing import reindexed
-from zkp_nb.frontends.pandas.merging import concat, counter
+from zkp_nb.frontends.pandas.merging import concat, counter, require_end
 from zkp_nb.frontends.pandas.nearest import merge_asof
 from zkp_nb.frontends.pandas.reductions import reduced
 from zkp_nb.frontends.pandas.table import Level, Table, listed
@@ -83,7 +83,9 @@ class Resampler(Symbolic):
         intervals = Intervals(grouper, time, lambda end: rows[end].col)
         edge, is_inside = intervals.following(a.subtract(number, start), closed_end=closed_end)
         names = [*(key.name for key in groups.by), name]
-        return DataFrame(rows.rows, None, names, [*map(c.present, keys), edge]).kept(is_inside)
+        return DataFrame(rows.rows, None, names, [*map(c.present, keys), edge]).kept(
+            require_end(number, is_inside)
+        )
 
     def _indexed(self) -> Any:
         """The selected columns, indexed by the keys and the time."""
@@ -110,7 +112,7 @@ class Resampler(Symbolic):
             raise Unsupported("`interpolate` of resampled groups is not supported.")
         table, edges = self._indexed(), self._every_interval(closed_end=True)
         found = reindexed(table, edges)
-        if not c.COPY_ON_WRITE or CONTEXT.get().guess("every time is an edge"):
+        if not c.COPY_ON_WRITE or CONTEXT.get().assumes("every time is an edge"):
             return found.interpolate(method, **options)
         # Since version 3, pandas also interpolates from the rows between the edges.
         between = table.kept(c.negated(table.index.isin(edges).col))
@@ -148,5 +150,7 @@ def date_range(
     time = frequencies.stepped(frequencies.time_of(start), numbers.col, freq or "D")
     found = numbers.as_type(Index, levels=[Level(name, time)], cols=[time]).called(name)
     if periods is None:
-        return found.kept(a.compare("<=", time, frequencies.time_of(end)))
-    return found if isinstance(periods, int) else found.kept((numbers < periods).col)
+        return found.kept(require_end(numbers.col, a.compare("<=", time, frequencies.time_of(end))))
+    return (
+        found if isinstance(periods, int) else found.kept(require_end(numbers.col, (numbers < periods).col))
+    )

@@ -12,7 +12,7 @@ import pandas as pd
 from zkp_nb.formats.plan.expressions import Expr, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import conversions
+from zkp_nb.frontends.pandas import conditions, conversions
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.groupby import GroupBy, groupby
@@ -103,7 +103,11 @@ def _pivoted(
         labels.append(
             (*(label if isinstance(label, tuple) else [label]), *combination) if outer else combination
         )
-        cols.append(c.filled(c.guarded(cell, series.kept(c.logic("and", tests))), constant(fill_value)))
+        test = c.logic("and", tests)
+        col = c.filled(c.guarded(cell, series.kept(test)), constant(fill_value))
+        if len(keys) > 1:  # pandas has no column for a combination without rows.
+            col = conditions.require_count(groups.whole.but(rows=rows), test, ">", 0, col)
+        cols.append(col)
     names = [*(table.columns.names if outer else []), *(each.name for each in keys)]
     index = pd.MultiIndex.from_tuples(labels, names=names)
     return groups.grouped(index if len(names) > 1 else index.get_level_values(0), cols)
@@ -113,10 +117,15 @@ def _only(series: Series) -> Col:
     return only(series.over(), series.col)
 
 
+def _require_only(series: Series) -> Col:
+    return conditions.require_count(series, None, "<=", 1, _only(series), ValueError)
+
+
 @method(Table)
 def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
     if len(self.levels) == 1:
         return stack(self, by_row=False).swaplevel()
+    is_unique = conditions.is_key(self, [level.col.expr for level in self.levels]) if c.is_general() else True
     moved = [self.level_at(each) for each in listed(level)]
     groups = GroupBy(
         self, self, [it for at, it in enumerate(self.levels) if at not in moved], drops_nulls=False
@@ -125,7 +134,7 @@ def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
         groups,
         self.rows,
         [self.levels[at] for at in moved],
-        _only,
+        _only if is_unique else _require_only,
         fill_value,
         outer=isinstance(self, DataFrame),
     )
@@ -250,7 +259,7 @@ def crosstab(
     if normalize in ("index", 0):
         found = found.drop(columns=margins_name) if margins else found
         return found.div(found.sum(axis=1), axis=0)
-    found = found.drop(margins_name) if margins else found
+    found = found.drop(margins_name, errors="ignore") if margins else found
     return found / found.sum()
 
 
@@ -335,7 +344,9 @@ def transpose(self: Table) -> Any:
         shown = [each for each in _shown() if each in labels]
         labels = shown if len(shown) == len(labels) else labels
         index, tests = pd.Index(labels, name=name), [_is_label(col, labels, each) for each in labels]
-        if labels == [*CONTEXT.get().result_labels] and CONTEXT.get().guess("the columns are as transposed"):
+        if labels == [*CONTEXT.get().result_labels] and CONTEXT.get().assumes(
+            "the columns are as transposed"
+        ):
             # Each row is one column, so its place finds it, and its label stays out of the plan.
             tests = [a.compare("=", self.places(), constant(place)) for place in range(len(labels))]
     records = [

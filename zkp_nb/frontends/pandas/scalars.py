@@ -88,8 +88,13 @@ class Scalar(Values):
             return elementwise(a.multiply, other, self)
         return other * self.__index__() if len(other) != 1 else Scalar(c.constant(other[0]))
 
+    def __round__(self, digits: int | None = None) -> Any:
+        return (
+            self.each(partial(a.python_integer, a.rounded)) if digits is None else super().__round__(digits)
+        )
+
     def item(self) -> Scalar:
-        return self
+        return self.each(replace, is_python=True)
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
@@ -101,6 +106,7 @@ class Scalar(Values):
                 return lambda *args, **options: Scalar(function(col, *args, **options))
             if name in times.PROPERTIES:
                 return Scalar(times.PROPERTIES[name](col))
+        col = c.require_present(col, AttributeError) if hasattr(str, name) else col
         if name in ("split", "rsplit"):
             return lambda sep=None, maxsplit=-1: Parts(Scalar, col, sep, maxsplit, reverse=name == "rsplit")
         if name == "count":
@@ -124,13 +130,17 @@ class Scalar(Values):
                 if builtin != "bool" and col.kind in c.TEXT:
                     readable = c.not_null(c.number(col))
                     branches.raise_if(Scalar(c.logic("and", [c.not_null(col), c.negated(readable)])))
-                return self.each(conversions.cast, builtin)
+                return self.each(conversions.cast, builtin).item()
             case "str" | "format", () | (str(),):
                 return Scalar(formatted(col, *args))
             case "len", ():
-                return Scalar(strings.applied("len", col))
+                return Scalar(strings.applied("len", c.require_present(col, TypeError)))
             case "min" | "max", (_, *_) if not options:
                 cols = [col, *map(c.constant, args)]
+                if c.is_general() and any(other.nullable for other in cols[1:]):
+                    # No comparison with NaN is true, so only the first argument can make it NaN.
+                    best = a.extreme("least" if builtin == "min" else "greatest", *cols, skip=True)
+                    return Scalar(c.where_present(col, best))
                 return Scalar(a.extreme("least" if builtin == "min" else "greatest", *cols))
             case "in", (str() | Scalar() as whole,):
                 return Scalar(c.definite(c.computed("contains", "bool", whole, col)))
@@ -140,7 +150,10 @@ class Scalar(Values):
                 return Scalar(a.is_in(col, container))
             case "getitem" | "get", (Mapping() | Sequence() | np.ndarray() | pd.Series() as table, *default):
                 pairs = dict(enumerate(table) if isinstance(table, Sequence | np.ndarray) else table.items())
-                return Scalar(c.mapped(col, pairs, *map(c.constant, default)))
+                item = c.mapped(col, pairs, *map(c.constant, default))
+                if builtin == "getitem" and c.is_general():
+                    item = c.require(a.is_in(col, pairs), item, KeyError if type(table) is dict else None)
+                return Scalar(item)
             case "type", ():
                 return TypeOf(self)
             case "is", (None,):

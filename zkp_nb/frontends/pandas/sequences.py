@@ -43,7 +43,7 @@ def _pct_change(
     table: Table, col: Col, periods: int = 1, fill_method: Any = None if c.COPY_ON_WRITE else "pad"
 ) -> Col:
     col = col if fill_method is None else _fill(True, table, col)
-    return a.subtract(a.divide(col, _shift(table, col, periods)), constant(1))
+    return a.subtract(a.ratio(col, _shift(table, col, periods)), constant(1))
 
 
 def _fill(forward: bool, table: Table, col: Col, limit: int | None = None) -> Col:
@@ -112,7 +112,7 @@ def _across(name: str, cols: list[Col], periods: int = 1) -> list[Col]:
         case "diff":
             return list(map(a.subtract, cols, shifted))
         case "pct_change":
-            return [a.subtract(a.divide(*pair), constant(1)) for pair in zip(cols, shifted, strict=True)]
+            return [a.subtract(a.ratio(*pair), constant(1)) for pair in zip(cols, shifted, strict=True)]
         case "ffill" | "bfill":
             return [
                 reduce(c.filled, cols[at::-1] if name == "ffill" else cols[at:]) for at in range(len(cols))

@@ -76,7 +76,7 @@ class Series(Table):
     def lists_values(self) -> bool:
         """Whether it holds the distinct values of a column, and those are known. Then a loop can run over them."""
         is_distinct = self.__dict__.get("distinct_of") is self.col and self.container is not dict
-        return is_distinct and self.col.values() is not None
+        return is_distinct and self.col.values() is not None and not c.is_general()
 
     def __iter__(self) -> Iterator[Any]:
         if not self.lists_values():

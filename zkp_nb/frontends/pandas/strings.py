@@ -130,7 +130,7 @@ def padded(col: Col, width: int, side: str = "left", fillchar: str = " ") -> Col
 
 def _zfill(col: Col, width: int) -> Col:
     """The zeros follow a sign. That makes the plan longer, and so is a second reading."""
-    if CONTEXT.get().guess("no sign before zeros"):
+    if CONTEXT.get().assumes("no sign before zeros"):
         return padded(col, width, "left", "0")
     signed = a.add(_slice(col, 0, 1), padded(_slice(col, 1), width - 1, "left", "0"))
     return c.case([(_test("regexp_matches", col, "^[-+]"), signed)], padded(col, width, "left", "0"))

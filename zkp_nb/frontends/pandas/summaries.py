@@ -13,6 +13,7 @@ from zkp_nb.formats.plan.expressions import TRUE, Unsupported, call
 from zkp_nb.frontends.numpy.arrays import as_array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import conditions
 from zkp_nb.frontends.pandas.cellwise import attempted
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -71,7 +72,7 @@ for _name in {*REDUCTIONS, *UNPROVEN} - {"size", "first", "last", "quantile"}:
 
 def length(self: Table) -> Scalar:
     """The number of rows."""
-    return Scalar(reduced("size", self.over(), constant(1)), counts=self.but())
+    return Scalar(replace(reduced("size", self.over(), constant(1)), is_python=True), counts=self.but())
 
 
 _PROPERTIES: dict[str, Callable[[Any], Any]] = {
@@ -108,7 +109,7 @@ def as_argument_of(self: Table, builtin: str, *args: Any, **options: Any) -> Any
     if isinstance(self, Series) and not args:
         match builtin:
             case "sum" | "min" | "max" if not options:
-                return getattr(self.as_type(Series), builtin)(skipna=builtin != "sum")
+                return _python_reduction(self.as_type(Series), builtin)
             case "int" | "float":
                 return self.item().as_argument_of(builtin)
             case "list":
@@ -122,6 +123,17 @@ def as_argument_of(self: Table, builtin: str, *args: Any, **options: Any) -> Any
                     return sorted(self, **options)
                 return self.sort_values(ascending=not options.get("reverse")).tolist()
     raise Unsupported(f"`{builtin}` is not supported here.")
+
+
+def _python_reduction(series: Series, name: str) -> Scalar:
+    """`sum`, `min` or `max`. With NaN, the last two depend on the order of the values."""
+    col = getattr(series, name)(skipna=name != "sum").col
+    if name != "sum":
+        col = conditions.require_count(series, None, ">", 0, col, ValueError)
+        if c.is_general() and series.col.nullable:
+            starts_with_null = reduced("first", series.over(), c.number(c.is_null(series.col)))
+            col = c.require(a.compare("!=", starts_with_null, constant(1)), col)
+    return Scalar(replace(col, is_python=True))
 
 
 @method(Series, names="argmax")

@@ -12,7 +12,7 @@ import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Expr, Opaque, Unsupported, all_of, call
 from zkp_nb.formats.plan.operators import SortKey
-from zkp_nb.frontends.pandas import arithmetic, frequencies, times
+from zkp_nb.frontends.pandas import arithmetic, conditions, frequencies, times
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.reductions import Over
@@ -44,6 +44,13 @@ class Scope:
 def numbered(rows: Rows) -> list[Level]:
     """The index 0, 1, 2, ..."""
     return [Level(None, Col(rows.position(), "int", False))]
+
+
+def may_match_nulls(ours: Sequence[Level], theirs: Sequence[Level]) -> bool:
+    """Whether a general translation must allow for a null label in both indexes, which pandas aligns."""
+    return c.is_general() and any(
+        x.col.nullable and y.col.nullable for x, y in zip(ours, theirs, strict=False)
+    )
 
 
 def sort_keys(cols: Iterable[Col], ascending: Any = True, nulls_first: bool = False) -> list[SortKey]:
@@ -109,6 +116,11 @@ class Table(Values):
     def renumbered(self, wanted: bool = True) -> Self:
         """With the index 0, 1, 2, ..."""
         return self.but(levels=[Level(None, self.places())]) if wanted else self
+
+    def with_unique_index(self) -> Self:
+        """The same rows, for an operation that raises if a label repeats."""
+        keys = conditions.require_unique(self, [level.col for level in self.levels], ValueError)
+        return self.but(levels=[Level(level.name, key) for level, key in zip(self.levels, keys, strict=True)])
 
     @property
     def partition_keys(self) -> tuple[Expr, ...]:
@@ -189,16 +201,27 @@ class Table(Values):
             if own.members is not rows.members:
                 cols = [it.moved(own.aligned(it.expr, rows), nullable=not own.is_within(rows)) for it in cols]
         else:
+            nulls = False
             if self._by_place(other):
                 ours, theirs = [own.position()], [rows.position()]
+                if c.is_general() and own.members is not rows.members:
+                    ours = [
+                        conditions.require_count(
+                            self, None, "=", conditions.row_count(other), Col(ours[0])
+                        ).expr
+                    ]
             else:
                 shared_names = (
                     [name for name, _ in other.levels] if len(other.levels) < len(self.levels) else []
                 )
                 levels = [self.levels[self.level_at(name)] for name in shared_names] or self.levels
-                ours, theirs = [it.col.expr for it in levels], [it.col.expr for it in other.levels]
+                ours, theirs = [it.col.expr for it in levels], conditions.unique_labels(other)
+                nulls = may_match_nulls(levels, other.levels)
             whole = self._by_place(other) or (own.count == rows.count and self._counts() and other._counts())
-            cols = [it.moved(rows.lookup(it.expr, theirs, ours), nullable=not whole) for it in other.cols]
+            cols = [
+                it.moved(rows.lookup(it.expr, theirs, ours, nulls_match=nulls), nullable=not whole)
+                for it in other.cols
+            ]
         return self.but(columns=other.columns, cols=cols)
 
     def _counts(self) -> bool:
@@ -218,14 +241,17 @@ class Table(Values):
         if len(self.levels) != len(other.levels):
             wider = self if len(self.levels) > len(other.levels) else other.brought(self)
             return wider.as_type(type(self))  # type: ignore[no-any-return]
-        count = len(self.levels)
+        count, equals = (
+            len(self.levels),
+            "not_distinct" if may_match_nulls(self.levels, other.levels) else "=",
+        )
         rows, ours, theirs = combining.join(
             how,
             self.rows,
             self.for_plan(),
             other.rows,
             other.for_plan()[:count],
-            lambda left, right: all_of(call("=", *pair) for pair in zip(left, right, strict=False)),
+            lambda left, right: all_of(call(equals, *pair) for pair in zip(left, right, strict=False)),
         )
         levels = []
         for own, its, left, right in zip(self.levels, other.levels, ours, theirs, strict=False):
@@ -251,6 +277,9 @@ class Table(Values):
             return self.brought(value if isinstance(value, Table) else value.to_series()).col
         if isinstance(value, Symbolic | Col) or not pd.api.types.is_list_like(value):
             return c.constant(value)
+        return conditions.require_count(self, None, "=", len(value), self._listed_column(value), ValueError)
+
+    def _listed_column(self, value: Any) -> Col:
         if isinstance(value, pd.DatetimeIndex) and value.freq is not None and len(value) > 1:
             with suppress(Unsupported):
                 return frequencies.stepped(frequencies.time_of(value[0]), self.places(), value.freq)
@@ -293,6 +322,8 @@ class Table(Values):
             return arithmetic.subtract(arithmetic.add(start, col), start)
         if col.kind not in ("bins", "mixed"):
             return col
+        if col.kind == "bins" and c.is_general():
+            raise Unsupported("The names of these bins depend on the data. Name them with `labels`.")
         real = CONTEXT.get().real_of(self)
         if isinstance(real, pd.Series | pd.DataFrame):
             frame, level = pd.DataFrame(real), at - len(self.cols)

@@ -178,6 +178,10 @@ def column_text(col: Col) -> Col:
     """Times as `astype(str)` prints them: without a clock if all are at midnight."""
     first = col.first()
     has_clock = isinstance(first, datetime) and first.time() != time()
+    if c.is_general():
+        if has_clock:
+            raise Unsupported("How `astype(str)` prints times depends on the data. Use `dt.strftime`.")
+        return c.require(c.negated(a.compare(">", col, _start("day", col))), strftime(col, "%F"))
     return strftime(col, "%F %T" if has_clock or not CONTEXT.get().guess("all at midnight") else "%F")
 
 
@@ -220,13 +224,24 @@ def to_datetime(
         return a.add(constant(pd.Timestamp(0)), to_timedelta(col, unit))
     if col.kind in ("int", "float") and format == "%Y":
         return computed("make_date", "time", col, 1, 1)
-    if format in (None, "ISO8601", "mixed"):
+    if is_inferred := format in (None, "ISO8601", "mixed"):
         sample = col.first() or next(iter(col.values() or []), None)
         format = guess_datetime_format(sample, dayfirst=dayfirst) if isinstance(sample, str) else "%Y-%m-%d"
     if format is None:
         raise Unsupported("The format of the dates is not known. Give it with `format`.")
     strings = c.text(replace(col, kind="int") if col.kind == "float" else col)
-    return computed("strptime", "time", strings, format, nullable=errors != "raise")
+    parsed = computed("strptime", "time", strings, format, nullable=errors != "raise")
+    if not is_inferred:
+        return parsed if errors == "coerce" else c.require_parsed(strings, parsed)
+    if c.is_general() and re.match("%m.%d" if dayfirst else "%d.%m", format):
+        raise Unsupported(
+            "pandas takes the order of day and month from the first date. Give it with `format`."
+        )
+    if errors != "coerce":
+        return c.require_parsed(strings, parsed, None)
+    # pandas might infer another format from any string with a digit.
+    has_digit = c.definite(replace(computed("regexp_matches", "bool", strings, "[0-9]"), masked=False))
+    return c.require(c.logic("or", [c.not_null(parsed), c.negated(has_digit)]), parsed)
 
 
 def to_timedelta(col: Col, unit: Any = "ns") -> Col:
@@ -249,7 +264,7 @@ def _converted(col: Col, tz: Any) -> Col:
 
 
 def _as_kind(kind: c.Kind, col: Col) -> Col:
-    return replace(col, kind=kind, dtype=None, unit="")
+    return replace(col, kind=kind, dtype=None, unit="", whole_if=())
 
 
 PROPERTIES: Final[dict[str, Callable[[Col], Col]]] = {

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from functools import wraps
+from functools import partial, wraps
 from typing import TYPE_CHECKING, Any, ClassVar, Self, TypeVar
 
 import pandas as pd
@@ -194,6 +194,10 @@ def _add_operators(name: str, function: Callable[[Col, Col], Col]) -> None:
     def operated(self: Values, *operands: Any) -> Any:
         has_container = any(isinstance(each, Values) and each.container for each in operands)
         found = self.container_operator(name, *operands) if has_container else None
+        if name in arithmetic.DIVISIONS and not any(
+            isinstance(it, Values) and it.dimensions for it in operands
+        ):
+            return elementwise(partial(arithmetic.divide_scalars, name), *operands)
         return elementwise(function, *operands) if found is None else found
 
     setattr(Values, f"__{name}__", lambda self, other: operated(self, self, other))

@@ -43,7 +43,7 @@ class Code:
         variables: the real global variables.
         captured: the tables that cells read from files, by the number of the cell.
         any_file: a table to try for reads that nobody saw.
-        published, result_rows, class_sizes: see `Context`.
+        published, result_rows, class_sizes, may_guess: see `Context`.
         spreads: makes `Context.spreads` for each reading.
         other_anchors: selects among all committed variables. Earlier draws from a generator need their row counts.
     """
@@ -59,6 +59,7 @@ class Code:
     spreads: Callable[[], Spreads] | None = None
     other_anchors: Callable[[Callable[[str, Moment], bool]], Sequence[Anchor]] = lambda _: ()
     class_sizes: Callable[[str, str], Mapping[object, int]] | None = None
+    may_guess: bool = False
 
 
 @dataclass(frozen=True)
@@ -138,6 +139,7 @@ class _Run:
         context.result_rows = self._code.result_rows
         context.class_sizes = self._code.class_sizes
         context.spreads = self._code.spreads() if self._code.spreads else None
+        context.may_guess = self._code.may_guess
         token = CONTEXT.set(context)
         try:
             context.name_of = self._name_of

@@ -67,6 +67,12 @@ class WholeCode:
                 todo="Assign the frame to a variable in a notebook, or run the script with `zkp run`.",
             )
         code = self._with_sources(step)
+        # The plan of a method comes first. The data may fail its conditions, and still fit a guess.
+        with suppress(StatementError):
+            yield from self._templates_with_arguments(code, step)
+        yield from self._templates_with_arguments(replace(code, may_guess=True), step)
+
+    def _templates_with_arguments(self, code: Code, step: OutputStep) -> Iterator[Template]:
         # An argument such as `len(df)` must be computed again. One from the command line is known only by its value.
         if (with_arguments := [*map(_with_arguments, code.cells)]) != [*code.cells]:
             with suppress(StatementError):
