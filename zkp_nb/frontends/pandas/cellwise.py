@@ -193,7 +193,7 @@ def replace(self: Values, to_replace: Any = _ABSENT, value: Any = _ABSENT, regex
     if not isinstance(regex, bool):
         to_replace, regex = regex, True
 
-    def one(col: Col, old: Any, new: Any = value) -> Col:
+    def one(col: Col, old: Any, new: Any = value, *, is_aimed: bool = True) -> Col:
         if isinstance(old, Series | Row) and new is _ABSENT:
             return c.filled(_mapped(col, old), col)
         if isinstance(old, Symbolic):
@@ -201,7 +201,15 @@ def replace(self: Values, to_replace: Any = _ABSENT, value: Any = _ABSENT, regex
         if new is not _ABSENT:
             olds = listed(list(old) if isinstance(old, tuple) else old) or [None]
             old = dict(zip(olds, new if isinstance(new, list | tuple) else [new] * len(olds), strict=True))
-        return conversions.substituted(col, old, regex)
+        result = conversions.substituted(col, old, regex)
+        if (
+            c.is_general()
+            and is_aimed
+            and result.kind == "mixed"
+            and all(isinstance(key, str) for key in old)
+        ):
+            return dataclasses.replace(result, is_recoded=col.is_recoded or col.kind != "mixed")
+        return result
 
     if isinstance(to_replace, Mapping) and isinstance(self, DataFrame):
         if isinstance(value, Mapping):
@@ -212,7 +220,7 @@ def replace(self: Values, to_replace: Any = _ABSENT, value: Any = _ABSENT, regex
             return _by_label(self, one, to_replace)
     if isinstance(value, Mapping):
         return _by_label(self, lambda col, new: one(col, to_replace, new), value)
-    return self.each(one, to_replace)
+    return self.each(one, to_replace, is_aimed=len(self.cols) == 1)
 
 
 # -- functions of the user ----------------------------------------------------------------------------

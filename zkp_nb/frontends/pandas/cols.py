@@ -58,6 +58,7 @@ class Col:
         is_python: a scalar of it is a number of Python and not of numpy, so dividing it by zero raises.
         whole_if: an `int` is a float on other data unless these scalars are true, since readers infer that type.
         domain: the rows and the expression whose values are its categories, if the code does not list them.
+        is_recoded: it is `mixed` because numbers replaced strings, which is meant to leave none.
     """
 
     expr: Expr
@@ -71,6 +72,7 @@ class Col:
     dtype: Any = None
     unit: str = ""
     is_python: bool = False
+    is_recoded: bool = False
     whole_if: tuple[Expr, ...] = ()
     domain: tuple[Rows, Expr] | None = None
 
@@ -369,7 +371,7 @@ def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
     shape = Col(
         NULL, kind, nullable, masked, categories, values, first=variable[0].first, unit=variable[0].unit
     )
-    return list(cols), _with_number_type(shape, cols)
+    return list(cols), _with_number_type(replace(shape, is_recoded=variable[0].is_recoded), cols)
 
 
 def as_time(col: Col, zone: str = "") -> Col:
@@ -486,13 +488,14 @@ def tabulated(col: Col, function: Callable[[Any], Any], what: str) -> Col:
 def codes(col: Col) -> Col:
     """What sorts as the column does: the numbers of its categories, if they are not in ascending order."""
     if col.categories is None:
-        return col
+        return number(col) if col.is_recoded and col.kind == "mixed" else col
     ordered = len({*map(type, col.categories)}) == 1 and list(col.categories) == sorted(col.categories)
     return col if ordered else mapped(col, {each: at for at, each in enumerate(categories(col))})
 
 
 def by_rank(extreme: Callable[..., Col], cols: Sequence[Col]) -> Col:
     """The least or greatest value, as a function picks it from columns that have the same categories, or none."""
+    cols = [codes(col) if col.is_recoded else col for col in cols]
     ranks = [*map(codes, cols)]
     if ranks[0] is cols[0]:
         return extreme(*cols)

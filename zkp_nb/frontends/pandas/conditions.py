@@ -26,7 +26,7 @@ def require_count(
     table: Table, test: Col | None, comparison: str, count: Col | int, value: Col, error: Error = None
 ) -> Col:
     """A value that needs `row_count` to compare in this way."""
-    if not c.is_general():
+    if not c.is_general() or (test is None and comparison == "=" and count == table.known_length):
         return value
     return c.require(a.compare(comparison, row_count(table, test), constant(count)), value, error)
 

@@ -8,6 +8,7 @@ from decimal import Decimal
 from functools import cache, partial
 from typing import Any, Final
 
+import numpy as np
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import NULL, Column, Unsupported
@@ -17,7 +18,7 @@ from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.index import levels_from
 from zkp_nb.frontends.pandas.merging import concat
-from zkp_nb.frontends.pandas.scalars import Row, of_cells
+from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.pandas.times import as_read
@@ -26,6 +27,7 @@ from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.signatures.binding import Binding, bound_attribute
 from zkp_nb.frontends.symbolic import Result, Source, Symbolic, Unknown
 
+_LISTS: Final = (list, tuple, range, np.ndarray, pd.Index)
 _NUMBERS: Final[dict[type, c.Kind]] = {int: "int", float: "float", Decimal: "float"}
 
 
@@ -125,6 +127,9 @@ class Blank(Symbolic):
     def __setitem__(self, label: Any, value: Any) -> None:
         self.pending[label] = value
         is_listed = isinstance(value, list) and any(isinstance(it, Symbolic) for it in value)
+        is_listed |= c.is_general() and isinstance(value, _LISTS)
+        if c.is_general() and not is_listed and not isinstance(value, Table | Row | Unknown):
+            self.pending[label] = None  # A scalar fills no row.
         if is_listed or isinstance(value, Table | Row):
             self._become(data_frame(self.pending))
 
@@ -132,11 +137,48 @@ class Blank(Symbolic):
         return max((len(it) for it in self.pending.values() if isinstance(it, pd.Index)), default=0)
 
     def assign(self, **columns: Any) -> Any:
-        return data_frame({**self.pending, **columns})
+        frame = self.copy()
+        for label, value in columns.items():
+            frame[label] = value
+        return frame
+
+    def copy(self) -> Blank:
+        blank = Blank(())
+        blank.pending = {**self.pending}
+        return blank
+
+    def as_frame(self) -> DataFrame:
+        """The same as a table."""
+        if not self.pending:
+            raise Unsupported("The table has no columns.")
+        frame: DataFrame = data_frame(self.pending) if len(self) else of_cells(None, self.pending, [])
+        return frame
+
+    def as_result(self) -> Result:
+        return self.as_frame().as_result()
+
+    def __getitem__(self, key: Any) -> Any:
+        return self.as_frame()[key]
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        self._become(self.as_frame())
+        return self.attribute(name)
+
+    @property
+    def empty(self) -> bool:
+        return not len(self)
+
+    @property
+    def columns(self) -> Any:
+        return labels_index(self.pending)
 
     @property
     def loc(self) -> _FirstRow:
         return _FirstRow(self)
+
+    at = loc
 
 
 class _FirstRow(Symbolic):
@@ -146,7 +188,8 @@ class _FirstRow(Symbolic):
     def __setitem__(self, key: Any, value: Any) -> None:
         if isinstance(key, tuple):
             key, value = key[0], {**self._blank.pending, key[1]: value}
-        labels = None if isinstance(value, Mapping) else list(self._blank.pending)
+            self._blank.pending = dict.fromkeys(value)
+        labels = list(self._blank.pending) or None
         self._blank._become(data_frame([value], [key], labels))
 
 
@@ -196,9 +239,7 @@ def _of_columns(data: Mapping[Any, Any], index: Any) -> Any:
     if labelled and index is None:
         index = list(dict.fromkeys(label for each in labelled for label in each))
     count = (
-        len(index)
-        if index is not None
-        else max(len(it) for it in values if isinstance(it, list | tuple | Row | pd.Index))
+        len(index) if index is not None else max(len(it) for it in values if isinstance(it, (*_LISTS, Row)))
     )
 
     def cells(value: Any) -> list[Any]:
@@ -225,7 +266,14 @@ def data_frame(
         data = dict.fromkeys(columns, data)
     if data is None or (isinstance(data, list | dict) and not data):
         labels = () if columns is None else columns
+        if isinstance(index, _LISTS) and len(index) and c.is_general():
+            return of_cells(index, labels, [[constant(None)] * len(labels)] * len(index))
         return _of_columns(dict.fromkeys(labels), index) if isinstance(index, Table) else Blank(labels)
+    if c.is_general() and isinstance(data, range | np.ndarray | pd.Index):
+        columns = [data.name] if columns is None and isinstance(data, pd.Index) and data.name else columns
+        data = data.tolist() if isinstance(data, np.ndarray) else [*data]
+    if isinstance(data, str | int | float | Scalar) and columns is not None:
+        data = dict.fromkeys(columns, data)
     if isinstance(data, pd.Index) and index is None and columns is not None and len(columns) == 1:
         return Blank(columns, data)  # such as column names, before the numbers that belong to them
     if isinstance(data, list | tuple) and all(isinstance(each, Series) for each in data):
@@ -277,8 +325,14 @@ def series(data: Any = None, index: Any = None, dtype: Any = None, name: Any = N
         base = index.as_type(Series)
         found = base.holding(c.guarded(base.column_from, data)).called(name)
     elif isinstance(data, Mapping):
-        found = Row(data, map(constant, data.values()), name)
-    elif isinstance(data, list | tuple | Row):
+        labels = data if index is None else index
+        found = Row(labels, (constant(data.get(label)) for label in labels), name)
+    elif isinstance(data, str | int | float | Scalar | None):
+        labels = range(data is not None) if index is None else index
+        found = Row(labels, [constant(data)] * len(labels), name)
+    elif isinstance(data, Row) and not data.by_position:
+        found = series(data.to_dict(), index, name=data.name if name is None else name)
+    elif isinstance(data, list | tuple | Row) or (c.is_general() and isinstance(data, _LISTS)):
         found = Row(range(len(data)) if index is None else index, map(constant, data), name)
     else:
         raise Unsupported(data.reason if isinstance(data, Unknown) else "The values come from no table.")

@@ -204,6 +204,8 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
             return _taken(self, key, by_place)
         taken = _taken(self.but(cols=[*self.cols, constant(True)]), key, by_place)
         *cols, exists = taken.cols
+        if not by_place and not isinstance(key, Index) and len(self.levels) == 1:
+            taken.levels = [Level(self.levels[0].name, key.col)]
         return taken.but(cols=[c.require(exists, col, None if by_place else KeyError) for col in cols])
     rows, cols, first = self.__dict__.get("first_row", (None,) * 3)
     if rows is self.rows and cols is self.cols and isinstance(key, int) and key == 0:
@@ -295,7 +297,9 @@ class Indexer(Symbolic):
                 return table.become(_upserted(table, rows, columns, value))
             return table.become(_enlarged(table, rows, columns, value))
         test = c.guarded(condition, table, rows, self._by_place)
-        if isinstance(rows, str | int):  # A missing label would add a row.
+        if isinstance(rows, str | int) and (
+            self._by_place or not _has_label(table, rows)
+        ):  # A missing label would add a row.
             test = conditions.require_count(table, test, ">", 0, test, IndexError if self._by_place else None)
         if isinstance(table, Series):
             return table.become(table.holding(c.guarded(_written, table, table.col, test, value)))
@@ -333,6 +337,18 @@ def _written(table: Table, old: Col, test: Col, value: Any) -> Col:
     return c.case([(test, new.moved(table.rows.aligned(new.expr, selected.rows)))], old)
 
 
+def _known_labels(table: Table) -> Any:
+    """All labels that its first level can have, or None."""
+    col, count = table.levels[0].col, table.known_length
+    return range(count) if count and col.expr == table.places().expr else col.values()
+
+
+def _has_label(table: Table, label: str | int) -> bool:
+    """Whether a label is known to be in the index."""
+    labels = _known_labels(table) or ()
+    return (table.levels[0].col.exact or isinstance(labels, range)) and label in labels
+
+
 def _is_new(table: Table, label: Any) -> bool:
     """Whether a label is known not to be in the index."""
     col = table.levels[0].col
@@ -340,7 +356,11 @@ def _is_new(table: Table, label: Any) -> bool:
         return label.col.expr == reduced("size", table.over(), col).expr
     if not isinstance(label, str | int) or len(table.levels) > 1 or col.kind == "time":
         return False
-    known = range(table.rows.count) if table.rows.count and (col.expr,) == table.rows.key else col.values()
+    known = (
+        range(table.rows.count)
+        if table.rows.count and (col.expr,) == table.rows.key
+        else _known_labels(table)
+    )
     if known is None and CONTEXT.get().spreads and c.comparable(col, label):
         return isinstance(label, str) if c.is_general() else CONTEXT.get().guess("the label is new")
     return not c.comparable(col, label) or (known is not None and label not in known)
@@ -367,14 +387,16 @@ def _upserted(table: Table, label: str, columns: Any, value: Any) -> Table:
 
 def _enlarged(table: Table, label: Any, columns: Any, value: Any) -> Any:
     frame = table if isinstance(table, DataFrame) else table.to_frame()
-    target = frame if _is_all(columns) else frame[listed(columns)]
+    target = frame if _is_all(columns) else frame.reindex(columns=listed(columns))
     cells = [constant(value)] if isinstance(table, Series) else target.spread(value)
     row = frame.but(rows=frame.rows.group(()), columns=target.columns, cols=cells)
     key = constant(label)
     if _may_exist(table, label):
         key = conditions.require_count(table, condition(table, label, False), "=", 0, key)
+    if isinstance(numbers := _known_labels(table), range):
+        frame = frame.but(levels=[Level(None, replace(table.places(), values=lambda: numbers, exact=True))])
     found = merging.concat([frame, row.but(levels=[Level(table.levels[0].name, key)])])
-    return found.as_type(type(table), columns=table.columns)
+    return found.as_type(type(table), columns=found.columns if table.ndim == 2 else table.columns)
 
 
 for _name in ("loc", "at", "iloc", "iat"):

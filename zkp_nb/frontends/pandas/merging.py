@@ -29,10 +29,15 @@ _LONG_RANGE: Final = 4096
 """Rows that are tried for a range which is longer than the tables and than the result."""
 
 
+def _is_blank(value: object) -> bool:
+    return "pending" in getattr(value, "__dict__", ())
+
+
 def table_of(value: Any) -> Table:
     """An argument that must be a table."""
     if isinstance(value, Row):
         return value.to_series()
+    value = value.as_frame() if _is_blank(value) else value
     if not isinstance(value, Table):
         raise Unsupported(value.reason if isinstance(value, Unknown) else "A table is not committed.")
     return value
@@ -292,8 +297,11 @@ def concat(
     """`pd.concat`."""
     if isinstance(objs, Mapping):
         keys, objs = list(objs), objs.values()
-    # A frame that has no data yet adds nothing.
-    given = [each for each in objs if each is not None and "pending" not in getattr(each, "__dict__", ())]
+    # A frame that has no data yet adds only its columns.
+    objs = [each for each in objs if each is not None]
+    given = [each for each in objs if not _is_blank(each)]
+    if not given:
+        return objs[0].copy()
     if is_columns(axis) and all(
         isinstance(each, Row) and each.columns.equals(given[0].columns) for each in given
     ):
@@ -304,9 +312,13 @@ def concat(
     if is_columns(axis):
         frame = _side_by_side(tables, "full" if join == "outer" else "inner", keys)
         return frame.but(columns=labels_index(range(len(frame.cols)))) if ignore_index else frame
-    are_series = all(isinstance(each, Series) for each in tables)
+    are_series = len(given) == len(objs) and all(isinstance(each, Series) for each in tables)
     frames = [each.to_frame(0) if are_series else frame_of(each) for each in tables]
-    labels = pd.concat([each.ruler() for each in frames], join=join, sort=sort).columns  # type: ignore[call-overload]
+    remaining = iter(frames)
+    headers = [pd.DataFrame(columns=(part if _is_blank(part) else next(remaining)).columns) for part in objs]
+    labels = pd.concat(
+        [header for header in headers if header.shape[1]] or headers, join=join, sort=sort
+    ).columns  # type: ignore[call-overload]
     frames = [each if each.columns.equals(labels) else each.reindex(columns=labels) for each in frames]
     levels = [[] if ignore_index else list(each.levels) for each in frames]
     if keys is not None and not ignore_index:

@@ -28,6 +28,7 @@ from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.pandas.values import Values, elementwise, labels_index
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.relations import combining
+from zkp_nb.frontends.relations.rows import ascending
 from zkp_nb.frontends.symbolic import CONTEXT, Result, Symbolic
 
 _FOLDED: dict[str, Callable[..., Any]] = {
@@ -318,6 +319,9 @@ class Row(Values):
         return self.picked(self._ruler().iloc[key] if by_place else self._ruler()[key])
 
     def __setitem__(self, label: Any, value: Any) -> None:
+        if isinstance(label, Row):
+            self.become(self.mask(label, value))
+            return
         self.become(Row(*zip(*{**self.cells(), label: c.constant(value)}.items(), strict=True), self.name))  # type: ignore[call-arg]
 
     def __iter__(self) -> Iterator[Scalar]:
@@ -357,6 +361,10 @@ class Row(Values):
     def index(self) -> Any:
         return self.columns
 
+    @index.setter
+    def index(self, labels: Any) -> None:
+        self.columns = self._ruler().set_axis(labels_index(labels)).index
+
     @property
     def loc(self) -> Row:
         return self
@@ -365,7 +373,11 @@ class Row(Values):
     def values(self) -> Row:
         return self.but(by_position=True)
 
-    iloc = values
+    at = loc
+
+    @property
+    def iloc(self) -> _Places:
+        return _Places(self)
 
     def argmax(self) -> Any:
         return self.but(columns=labels_index(range(len(self)))).idxmax()
@@ -400,6 +412,22 @@ class Row(Values):
         return getattr(self, builtin)() if builtin in ("min", "max") else super().as_argument_of(builtin)
 
 
+class _Places(Symbolic):
+    """`iloc` of a `Row`."""
+
+    def __init__(self, row: Row) -> None:
+        self._row = row
+
+    def __getitem__(self, key: Any) -> Any:
+        row = self._row
+        return row.to_series().iloc[key] if isinstance(key, Symbolic) else row.picked(row._ruler().iloc[key])
+
+    def __setitem__(self, place: int, value: Any) -> None:
+        cols = [*self._row.cols]
+        cols[place] = c.constant(value)
+        self._row.cols = cols
+
+
 def of_cells(
     index: Iterable[Any] | None, labels: Iterable[Any], records: Sequence[Sequence[Col]]
 ) -> DataFrame:
@@ -409,6 +437,8 @@ def of_cells(
     keys = [
         [c.constant(it) for it in real.get_level_values(at)] for at in range(len(names)) if real is not None
     ]
+    if not records:
+        return of_cells(None, labels, [[c.constant(None)] * len(labels)]).kept(c.constant(False))
     parts, shapes = zip(*map(c.harmonised, (*keys, *zip(*records, strict=True))), strict=True)
     titles = [str("value" if each is None else each) for each in (*names, *labels)]
     rows, exprs = combining.of_scalars(
@@ -417,6 +447,7 @@ def of_cells(
     cols = [replace(shape, expr=expr, exact=True) for shape, expr in zip(shapes, exprs, strict=True)]
     levels = [Level(name, col) for name, col in zip(names, cols, strict=False)]
     found = DataFrame(rows, levels or None, labels, cols[len(names) :])
+    found.__dict__["listed"] = rows.members, len(records)
     found.__dict__["grid"] = (
         found.cols,
         found.levels,
@@ -431,6 +462,6 @@ def grid_of(table: Table) -> tuple[Any, Sequence[Sequence[Col]]] | None:
     cols, levels, index, records = table.__dict__.get("grid", (None,) * 4)
     return (
         (index, records)
-        if cols is table.cols and levels is table.levels and not table.rows.order[2:]
+        if cols is table.cols and levels is table.levels and table.rows.order == ascending(table.rows.key)
         else None
     )

@@ -117,6 +117,12 @@ class Table(Values):
         """With the index 0, 1, 2, ..."""
         return self.but(levels=[Level(None, self.places())]) if wanted else self
 
+    @property
+    def known_length(self) -> int | None:
+        """The number of its rows, if the code lists them."""
+        members, count = self.__dict__.get("listed", (None, None))
+        return count if members is self.rows.members and not self.group_scope else None
+
     def with_unique_index(self) -> Self:
         """The same rows, for an operation that raises if a label repeats."""
         keys = conditions.require_unique(self, [level.col for level in self.levels], ValueError)
@@ -295,6 +301,7 @@ class Table(Values):
                 return first if steps[0] == 0 else arithmetic.add(moved, first) if value[0] else moved
         if isinstance(value, list | tuple) and len(value) > 1 and all(each is value[0] for each in value):
             return c.constant(value[0])
+        value = [*value] if c.is_general() and isinstance(value, range | np.ndarray) else value
         if isinstance(value, list | tuple | pd.Index) and len(value) <= MAX_LISTED:
             return replace(c.mapped(self.places(), dict(enumerate(value))), exact=True)
         raise Unsupported("The values of a column are in no committed table.")
@@ -329,7 +336,7 @@ class Table(Values):
             frame, level = pd.DataFrame(real), at - len(self.cols)
             real = frame.iloc[:, at] if level < 0 else frame.index.get_level_values(level)
         if col.kind == "mixed":
-            if real is not None and not any(isinstance(each, str) for each in real):
+            if col.is_recoded or (real is not None and not any(isinstance(each, str) for each in real)):
                 return c.number(col)
             if real is not None and not all(isinstance(each, str) or pd.isna(each) for each in real):
                 raise Unsupported("A column that mixes strings and numbers cannot be computed.")
