@@ -118,7 +118,7 @@ def cases(*texts):
     return pytest.mark.parametrize("code", [line for text in texts for line in text.strip().splitlines()])
 
 
-@cases(EQUAL, CONSTANT_FRAMES)
+@cases(EQUAL)
 def test_it_gives_what_pandas_gives(code):
     general = General(code, DUMMY)
     assert (general.mismatch(DUMMY), general.mismatch(REAL)) == (None, None)

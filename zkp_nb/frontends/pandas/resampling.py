@@ -107,16 +107,16 @@ class Resampler(Symbolic):
     def nearest(self) -> Any:
         return self._upsampled(method="nearest")
 
-    def interpolate(self, method: str = "linear", **options: Any) -> Any:
+    def interpolate(self, method: str = "linear", limit_direction: str = "forward") -> Any:
         if self.groups.by:
             raise Unsupported("`interpolate` of resampled groups is not supported.")
         table, edges = self._indexed(), self._every_interval(closed_end=True)
         found = reindexed(table, edges)
         if not c.COPY_ON_WRITE or CONTEXT.get().assumes("every time is an edge"):
-            return found.interpolate(method, **options)
+            return found.interpolate(method, limit_direction)
         # Since version 3, pandas also interpolates from the rows between the edges.
         between = table.kept(c.negated(table.index.isin(edges).col))
-        return reindexed(concat([found, between]).sort_index().interpolate(method, **options), edges)
+        return reindexed(concat([found, between]).sort_index().interpolate(method, limit_direction), edges)
 
 
 @method(Table, GroupBy)
