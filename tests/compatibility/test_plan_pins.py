@@ -12,7 +12,6 @@ from tests.compatibility import fixtures, plan_features
 from zkp_nb.circuits.plans.circuit import LATEST
 
 RELEASED = 3
-UNRELEASED_FEATURES = {"operator range"}
 
 FOLDERS = sorted(Path(__file__).with_name("plan_pins").glob("v*"), key=lambda folder: int(folder.name[1:]))
 PINS = {
@@ -35,6 +34,6 @@ def test_every_feature_has_a_pin() -> None:
         "Every released version needs its pins."
     )
     pinned = {feature for pin in PINS[f"v{RELEASED}"].values() for feature in pin["features"]}
-    assert sorted(plan_features.required() - pinned - UNRELEASED_FEATURES) == [], (
+    assert sorted(plan_features.required() - pinned) == [], (
         "Add cases to plan_cases.py and pin them in a new version: see docs/compatibility.md."
     )

@@ -50,8 +50,9 @@ def plan_and_result(query):
 def check(tmp_path):
     """Evaluates the constraints of a query under a rule, without making a proof."""
 
-    def check(query, rule=RULE):
+    def check(query, rule=RULE, change=lambda plan: plan):
         plan, result = plan_and_result(query)
+        plan = change(plan)
         tables = {
             name: project.workspace.tables.bound_table(project.commit(FRAMES[name], name).id)
             for name in op.tables_of(plan)

@@ -6,9 +6,10 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.circuits.wording import listed
-from zkp_nb.formats.output_rules.cells import has_measures
+from zkp_nb.formats.output_rules.cells import is_lookup
 from zkp_nb.formats.output_rules.rewriting import split_plan_and_rule
 from zkp_nb.formats.output_rules.rule import OutputRule
+from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.operators import Join, Plan, operators_of, tables_of
 
 
@@ -34,9 +35,14 @@ def rule_sentence(rule: OutputRule, statement: Statement | None, records: Record
     lookups = {
         fence(records[ids[table]].name)
         for join in operators_of(statement.plan)
-        if isinstance(join, Join) and join.how in ("inner", "left") and not has_measures(join.right)
+        if isinstance(join, Join)
+        and join.how in ("inner", "left")
+        and is_lookup(join.right, statement.version)
         for table in tables_of(join.right)
     }
-    if not lookups:
-        return rule.sentence
-    return f"{rule.sentence} It does not protect {listed(sorted(lookups))}, whose single rows are looked up."
+    sentences = [rule.sentence]
+    if lookups:
+        sentences.append(f"It does not protect {listed(sorted(lookups))}, whose single rows are looked up.")
+    if has_checks(plan_and_rule(statement, records)[0]):
+        sentences.append("The proof also tells that the data meet the conditions of the plan.")
+    return " ".join(sentences)

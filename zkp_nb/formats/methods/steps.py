@@ -20,6 +20,7 @@ from zkp_nb.formats.plan.measure_text import (
     regression_text,
     window_text,
 )
+from zkp_nb.formats.plan.ranges import find_ranges
 
 _JOINS: Final = {
     "inner": "Join {left} with {right} on {on}",
@@ -107,10 +108,12 @@ def check_notes(template: Template) -> None:
 
 def _write(template: Template, version: int) -> _Writer:
     writer = _Writer(version)
+    for plan in template.plans if version > 1 else ():
+        writer.ranges |= find_ranges(plan)
     for rule in template.categories:
         writer.add_rule(rule)
     writer.add(template.plan, is_output=True)
-    for rows, number in writer.rule_numbers.items():
+    for rows, number in writer.part_numbers.items():
         writer.numbers.setdefault(rows, number)
     return writer
 
@@ -155,7 +158,8 @@ class _Writer:
     def __init__(self, version: int) -> None:
         self.sentences: list[str] = []
         self.listings: list[str] = []
-        self.rule_numbers: dict[op.Plan, int] = {}
+        self.part_numbers: dict[op.Plan, int] = {}
+        self.ranges: dict[op.Plan, range] = {}
         self.numbers: dict[op.Plan, int] = {}
         self._special: dict[str, Sql] = {}
         self._version = version
@@ -164,6 +168,13 @@ class _Writer:
 
     def add(self, plan: op.Plan, *, is_output: bool = False) -> int:
         """Adds the steps of a plan that are new, and returns the number of its last."""
+        if (
+            plan not in self.numbers
+            and not is_output
+            and isinstance(plan, op.Project)
+            and plan in self.ranges
+        ):
+            self._add_range(plan, self.ranges[plan])
         if plan not in self.numbers or is_output:
             inputs = [self.add(source) for source in op.inputs_of(plan)]
             readable = op.map_expressions(plan, self._readable)
@@ -173,6 +184,12 @@ class _Writer:
             self.sentences.append(f"{text}.")
             self.numbers[plan] = len(self.sentences)
         return self.numbers[plan]
+
+    def _add_range(self, plan: op.Project, numbers: range) -> None:
+        name, step = identifier(plan.columns[0].name), f" in steps of {numbers.step}" * (numbers.step > 1)
+        self.sentences.append(f"List the numbers from {numbers[0]} to {numbers[-1]}{step} as {name}.")
+        self.numbers[plan] = len(self.sentences)
+        self.part_numbers |= dict.fromkeys(op.operators_of(plan), len(self.sentences))
 
     def add_rule(self, rule: CategoryRule) -> None:
         number = self.add(rule.rows.input)
@@ -184,7 +201,7 @@ class _Writer:
         else:
             but = ", except the least" if rule.drop_first else ""
             self.sentences.append(f"Let {rule.token} stand for each value of {values}{but}.")
-        self.rule_numbers[rule.rows] = len(self.sentences) if rule.values is None else number
+        self.part_numbers[rule.rows] = len(self.sentences) if rule.values is None else number
 
     def describe_condition(self, condition: Condition) -> str:
         holds, where = (self._sql(self._readable(expr)) for expr in (condition.holds, condition.where))

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import typing
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import count
 from typing import Final, NamedTuple
 
+from zkp_nb.formats.methods.template import stated_categories
 from zkp_nb.formats.output_rules.checks import is_not_true
 from zkp_nb.formats.output_rules.forms import (
     Rounding,
@@ -17,7 +19,14 @@ from zkp_nb.formats.output_rules.forms import (
 )
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.conditions import is_check, is_guard, without_checks
+from zkp_nb.formats.plan.conditions import (
+    Condition,
+    conditions_of,
+    has_one_row,
+    is_guard,
+    predicates_in,
+    without_checks,
+)
 from zkp_nb.formats.plan.expressions import (
     NULL,
     TRUE,
@@ -31,12 +40,16 @@ from zkp_nb.formats.plan.expressions import (
     conjuncts,
     nodes_of,
     substitute,
-    walk,
 )
 from zkp_nb.formats.plan.positions import top_sort
 
 MAX_STEPS: Final = 500_000
 """Expression nodes that are visited. Inlining nested projections can take exponential time."""
+
+CONDITION: Final = "A condition"
+
+_ARITHMETIC: Final = ("+", "-", "*", "/", "abs", "neg", "round", "round_even", "floor", "ceil")
+_TESTS: Final = ("is_null", "=", "!=", "not_distinct", "in", "<", "<=", ">", ">=")
 
 
 class Use(NamedTuple):
@@ -48,6 +61,7 @@ class Use(NamedTuple):
         measure: None for the keys and the existence of the group.
         rounding: through which alone it is read.
         cut: only whether it exceeds this number is read.
+        test: a condition only tells whether it is zero or null, or an assertion compares it with constants.
     """
 
     place: str
@@ -55,6 +69,7 @@ class Use(NamedTuple):
     measure: op.Measure | None = None
     rounding: Rounding | None = None
     cut: int | None = None
+    test: typing.Literal["null", "zero", "value"] | None = None
 
 
 @dataclass(eq=False)
@@ -95,6 +110,11 @@ def has_measures(plan: op.Plan) -> bool:
     return any(isinstance(part, op.Aggregate) and part.measures for part in op.operators_of(plan))
 
 
+def is_lookup(plan: op.Plan, version: int) -> bool:
+    """Whether the right side of a join brings in values of single rows."""
+    return not has_measures(plan) and not (version > 3 and has_one_row(plan))
+
+
 def is_check_only(plan: op.Plan) -> bool:
     """Whether it is exactly one row without columns, as the guard of a pivot's categories is."""
     match plan:
@@ -106,6 +126,13 @@ def is_check_only(plan: op.Plan) -> bool:
     return False
 
 
+def _untraced_error(function: str) -> OutputRuleError:
+    return OutputRuleError(
+        f"It takes the {function} of groups, which cannot be traced to source rows.",
+        todo="Aggregate the source rows in one step.",
+    )
+
+
 class Uses:
     """The uses in a plan. Raises `OutputRuleError` for anything that it cannot follow.
 
@@ -114,16 +141,19 @@ class Uses:
     """
 
     def __init__(self, plan: op.Plan, rule: OutputRule, schemas: op.Schemas, version: int) -> None:
-        self._has_conditions = version > 3
+        self._has_conditions, self._is_in_guard = version > 3, False
         self._schemas, self._exact_totals = schemas, set[Expr]()
         self.by_aggregate: dict[op.Aggregate, list[Use]] = {}
         self._rule, self._numbers, self._steps = rule, count(), count()
         self._measures: dict[Expr, tuple[_Group, op.Measure]] = {}
+        self._untraced: dict[Expr, tuple[str, list[Expr], _Cells]] = {}
         self._top_sort = top_sort(plan)
         cells = self._trace(plan)
         for name, expr in cells.columns.items():
             self._record_uses(expr, Use(f"The column {name!r}"))
         self._record_key_uses(cells)
+        if not self.by_aggregate:
+            raise OutputRuleError("It has only constants.", todo="Publish it without a rule.")
 
     def _new_symbol(self) -> Column:
         return Column(name=str(next(self._numbers)))
@@ -136,48 +166,79 @@ class Uses:
         return expr
 
     def _inline(self, expr: Expr, cells: _Cells) -> Expr:
-        if self._has_conditions and (checks := [*filter(is_check, walk(expr))]):
-            for check in checks:  # A proof tells that the condition holds.
-                if not self._only_excludes_zeros(holds := self._inline(without_checks(check.args[0]), cells)):
-                    self._record_uses(holds, Use("A condition"))
+        if self._has_conditions:
             expr = without_checks(expr)
         return self._charge_budget(
             substitute(expr, {Column(name=name): cells.columns[name] for name in columns_of(expr)})
         )
 
-    def _only_excludes_zeros(self, condition: Expr) -> bool:
-        """Whether it tells no more than that some figures are not 0 or not null, as before a division."""
-        match condition:
-            case Call(function="and", args=terms):
-                return all(map(self._only_excludes_zeros, terms))
-            case Call(function="coalesce", args=(test, Literal())):
-                return self._only_excludes_zeros(test)
-            case Call(function="or", args=terms):
-                return any(map(self._only_excludes_zeros, terms)) and all(
-                    self._only_excludes_zeros(term) or self._only_excludes_zeros(call("not", term))
-                    for term in terms
-                )
-            case (
-                Call(function="!=" | ">", args=(figure, Literal(value="0")))
-                | Call(
-                    function="not",
-                    args=(Call(function="=" | "not_distinct", args=(figure, Literal(value="0"))),),
-                )
-                | Call(function="not", args=(Call(function="is_null", args=(figure,)),))
-            ):
-                functions = {part.function for part in walk(figure) if isinstance(part, Call)}
-                return functions <= {"+", "coalesce", "trunc"} and self._is_sum_of_measures(figure)
-        return False
+    def _record_conditions(self, plan: op.Plan, cells: _Cells) -> None:
+        """A proof tells that the conditions of an operator hold on these rows, even those of an unread column."""
+        for expr in op.expressions_of(plan) if self._has_conditions else ():
+            for predicate in predicates_in(expr):
+                self._record_uses(self._inline(predicate, cells), Use(CONDITION))
+
+    def _trace_input(self, plan: op.Plan) -> _Cells:
+        cells = self._trace(*op.inputs_of(plan))
+        self._record_conditions(plan, cells)
+        return cells
+
+    def _trace_guard(self, guard: op.Plan) -> None:
+        if not self._has_conditions or stated_categories(guard):
+            if self._rule.drop_small:
+                raise OutputRuleError("A pivot names every category, however rare.", todo="Use a group-by.")
+            return
+        outer, self._is_in_guard = self._is_in_guard, True
+        for condition in conditions_of(guard):
+            for rows in op.inputs_of(condition.operator):
+                read = columns_of(condition.predicate).intersection(op.names_of(rows, self._schemas))
+                if read and has_measures(rows):
+                    self._trace_assertion(condition)
+        self._is_in_guard = outer
+
+    def _trace_assertion(self, condition: Condition) -> None:
+        """One that cannot be traced is passed over like a condition on source rows, unless labels must stay hidden."""
+        try:
+            self._trace(condition.operator)
+        except OutputRuleError as error:
+            if self._rule.drop_small:
+                raise OutputRuleError(
+                    "A condition could name a small group.", todo="Remove the assertion, or `drop_small`."
+                ) from error
+
+    def _record_test(self, expr: Call, use: Use) -> bool:
+        """Records a part of a condition that compares a figure with constants. Returns whether it is one."""
+        figures = [arg for arg in expr.args if not isinstance(arg, Literal)]
+        if expr.function not in _TESTS or len(figures) != 1:
+            return False
+        compared = as_threshold(expr)
+        if expr.function == "is_null":
+            self._record_uses(figures[0], Use(use.place, use.path, test="null"))
+        elif all(is_null_or_zero(arg) for arg in expr.args if arg not in figures) or (
+            compared and compared[1] == 0
+        ):
+            self._record_uses(figures[0], Use(use.place, use.path, test="zero"))
+        elif self._is_in_guard:
+            self._record_uses(
+                figures[0], Use(use.place, use.path, cut=compared[1] if compared else None, test="value")
+            )
+        else:
+            return False
+        return True
 
     def _new_group(self, aggregate: op.Aggregate) -> _Group:
         group = _Group(aggregate, {self._new_symbol(): Column(name=key.name) for key in aggregate.keys})
         for measure in aggregate.measures:
             symbol = self._new_symbol()
             group.columns[symbol], self._measures[symbol] = Column(name=measure.name), (group, measure)
-        self.by_aggregate.setdefault(aggregate, [])
+        if not self._is_in_guard:
+            self.by_aggregate.setdefault(aggregate, [])
         return group
 
     def _trace(self, plan: op.Plan) -> _Cells:
+        # A single row without measures holds only constants.
+        if self._has_conditions and not has_measures(plan) and has_one_row(plan):
+            return _Cells({name: self._new_symbol() for name in op.names_of(plan, self._schemas)}, ())
         if not has_measures(plan):
             raise OutputRuleError(
                 "It has values of single rows.",
@@ -190,25 +251,21 @@ class Uses:
                     {column.name: symbol for symbol, column in group.columns.items()}, (group,), True
                 )
             case op.Project():
-                cells = self._trace(plan.input)
+                cells = self._trace_input(plan)
                 return cells._replace(
                     columns={column.name: self._inline(column.expr, cells) for column in plan.columns}
                 )
             case op.Filter():
-                cells = self._trace(plan.input)
+                cells = self._trace_input(plan)
                 for term in conjuncts(self._inline(plan.predicate, cells)):
                     self._record_uses(term, Use("A filter"))
                     for group in cells.groups:
                         group.filters.append(term)
                 return cells
             case op.Sort():
-                cells = self._trace(plan.input)
-                if (
-                    plan.limit
-                    or plan.offset
-                    or plan is self._top_sort
-                    or (self._has_conditions and plan == self._top_sort)
-                ):
+                cells = self._trace_input(plan)
+                is_top = plan == self._top_sort if self._has_conditions else plan is self._top_sort
+                if plan.limit or plan.offset or is_top:
                     self._record_row_uses(
                         cells, self._effective_sort_keys(plan, cells), "The order of the rows"
                     )
@@ -216,13 +273,7 @@ class Uses:
             case op.Join(how="inner") if plan.on == TRUE and (
                 is_guard if self._has_conditions else is_check_only
             )(plan.right):
-                has_groups = any(
-                    isinstance(it, op.Aggregate) and it.keys for it in op.operators_of(plan.right)
-                )
-                if self._rule.drop_small and (has_groups or not self._has_conditions):
-                    raise OutputRuleError(
-                        "A pivot names every category, however rare.", todo="Use a group-by."
-                    )
+                self._trace_guard(plan.right)
                 return self._trace(plan.left)
             case op.Join():
                 return self._trace_join(plan)
@@ -263,7 +314,9 @@ class Uses:
         else:
             right = self._trace(plan.right)
         groups = left.groups + right.groups
-        self._record_row_uses(_Cells({**left.columns, **right.columns}, groups), [plan.on], "A join")
+        pairs = _Cells({**left.columns, **right.columns}, groups)
+        self._record_conditions(plan, pairs)
+        self._record_row_uses(pairs, [plan.on], "A join")
         if plan.how in ("semi", "anti"):
             return left
         left = self._union(left) if plan.how in ("right", "full") else left
@@ -272,7 +325,7 @@ class Uses:
 
     def _trace_regrouping(self, plan: op.Aggregate | op.Window) -> _Cells:
         """A pivot of cells, or totals of figures that could be published themselves."""
-        cells = self._trace(plan.input)
+        cells = self._trace_input(plan)
         if isinstance(plan, op.Window):
             keys, columns, groups = [*plan.partition], {**cells.columns}, cells.groups
         else:
@@ -291,11 +344,15 @@ class Uses:
                 columns[measure.name] = self._new_symbol()
                 if self._reads_unrounded_total(value):
                     self._exact_totals.add(columns[measure.name])
-            else:
-                raise OutputRuleError(
-                    f"It takes the {measure.function} of groups, which cannot be traced to source rows.",
-                    todo="Aggregate the source rows in one step.",
+            elif self._has_conditions:
+                columns[measure.name] = symbol = self._new_symbol()
+                self._untraced[symbol] = (
+                    measure.function,
+                    [self._inline(it, cells) for it in measure.exprs],
+                    cells,
                 )
+            else:
+                raise _untraced_error(measure.function)
         return _Cells(columns, groups)
 
     def _is_sum_of_measures(self, expr: Expr) -> bool:
@@ -345,6 +402,18 @@ class Uses:
                     return self._union(_Cells({measure.name: substitute(cell, symbols)}, (copy,)))
         return None
 
+    def _record_untraced_use(self, symbol: Expr, use: Use) -> None:
+        """Only a condition may read another measure of groups, as it does to require that a label exists."""
+        function, args, cells = self._untraced[symbol]
+        if use.place != CONDITION and not self._is_in_guard:
+            raise _untraced_error(function)
+        picks = function in ("min", "max", "first", "last")
+        for arg in map(self._charge_budget, args):
+            other = Use(use.place, test="null" if function == "count" else None)
+            self._record_uses(arg, use._replace(path=()) if picks else other)
+        for group in cells.groups:
+            self._add_use(group, Use(use.place, test="zero"))
+
     def _record_row_uses(self, cells: _Cells, exprs: Iterable[Expr], place: str) -> None:
         self._record_key_uses(cells)
         for expr in exprs:
@@ -357,8 +426,14 @@ class Uses:
 
     def _add_use(self, group: _Group, use: Use) -> None:
         """Leaving out a condition on other rows only makes the check apply to more groups."""
+        if self._is_in_guard and use.place != CONDITION:
+            return
+        if self._is_in_guard and not use.test:
+            use = use._replace(test="zero")
+        if use.test in ("null", "zero") and not self._rule.drop_small:
+            return
         path = (group.in_own_columns(self._charge_budget(term)) for term in (*group.filters, *use.path))
-        self.by_aggregate[group.aggregate].append(use._replace(path=tuple(filter(None, path))))
+        self.by_aggregate.setdefault(group.aggregate, []).append(use._replace(path=tuple(filter(None, path))))
 
     def _record_uses(self, expr: Expr, use: Use) -> None:
         """Records the measures that it reads. A rounding or a cut passes through `case`, `coalesce` and `trunc`."""
@@ -369,6 +444,10 @@ class Uses:
             if expr in self._measures:
                 group, measure = self._measures[expr]
                 self._add_use(group, use._replace(measure=measure))
+            elif expr in self._untraced:
+                self._record_untraced_use(expr, use)
+        elif use.place == CONDITION and self._record_test(expr, use):
+            return
         elif expr.function == "case" and branch_values(expr):
             path = use.path
             for condition, value in zip(expr.args[::2], expr.args[1::2], strict=False):
@@ -377,15 +456,31 @@ class Uses:
                 path = (*path, is_not_true(condition))
             self._record_uses(expr.args[-1], use._replace(path=path))
         elif (rounded := as_rounding(expr)) and rounded[1].step % self._rule.base == 0:
-            self._record_uses(rounded[0], (exact if use.rounding else use)._replace(rounding=rounded[1]))
+            self._record_uses(
+                rounded[0],
+                (exact if use.rounding or use.test == "zero" else use)._replace(rounding=rounded[1]),
+            )
         elif compared := as_threshold(expr):
             self._record_uses(compared[0], exact._replace(cut=compared[1]))
         else:
-            may_combine = expr.function in ("/", "coalesce", "and", "or") or self._is_sum_of_measures(expr)
+            may_combine = (
+                self._is_in_guard
+                or expr.function in ("/", "coalesce", "and", "or")
+                or self._is_sum_of_measures(expr)
+            )
             if not may_combine and sum(map(self._reads_unrounded_total, expr.args)) > 1:
                 raise OutputRuleError(
                     f"{use.place} combines exact counts or sums, whose difference can rest on a few rows.",
                     todo="Count or add up that difference in the source rows.",
                 )
-            for arg in expr.args:
-                self._record_uses(arg, use if expr.function in ("coalesce", "trunc") else exact)
+            for place, arg in enumerate(expr.args):
+                self._record_uses(arg, self._use_of_argument(expr, place, use))
+
+    def _use_of_argument(self, expr: Call, place: int, use: Use) -> Use:
+        if use.test == "null" and expr.function in _ARITHMETIC:
+            return use._replace(test="zero") if expr.function == "/" and place else use
+        if use.test == "zero":
+            is_same = expr.function in ("*", "/", "abs", "neg", "coalesce") or self._is_sum_of_measures(expr)
+        else:
+            is_same = expr.function in ("coalesce", "trunc")
+        return use if is_same else Use(use.place, use.path)

@@ -76,6 +76,15 @@ class GroupChecks:
             rows = self._count_where(call("!=", _argument(measure), number(0)))
         return call(">", rows, number(self._rule.threshold))
 
+    def has_no_few_rows(self, measure: op.Measure) -> Expr:
+        """Whether a measure of any kind rests on no rows, or on more than the threshold."""
+        value = measure.arg or TRUE
+        is_sum = measure.function in ("sum", "avg")
+        rows = (
+            self._count_where(call("!=", value, number(0))) if is_sum else self._add_measure("count", value)
+        )
+        return any_of(call("=", rows, number(0)), call(">", rows, number(self._rule.threshold)))
+
     def has_only_flags(self, measure: op.Measure) -> Expr:
         """Whether all values are 0 or 1, so that their sum is a count."""
         is_other = all_of(call("!=", _argument(measure), number(flag)) for flag in (0, 1))

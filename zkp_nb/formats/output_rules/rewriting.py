@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.formats.output_rules.cells import Use, Uses, has_measures
+from zkp_nb.formats.output_rules.cells import Use, Uses, has_measures, is_lookup
 from zkp_nb.formats.output_rules.checks import FALSE, MARK, GroupChecks, any_of, is_not_true, without_checks
 from zkp_nb.formats.output_rules.rows import SourceRows, trace_rows, with_unique_partner_check
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
@@ -45,7 +45,7 @@ class Rewrite:
             (use.measure.function != "count", use)
             for uses in self._uses.values()
             for use in uses
-            if use.measure
+            if use.measure and not use.test
         ]
         roundings = [(rank, use.rounding) for rank, use in uses if use.rounding]
         cuts = [
@@ -62,7 +62,9 @@ class Rewrite:
         return self._only in (None, message)
 
     def _insert_checks(self, plan: op.Plan) -> op.Plan:
-        if isinstance(plan, op.Join) and has_measures(plan.left) and not has_measures(plan.right):
+        if self._version > 3 and self._uses.keys().isdisjoint(op.operators_of(plan)):
+            return plan
+        if isinstance(plan, op.Join) and has_measures(plan.left) and is_lookup(plan.right, self._version):
             lookup = trace_rows(plan.right, self._schemas, self._register_check)
             return op.with_inputs(
                 plan,
@@ -107,6 +109,22 @@ class Rewrite:
                 f"singles out groups of {few}. Drop their rows, or use coarser groups.",
                 checks.may_publish_group_keys(),
             )
+            return
+        if use.test:
+            is_total = measure.function in ("count", "sum", "avg")
+            if rule.drop_small and not (is_total or rows.amount(self._plain(measure.arg or NULL))):
+                raise OutputRuleError(
+                    f"{use.place} reads the {measure.function} of a formula, which could name a small group.",
+                    todo="Count the rows instead.",
+                )
+            if not (is_mask and measure.function == "count"):
+                is_count_mask = (
+                    checks.has_only_flags(measure) if is_mask and measure.function == "sum" else FALSE
+                )
+                yield (
+                    f"tells of a figure from {few}. Remove the assertion, or suppress the figure before it is used.",
+                    any_of(is_count_mask, checks.has_no_few_rows(measure)),
+                )
             return
         if measure.function != "count" and (measure.distinct or measure.function not in ("sum", "avg")):
             raise OutputRuleError(

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import TRUE, Column, Expr, Opaque, Unsupported, call, walk
+from zkp_nb.formats.plan.expressions import TRUE, Column, Expr, Opaque, Unsupported, call, columns_of, walk
 from zkp_nb.formats.plan.operators import Named, Plan, SortKey
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.deferred import Base, RowSet, stem_of
@@ -121,8 +121,18 @@ def one_row(scalars: Sequence[Expr]) -> Rows:
     """A single row, over which these scalars can be read."""
     if groups := _groups_of(scalars):
         return Rows(groups)
-    reasons = (it.reason for each in scalars for it in walk(each) if isinstance(it, Opaque))
-    raise Unsupported(next(reasons, "The values come from no table."))
+    if opaque := next((part for part in walk(*scalars) if isinstance(part, Opaque)), None):
+        raise Unsupported(opaque.reason)
+    # Under tracking, a table of constants is no step from the tables that happen to have been read.
+    if (
+        CONTEXT.get().is_general
+        and not columns_of(*scalars)
+        and (table := next(iter(deferred.schemas()), None))
+    ):
+        count = op.Measure(name=CONTEXT.get().fresh("count"), function="count")
+        plan = op.Aggregate(input=op.Scan(table=table), measures=(count,))
+        return Rows(deferred.row_set(Base(plan, (count.name,), ()), one_row))
+    raise Unsupported("The values come from no table.")
 
 
 def of_scalars(names: Sequence[str], records: Sequence[Sequence[Expr]]) -> tuple[Rows, list[Expr]]:

@@ -205,13 +205,18 @@ def unused(name: str, taken: Collection[str]) -> str:
 
 def shared(expr: Expr, stem: str = "value") -> Expr:
     """The same values, as a deferred column if the expression is large. Use it before an expression is copied."""
-    if not any(True for _ in islice(nodes_of(expr), _LARGE, None)):
+    if not _is_large(expr):
         return expr
     # The column is computed on all rows. Its checks stay here, so that a `case` around the result still scopes them.
-    value: Expr = define(stem, deferred.Computed(without_checks(expr)))
+    value = without_checks(expr)
+    value = define(stem, deferred.Computed(value)) if _is_large(value) else value
     for predicate in predicates_in(expr):
         value = call("checked", shared(predicate, "condition"), value)
     return value
+
+
+def _is_large(expr: Expr) -> bool:
+    return any(True for _ in islice(nodes_of(expr), _LARGE, None))
 
 
 def as_condition(expr: Expr) -> Expr:

@@ -14,6 +14,7 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, quoted
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource
+from zkp_nb.formats.methods.refinement import only_adds_conditions
 from zkp_nb.formats.methods.steps import first_difference
 from zkp_nb.formats.methods.template import Template, stated_categories
 from zkp_nb.formats.plan.conditions import has_checks
@@ -139,7 +140,7 @@ class MethodCheck:
             return failure(
                 "Its categories are not proven to be those in the data.", *_diff_lines(template.plan, actual)
             )
-        if actual != agreed:
+        if actual != agreed and not self._is_refinement(statement, actual, agreed, sources):
             return failure("The first step that differs:", *_diff_lines(agreed, actual))
         if self._method.version > 1 and statement.version < _CONDITIONS_VERSION and has_checks(agreed):
             return failure(f"Its proof has a version that does not bind every condition. {_RUN_AGAIN}")
@@ -150,13 +151,26 @@ class MethodCheck:
         if statement.renamed:
             expected = listed(quoted(column.name) for column in agreed.columns)
             return failure(f"Its columns are called {listed(map(quoted, columns))}, and not {expected}.")
-        if (sort := top_sort(agreed)) and statement.ordered_by < len(sort.keys):
+        if (sort := top_sort(actual)) and statement.ordered_by < len(sort.keys):
             return failure("The order of its rows is not proven.")
         if edge.weakness and not self._policy.allow.weak:
             return failure(f"{edge.weakness} To accept that, set allow.weak.")
         origin = listed(map(fence, template.sources))
         detail = f"{fence(table.name)} is what the method {fence(self._method.name)} gives on {origin}."
         return Finding("method", True, f"{detail} {edge.weakness}".strip(), waived=bool(edge.weakness))
+
+    def _is_refinement(
+        self, statement: PlanStatement, actual: Plan, agreed: Plan, sources: Mapping[str, Table]
+    ) -> bool:
+        """Whether the method has version 1, and the proof only has further conditions."""
+        if self._method.version > 1 or statement.version < _CONDITIONS_VERSION:
+            return False
+        schemas = {name: [it.name for it in table.record.data_columns] for name, table in sources.items()}
+        try:
+            is_bound = {*tables_of(actual), *tables_of(agreed)} <= schemas.keys()
+            return is_bound and only_adds_conditions(actual, agreed, schemas)
+        except ZkpError:
+            return False
 
     def _check_no_extra_statements(
         self, named: Collection[str], required: Collection[ProvenanceEdge]
