@@ -11,8 +11,8 @@ from tests.statements.frames import committed
 from zkp_nb.errors import StatementError
 from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, translate
-from zkp_nb.notebook.derivations import Layout, class_sizes, source_of
 from zkp_nb.proving.planner.search import Search
+from zkp_nb.proving.planner.sources import Layout, class_sizes, source_of
 from zkp_nb.table import from_frame
 from zkp_nb.table.frames import as_frame
 

@@ -36,6 +36,11 @@ class Spread(NamedTuple):
     labels: Sequence[object]
     drop_first: bool
 
+    @property
+    def named(self) -> list[Literal]:
+        """The values of `labels`."""
+        return [value for value in self.values if _label(value, floats=False) in self.labels]
+
 
 class Spreads:
     """The spreads of one translation.
@@ -43,14 +48,16 @@ class Spreads:
     Args:
         values_of: the distinct values of a plan's only column, given the number of its spread.
         is_written: whether the code may name a label. None gives all labels and no placeholders.
+        only: the number of the one spread that gets placeholders, if not all do.
     """
 
     def __init__(
         self,
         values_of: Callable[[int, Project], Sequence[Literal]],
         is_written: Callable[[object], bool] | None,
+        only: int | None = None,
     ) -> None:
-        self._values_of, self._is_written = values_of, is_written
+        self._values_of, self._is_written, self._only = values_of, is_written, only
         self._numbers: dict[object, int] = {}
         self.all: list[Spread] = []
 
@@ -58,17 +65,18 @@ class Spreads:
         """The labels of the columns that an expression spreads into. With `floats`, numbers are of that type."""
         key = rows.members, expr, drop_first
         number = self._numbers.get(key, len(self.all))
+        is_written = self._is_written if self._only in (None, number) else None
         if number == len(self.all):
             result = rows.result([("value", expr)])
             plan = Project(input=result.plan, columns=result.columns)
             values = self._values_of(number, plan)
             labels = [_label(value, floats) for value in values[drop_first:]]
-            labels = [*filter(self._is_written, labels)] if self._is_written else labels
+            labels = [*filter(is_written, labels)] if is_written else labels
             name = expr.name.partition("#")[0] if isinstance(expr, Column) else "category"
             self.all.append(Spread(name, plan, values, labels, drop_first))
             self._numbers[key] = number
         known = self.all[number].labels
-        return [placeholder(number, "<"), *known, placeholder(number, ">")] if self._is_written else [*known]
+        return [placeholder(number, "<"), *known, placeholder(number, ">")] if is_written else [*known]
 
 
 def placeholder(number: int, end: str) -> str:

@@ -59,6 +59,7 @@ class Compilation:
         branches: the first line of each side of each `if` statement on the data.
         fallible: lines that may raise without making an output wrong: plots, unknown code, and operations
             whose failure is a condition of just the outputs that use their result.
+        assumptions: sentences on what else the method takes from this folder, or leaves out.
     """
 
     sources: Mapping[str, SourceFile] = field(default_factory=dict)
@@ -67,3 +68,4 @@ class Compilation:
     constants: frozenset[object] = frozenset()
     branches: frozenset[Location] = frozenset()
     fallible: frozenset[Location] = frozenset()
+    assumptions: tuple[str, ...] = ()

@@ -5,27 +5,20 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from functools import partial
-from typing import TYPE_CHECKING, Any, Final
-
-import numpy as np
+from typing import TYPE_CHECKING, Any
 
 from zkp_nb.errors import StatementError
 from zkp_nb.notebook.code.literals import RUN_TIME
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.notebook.sql.calls import with_tables
+from zkp_nb.proving.planner.sources import Layout, class_sizes, source_of
 from zkp_nb.proving.project.committed_tables import VariableAt
-from zkp_nb.table import Table
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import as_frame
-from zkp_nb.table.hidden_names import is_hidden
-from zkp_nb.table.index import name_text
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.symbolic import Source
     from zkp_nb.proving.project.derivations import Inputs, Reading
-
-MAX_DISTINCT: Final = 1_000
 
 
 class TooCostly(Exception):
@@ -33,25 +26,6 @@ class TooCostly(Exception):
 
     def __init__(self, seconds: float) -> None:
         self.seconds = seconds
-
-
-@dataclass(frozen=True)
-class Layout:
-    """What a committed table does not tell of its frame; see `Source`."""
-
-    header: Any = field(repr=False)
-    numbered: bool = True
-
-    @classmethod
-    def of(cls, frame: Any) -> Layout:
-        """The layout of a frame or series of any library."""
-        if is_of(frame, "pandas", "DataFrame", "Series"):
-            index = frame.index
-            numbered = index.dtype.kind in "iu" and np.array_equal(index, np.arange(len(index)))
-            return cls(frame.iloc[:0].copy(), numbered)
-        if is_of(frame, "datasets", "Dataset"):
-            return cls(type(frame)(frame.data.table.schema.empty_table()))
-        return cls(frame.clear() if is_of(frame, "polars", "DataFrame", "Series") else None)
 
 
 _layouts: dict[VariableAt, Layout] = {}
@@ -177,65 +151,3 @@ def from_code(
     labels = [*getattr(as_frame(frame), "columns", ())] if not is_of(frame, "pyarrow", "Table") else []
     rows = len(as_frame(frame)) if is_of(frame, "pandas", "DataFrame", "Series") else 0
     return FromCode(expression, (at.cell, at.line), cells(), dict(variables()), labels, parents, rows=rows)
-
-
-def source_of(name: str, table: Table, layout: Layout) -> Source:
-    """A table as front ends read it."""
-    from zkp_nb.frontends.symbolic import Source
-
-    nullable = frozenset(each.name for each in table.columns if each.null is not None and each.null.any())
-    distinct, first = partial(_distinct, table), partial(_first, table)
-    kinds = {column.name: column.type.kind for column in table.columns}
-    return Source(
-        name,
-        _names_in_frame_order(table, layout),
-        layout.header,
-        table.n_rows,
-        layout.numbered,
-        nullable,
-        distinct,
-        first,
-        kinds,
-    )
-
-
-def _names_in_frame_order(table: Table, layout: Layout) -> tuple[str, ...]:
-    """Undoes the order of `Naming.apply`, which sorts labels and puts the hidden columns after them."""
-    if not any(is_of(layout.header, library, "DataFrame") for library in ("pandas", "polars")):
-        return table.names
-    real, committed = [*map(name_text, layout.header.columns)], {*table.names}
-    aliases = (name for name in table.names if is_hidden(name) and name not in real)
-    names = [name if name in committed else next(aliases, name) for name in real]
-    names += table.names[len(names) :]
-    return tuple(names) if sorted(names) == sorted(committed) else table.names
-
-
-def _first(table: Table, name: str) -> object:
-    null = table.column(name).null
-    row = 0 if null is None else int(null.argmin())
-    return (_distinct(table.select([name]).take([row]), name) or [None])[0] if table.n_rows else None
-
-
-def class_sizes(table: Table, name: str) -> dict[object, int]:
-    """The number of rows with each value of a column, in the order of their first rows; none if it has nulls."""
-    values = _distinct(table, name)
-    if values is None or None in values:
-        return {}
-    _, firsts, counts = np.unique(table.column(name).data[0], return_index=True, return_counts=True, axis=0)
-    return dict(zip(values, counts[np.argsort(firsts)].tolist(), strict=True))
-
-
-def _distinct(table: Table, name: str) -> list[object] | None:
-    """The values of a column in the order of their first rows, with None for null; None if there are many."""
-    column = table.column(name)
-    cells = column.data[0]
-    null = np.zeros(table.n_rows, np.bool_) if column.null is None else column.null
-    present = np.flatnonzero(~null)
-    firsts = present[np.unique(cells[present], return_index=True, axis=0)[1]]
-    rows = np.sort(np.append(firsts, np.flatnonzero(null)[:1]))
-    if len(rows) > MAX_DISTINCT or column.type.wide:
-        return None
-    if column.type.is_hashed:
-        texts = column.take(rows).row_texts_if_known() if column.type.kind == "text" else None
-        return None if texts is None else [*texts]
-    return [None if null[row] else column.type.decode(int(cells[row])) for row in rows]

@@ -7,9 +7,10 @@ from dataclasses import dataclass, field
 from itertools import count
 from typing import Any, Final
 
-from zkp_nb.notebook.derivations import FromCode, Layout
+from zkp_nb.notebook.derivations import FromCode
 from zkp_nb.notebook.versions import Version
 from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.planner.sources import Layout
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.table import Table
 

@@ -29,7 +29,7 @@ from zkp_nb.notebook import reads, session
 from zkp_nb.notebook.background import Worker, committed
 from zkp_nb.notebook.change_detection import Held, Span, exposed_arrays, writes_past
 from zkp_nb.notebook.code.lineage import Made, globals_read, read_cell
-from zkp_nb.notebook.derivations import Layout, from_code, remember_layout
+from zkp_nb.notebook.derivations import from_code, remember_layout
 from zkp_nb.notebook.origins import Origins
 from zkp_nb.notebook.reads import Read
 from zkp_nb.notebook.scheduling import Job
@@ -39,6 +39,7 @@ from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
 from zkp_nb.notebook.views.graph import HOW_TO_REQUEST
 from zkp_nb.progress import Progress
+from zkp_nb.proving.planner.sources import Layout
 from zkp_nb.proving.project.parent_resolution import Tracked
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_labelled_series

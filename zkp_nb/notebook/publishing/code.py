@@ -23,12 +23,13 @@ from zkp_nb.frontends.python.translation import Anchor, Code, Translation, trans
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.literals import ARGUMENT, RUN_TIME
-from zkp_nb.notebook.derivations import Layout, layout_of, source_of
+from zkp_nb.notebook.derivations import layout_of
 from zkp_nb.notebook.origins import Origin
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import Version, is_followed
 from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.planner.sources import Layout, source_of
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template, whole_plan
 from zkp_nb.proving.project.committed_tables import Content, VariableAt
 from zkp_nb.proving.project.outputs import Input, OutputStep

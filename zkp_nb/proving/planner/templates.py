@@ -13,19 +13,24 @@ from zkp_nb.formats.methods.template import FOLDS, FOR_EACH, CategoryRule, Templ
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.equivalence import Forms
 from zkp_nb.formats.plan.expressions import (
+    NULL,
+    TRUE,
     Call,
     Column,
     Expr,
     Literal,
+    Node,
     Opaque,
     Unsupported,
+    all_of,
     call,
+    distinct_nodes,
     substitute,
     walk,
 )
 from zkp_nb.formats.plan.readable_names import with_readable_names
 from zkp_nb.frontends.categories import PLACEHOLDER, Spread, placeholder
-from zkp_nb.frontends.symbolic import Result
+from zkp_nb.frontends.symbolic import Result, literal
 from zkp_nb.proving.planner.rewriting import column_names, pruned
 from zkp_nb.proving.planner.search import result_of
 
@@ -57,6 +62,15 @@ def whole_plan(result: Result | op.Plan, schemas: op.Schemas, names: Sequence[st
     return op.Project(input=rows, columns=columns)
 
 
+def with_guard(plan: op.Project, guard: op.Plan) -> op.Project:
+    """The plan, which then has a proof only if the checks in a table of one row hold."""
+    sort = plan.input if isinstance(plan.input, op.Sort) else None
+    rows = op.Join(
+        how="inner", left=sort.input if sort else plan.input, right=op.Project(input=guard, columns=())
+    )
+    return op.Project(input=op.with_inputs(sort, [rows]) if sort else rows, columns=plan.columns)
+
+
 def listing_template(plan: op.Project, spreads: Sequence[Spread], schemas: op.Schemas) -> Template:
     """The template of a translation without placeholders. It requires the categories that these data have.
 
@@ -75,7 +89,11 @@ def general_template(
 ) -> Template | None:
     """The template of a translation with placeholders; None unless, for these data, it computes what `listing` does."""
     try:
-        rules = [*_rules(spreads, schemas)]
+        # Pivots that the result does not use, such as printed ones, must not change the names of its rules.
+        marks = _marks_in_plan(canonical_plan(plan, schemas))
+        order = sorted(range(len(spreads)), key=lambda number: placeholder(number, "<") not in marks)
+        numbered = dict(zip(order, _rules([spreads[number] for number in order], schemas), strict=True))
+        rules = [numbered[number] for number in range(len(spreads))]
         template = _Generalization(spreads, rules).template(plan, schemas)
         categories = {
             rule.name: [it.value for it in spread.values] for rule, spread in zip(rules, spreads, strict=True)
@@ -86,7 +104,40 @@ def general_template(
         is_same = op.names_of(expanded, schemas) == columns and forms.of(expanded) == forms.of(listing.plan)
     except (StatementError, MethodError):
         return None
-    return template if is_same and not PLACEHOLDER.search(template.model_dump_json()) else None
+    if not is_same or _marks_in_plan(template):
+        return None
+    for guard in _label_guards(template.plan, spreads, rules):
+        template = template.model_copy(update={"plan": with_guard(template.plan, guard)})
+    return template
+
+
+def _label_guards(
+    plan: op.Project, spreads: Sequence[Spread], rules: Sequence[CategoryRule]
+) -> Iterator[op.Plan]:
+    """Code that names a category, as in `pivot["F"]`, raises if the data lack it."""
+    operators = {*op.operators_of(plan)}
+    exprs = [
+        expr for node in operators if not isinstance(node, op.Filter) for expr in op.expressions_of(node)
+    ]
+    compared = {
+        node.args[1] for node in distinct_nodes(exprs) if isinstance(node, Call) and node.function == "="
+    }
+    for spread, rule in zip(spreads, rules, strict=True):
+        named = [value for value in spread.named if value in compared]
+        if named and {*op.tables_of(rule.rows)} <= {*op.tables_of(plan)}:
+            tests = {value.value: call("=", rule.rows.columns[0].expr, value) for value in named}
+            measures = tuple(
+                op.Measure(name=f"rows of {text}", function="count", arg=call("case", test, TRUE, NULL))
+                for text, test in tests.items()
+            )
+            occur = all_of(call(">", Column(name=measure.name), literal(0)) for measure in measures)
+            counts = op.Aggregate(input=rule.rows.input, measures=measures)
+            yield op.Filter(input=counts, predicate=call("checked", occur, TRUE))
+
+
+def _marks_in_plan(plan: Node) -> _Marks:
+    texts = (value for node in distinct_nodes([plan]) for _, value in node if isinstance(value, str))
+    return _NO_MARKS.union(*map(_marks_in, texts))
 
 
 def canonical_plan(plan: op.Project, schemas: op.Schemas) -> op.Project:
@@ -151,7 +202,7 @@ class _Generalization:
         plan = canonical_plan(folded, schemas)
         self._marks.clear()
         self._fold_plan(plan)  # notes the marks under the new names
-        used = [rule for first, rule in self._rules.items() if first in plan.model_dump_json()]
+        used = [rule for first, rule in self._rules.items() if first in _marks_in_plan(plan)]
         names = {name: self._name_with_token(name) for name in column_names(plan)}
         variables = {
             Literal(type="string", value=first): rule.variable for first, rule in self._rules.items()

@@ -1,0 +1,241 @@
+"""Variables, attributes and items."""
+
+from __future__ import annotations
+
+import operator
+import re
+from datetime import date
+from functools import partial
+from pathlib import PurePath
+from types import FunctionType
+from typing import Final
+
+import numpy as np
+import pandas as pd
+
+from zkp_nb.frontends.numpy.arrays import with_item
+from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.pandas.values import Values
+from zkp_nb.frontends.python import libraries
+from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.methods.compiler import files, flow, writers
+from zkp_nb.methods.compiler.categories import unknown_probe
+from zkp_nb.methods.compiler.containers import add_pairs, call_method, entries_of, item_of_list, value_for
+from zkp_nb.methods.compiler.iteration import require_fresh
+from zkp_nb.methods.compiler.library_calls import in_library, settle
+from zkp_nb.methods.compiler.modules import Module, display, from_environment, set_member
+from zkp_nb.methods.compiler.operators import as_single_scalar
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.truth import is_in_row_function
+from zkp_nb.methods.compiler.unknown_code import derive, rebind, spoil_all
+from zkp_nb.methods.compiler.values import (
+    Bound,
+    Choice,
+    Foreign,
+    Value,
+    is_constant,
+    is_open,
+    is_script_function,
+    is_stand_in,
+    special_method,
+    unknowns_in,
+)
+
+_SHOWING: Final = re.compile(r"plot|hist|boxplot|style|info|glimpse|summary2?|memory_usage")
+_LIST_CHANGES: Final = ("append", "extend", "insert", "sort")
+
+
+def load(value: Value) -> Value:
+    """The value of a variable on the current path."""
+    return flow.present(value, UnboundLocalError)
+
+
+def named(name: str, value: Value) -> Value:
+    """A value that is assigned to a variable."""
+    if isinstance(value, Symbolic):
+        current().name_value(name, value)
+    return value
+
+
+def bind(name: str, reader: FunctionType, value: Value) -> Value:
+    """`name := value`, given a function that reads the variable."""
+    if reader.__closure__:
+        reader.__closure__[0].cell_contents = value
+    else:
+        reader.__globals__[name] = value
+    return named(name, value)
+
+
+def attribute(owner: Value, name: str) -> Value:
+    """`owner.name`."""
+    if isinstance(owner, Choice):
+        return flow.for_option(owner, lambda option: attribute(option, name))
+    if isinstance(owner, Unknown):
+        if writers.is_writer(name):
+            return Bound(owner, name, partial(writers.write, owner, name))
+        return derive([owner], operator.attrgetter(name), name=name, is_part=True)
+    if isinstance(owner, Module):
+        return owner.look_up(name)
+    if isinstance(owner, PurePath):
+        return files.attribute_of_path(owner, name)
+    if (unknown := unknown_probe(name, owner, ())) is not None:
+        return unknown
+    is_real_table = isinstance(owner, pd.DataFrame | pd.Series | np.ndarray)
+    if (isinstance(owner, Symbolic) or is_real_table) and (
+        special := _special_attribute(owner, name)
+    ) is not None:
+        return special
+    if is_stand_in(owner) and name != "__name__":
+        return _attribute_of_stand_in(owner, name.replace("progress_apply", "apply"))
+    is_clock = name in ("now", "utcnow", "today") and issubclass(
+        owner if isinstance(owner, type) else type(owner), date | pd.Period
+    )
+    if is_clock or (is_real_table and name in ("sample", "tofile", "dump")):
+        return from_environment(name, getattr(owner, name))
+    if isinstance(owner, np.ndarray) and not is_constant(owner):
+        return attribute(
+            in_library("This array", partial(libraries.front_end("numpy").array, [*owner])), name
+        )
+    return flow.present(getattr(owner, name), AttributeError)
+
+
+def _special_attribute(owner: Value, name: str) -> Value:
+    if writers.is_writer(name):
+        return Bound(owner, name, partial(writers.write, owner, name))
+    if name == "zkp":
+        return writers.Accessor(owner)
+    if name == "pipe":
+        return partial(current().substitutes["frame_pipe"], owner)
+    if isinstance(owner, Table) and owner.container is list and name in _LIST_CHANGES:
+        rebind(owner, entries := entries_of(owner))
+        return getattr(entries, name)
+    is_label = isinstance(owner, Values) and name in owner.columns and not hasattr(pd.DataFrame, name)
+    return display(name) if _SHOWING.fullmatch(name) and not is_label else None
+
+
+def _attribute_of_stand_in(owner: Value, name: str) -> Value:
+    value = in_library(f"`{name}`", partial(libraries.attribute, owner, name), given=[owner])
+    if isinstance(value, Foreign):
+        value.name, value.aliases = name, [owner]
+    elif name == "shape" and (unknown := unknown_probe("width", owner, ())) is not None:
+        return *value[:-1], unknown
+    elif callable(value) and not isinstance(value, Symbolic | type) and isinstance(owner, Symbolic):
+        return Bound(owner, name, value)
+    elif callable(value):
+        current().library_names[id(value)] = name, value
+    return value
+
+
+def item(owner: Value, key: Value) -> Value:
+    """`owner[key]`."""
+    if isinstance(owner, Choice) or isinstance(key, Choice):
+        return flow.distribute(item, owner, key)
+    if type(key) is tuple and any(isinstance(part, Choice) for part in key):
+        return flow.distribute(lambda _, *parts: item(owner, parts), owner, *key)
+    if special_method(owner, "__getitem__"):
+        return owner[key]
+    if isinstance(owner, Unknown) or unknowns_in(key):
+        return derive(
+            [owner, key], operator.getitem, is_part=isinstance(owner, Unknown) or not is_stand_in(owner)
+        )
+    if is_stand_in(owner):
+        return in_library("Indexing", lambda: owner[settle(key)], given=[owner, key])
+    if isinstance(owner, dict):
+        return value_for(owner, key)
+    if is_constant(key) and not is_open(owner):
+        return owner[key]
+    if isinstance(owner, list | tuple) and not (is_in_row_function() and is_constant(owner)):
+        return item_of_list(owner, key)
+    return in_library("Indexing constants by the data", lambda: key.as_argument_of("getitem", owner))
+
+
+def set_attribute(owner: Value, name: str, value: Value) -> None:
+    """`owner.name = value`."""
+    if isinstance(owner, Choice):
+        flow.for_option(owner, lambda option: set_attribute(option, name, value), value)
+    elif isinstance(owner, Unknown):
+        if name != "use_inf_as_na":
+            spoil_all([owner], owner)
+        else:
+            current().stop("This option changes what pandas computes.", "Use `replace` on the columns.")
+    elif isinstance(owner, Module):
+        set_member(owner, name, value)
+    elif isinstance(owner, Symbolic):
+        in_library(f"Assigning `{name}`", lambda: setattr(owner, name, settle(value)), _table_behind(owner))
+    elif _is_shared(owner):
+        current().stop("The script changes a library.", "Call a function of your own instead.")
+    else:
+        setattr(owner, name, named(name, value))
+
+
+def _is_shared(owner: Value) -> bool:
+    """Whether it outlives the script."""
+    if isinstance(owner, type):
+        return owner.__module__ not in current().modules
+    return is_stand_in(owner) or (isinstance(owner, FunctionType) and not is_script_function(owner))
+
+
+def _table_behind(owner: Value) -> Value:
+    """What an assignment to a table, or to its `loc`, changes."""
+    if isinstance(owner, Values):
+        return owner
+    return next((part for part in vars(owner).values() if isinstance(part, Symbolic)), owner)
+
+
+def set_item(owner: Value, key: Value, value: Value) -> None:
+    """`owner[key] = value`."""
+    if isinstance(owner, Choice) or isinstance(key, Choice):
+        flow.distribute(lambda own, label, _: set_item(own, label, value), owner, key, [value])
+    elif special_method(owner, "__setitem__"):
+        owner[key] = value
+    elif isinstance(owner, Unknown):
+        spoil_all([owner], owner)
+    elif is_stand_in(owner):
+        flow.distribute(_set_cells, owner, key, as_single_scalar(value))
+    elif isinstance(owner, dict):
+        add_pairs(owner, [(key, named(key, value) if isinstance(key, str) else value)])
+    elif isinstance(owner, list):
+        if is_constant(key) and not is_open(owner):
+            owner[key] = entries_of(value) if isinstance(key, slice) else value
+        else:
+            call_method(owner, "__setitem__", [key, value], {})
+    elif is_constant([key, value]):
+        if not isinstance(owner, np.ndarray):
+            require_fresh(getattr(owner, "obj", owner))
+        owner[key] = value
+    elif isinstance(owner, np.ndarray) and owner.base is None:
+        rebind(owner, in_library("This assignment", lambda: with_item(owner.copy(), key, settle(value))))
+    else:
+        unknown = current().unknown(
+            "A table of constants is filled from the data.", "Collect its rows in a list."
+        )
+        rebind(owner.base if isinstance(owner, np.ndarray) else getattr(owner, "obj", owner), unknown)
+        rebind(owner, unknown)
+
+
+def _set_cells(owner: Value, key: Value, value: Value) -> None:
+    table = _table_behind(owner)
+    value = in_library("This value", partial(settle, value))
+    if unknowns := unknowns_in(key):
+        labels = key[1:] if isinstance(key, tuple) and isinstance(table, Table) and table.ndim == 2 else ()
+        if len(labels) != 1 or not isinstance(labels[0], str):
+            spoil_all([table], unknowns[0])
+            return
+        owner, key, value = table, labels[0], unknowns[0]
+    if isinstance(key, str):
+        named(key, value)
+    in_library(
+        "This assignment", lambda: operator.setitem(owner, settle(key), value), table, [owner, key, value]
+    )
+
+
+def delete_item(owner: Value, key: Value) -> None:
+    """`del owner[key]`."""
+    if isinstance(owner, Choice) or isinstance(key, Choice):
+        flow.distribute(delete_item, owner, key)
+    elif is_stand_in(owner):
+        in_library("`del`", partial(operator.delitem, owner, key), owner)
+    elif is_constant(key) and not is_open(owner):
+        del owner[key]
+    else:
+        call_method(owner, "pop", [key], {})

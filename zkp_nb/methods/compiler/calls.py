@@ -1,0 +1,236 @@
+"""Decides how a call runs: as the script's own code, in a stand-in, as a substitute, natively or not at all."""
+
+from __future__ import annotations
+
+import operator
+from collections import deque
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from enum import EnumType
+from functools import partial
+from io import IOBase
+from types import GeneratorType, MethodDescriptorType
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.frontends.pandas.scalars import Row, Scalar
+from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.python.evaluator import OPERATORS
+from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.methods.compiler import access, builtin_calls, flow
+from zkp_nb.methods.compiler.categories import has_placeholder, unknown_probe
+from zkp_nb.methods.compiler.containers import call_method, collect, entries_of, pairs_of
+from zkp_nb.methods.compiler.iteration import require_fresh
+from zkp_nb.methods.compiler.library_calls import call_stand_in, in_library, settle
+from zkp_nb.methods.compiler.modules import from_environment
+from zkp_nb.methods.compiler.operators import operate
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.unknown_code import MUTATORS, call_unknown, derive, is_in_place, rebind
+from zkp_nb.methods.compiler.values import (
+    HOOKS,
+    SCRIPT_CLASS,
+    Bound,
+    Choice,
+    Foreign,
+    Items,
+    Value,
+    defining_module,
+    is_constant,
+    is_open,
+    is_script_function,
+    is_stand_in,
+    parts_of,
+    special_method,
+    unknowns_in,
+)
+
+_HOLDERS: Final = frozenset(
+    """builtins_slice builtins_super dataclasses_field dataclasses_fields dataclasses_is_dataclass dataclasses_replace
+    functools_partial functools_wraps types_simplenamespace argparse_namespace typing_cast contextlib_nullcontext
+    builtins_delattr""".split()  # noqa: SIM905
+)
+"""Functions that store or pass on their arguments, and do not look at them."""
+
+_TIME_PARSERS: Final = ("Timestamp", "Period", "to_datetime", "datetime64", "date_range")
+_UNKNOWN_KEYWORDS: Final = f"{HOOKS}keywords__"
+
+
+def keywords(mapping: Value) -> Mapping[str, Value]:
+    """`**mapping` in a call."""
+    options: dict[str, Value] = collect("dict", pairs_of(mapping))
+    return {_UNKNOWN_KEYWORDS: options} if is_open(options) else options
+
+
+def decorator(function: Value) -> Callable[[Value], Value]:
+    """A decorator that Python can apply."""
+    return partial(call, function)
+
+
+def base_class(base: Value) -> Value:
+    """The objects of a class with a base from a library are unknown."""
+    if not is_stand_in(base):
+        return base
+    reason = current().reason("A class that extends one of this library is not supported.", "Use a function.")
+    return type(
+        "Base",
+        (),
+        {"__new__": lambda _, *args, **options: call(Foreign(reason, only_reads=False), *args, **options)},
+    )
+
+
+def call(function: Value, /, *args: Value, **options: Value) -> Value:
+    """Any call in the script."""
+    if isinstance(function, Choice):
+        return flow.for_option(function, lambda option: call(option, *args, **options), args, options)
+    if isinstance(function, Unknown):
+        return call_unknown(function, args, options)
+    if is_open(args) or _UNKNOWN_KEYWORDS in options:
+        reason = current().reason("The data decide the number of arguments.", "Pass a list or a dictionary.")
+        unknown = Foreign(reason, only_reads=not _is_own(function), aliases=[function])
+        return call_unknown(unknown, args, options)
+    if isinstance(function, partial) and not is_stand_in(function):
+        return call(function.func, *function.args, *args, **function.keywords | options)
+    if _is_own(function):
+        return function(*args, **options)
+    if isinstance(function, MethodDescriptorType) and args:
+        return call(access.attribute(args[0], function.__name__), *args[1:], **options)
+    owner = function.owner if isinstance(function, Bound) else getattr(function, "__self__", None)
+    name = _name_of(function)
+    labels = [*args, *(options[key] for key in ("columns", "labels", "items", "key") if key in options)]
+    asked = [[*label] if isinstance(label, dict) else label for label in labels[:1]]
+    if (probed := unknown_probe(name, owner, asked)) is not None:
+        return call_unknown(Foreign(probed.reason, aliases=[owner]), args, options)
+    if isinstance(owner, list | dict | set | deque) and not _are_constants([owner, *args], options):
+        return call_method(owner, name, args, options)
+    if _key_of(function) in _HOLDERS or name in ("_replace", "_asdict", "__init__", "__setattr__"):
+        return function(*args, **options)
+
+    def call_with(_: object, *values: Value) -> Value:
+        return _call_library(
+            function, name, owner, values[: len(args)], dict(zip(options, values[len(args) :], strict=True))
+        )
+
+    return flow.distribute(call_with, function, *args, *options.values())
+
+
+def _is_own(function: Value) -> bool:
+    """Whether it is code of the script or of the compiler, which takes any value."""
+    if isinstance(function, type):
+        is_record = issubclass(function, BaseException) or (
+            issubclass(function, tuple) and function is not tuple
+        )
+        return is_record or (hasattr(function, SCRIPT_CLASS) and not isinstance(function, EnumType))
+    if defining_module(function).startswith(__name__.rpartition(".")[0]):
+        return True
+    inner = (
+        None
+        if is_stand_in(function)
+        else getattr(function, "__func__", None) or getattr(function, "__wrapped__", None)
+    )
+    return is_script_function(function) or bool(
+        special_method(function, "__call__") or (inner and _is_own(inner))
+    )
+
+
+def _name_of(function: Value) -> str:
+    if isinstance(function, Bound):
+        return function.name
+    known = current().library_names.get(id(function))
+    return known[0] if known else getattr(function, "__name__", type(function).__name__)
+
+
+def _key_of(function: Value) -> str:
+    """Its name among the substitutes."""
+    name = str(getattr(function, "__qualname__", ""))
+    module = str(getattr(function, "__module__", "")).lstrip("_")
+    return (name.replace(".", "_") if "." in name else f"{module}_{name}").lower()
+
+
+def _are_constants(args: Sequence[Value], options: Mapping[str, Value]) -> bool:
+    """A generator or a `key` may give values of the data, though it holds none."""
+    return (
+        is_constant([args, options])
+        and "key" not in options
+        and not any(isinstance(arg, GeneratorType) for arg in args)
+    )
+
+
+def _call_library(
+    function: Value, name: str, owner: Value, args: Sequence[Value], options: Mapping[str, Value]
+) -> Value:
+    given = [*args, *options.values()]
+    if name in _TIME_PARSERS and any(
+        isinstance(value, str) and value.lower() in ("now", "today") for value in given
+    ):
+        return from_environment("now")
+    if isinstance(function, Bound) or is_stand_in(function):
+        is_arithmetic = name in ("add", "subtract") and isinstance(owner, Table) and not owner.container
+        changes = is_in_place(options) or (name in MUTATORS and not is_arithmetic)
+        return call_stand_in(name, function, args, options, options.get("out", owner) if changes else None)
+    key = _key_of(function)
+    if (result := builtin_calls.call_builtin(function, key, args, options)) is not NotImplemented:
+        return result
+    if _are_constants([owner, *args], options) and function not in (map, filter):
+        return _call_natively(function, owner, args, options)
+    is_fixed_join = (
+        key == "str_join" and isinstance(args[0], list) and not is_open(args[0]) and not is_constant(args)
+    )
+    if key in current().substitutes and not is_fixed_join:
+        return current().substitutes[key](*[owner] * isinstance(owner, str), *args, **options)
+    if key.startswith("operator_") and name.rstrip("_") in OPERATORS.values():
+        return operate(name.rstrip("_"), *args)
+    if isinstance(function, operator.itemgetter | operator.attrgetter):
+        read = access.item if isinstance(function, operator.itemgetter) else access.attribute
+        values = tuple(read(args[0], part) for part in function.__reduce__()[1])
+        return values if len(values) > 1 else values[0]
+    if key in ("itertools_combinations", "itertools_permutations", "itertools_pairwise"):
+        if not is_open(items := entries_of(args[0])) and is_constant(args[1:]):
+            return Items(function(items, *args[1:]))
+    if is_constant([owner, given]):
+        return _call_natively(function, owner, args, options)
+    return _call_on_data(function, name, owner, args, options)
+
+
+def _call_natively(
+    function: Value, owner: Value, args: Sequence[Value], options: Mapping[str, Value]
+) -> Value:
+    for value in (owner, *args):
+        if isinstance(value, Iterator | IOBase) or (value is owner and is_in_place(options)):
+            require_fresh(value)
+    try:
+        return function(*args, **options)
+    except Unsupported as error:  # A function of the script gave it a value of the data.
+        return call_unknown(current().unknown(error.what, error.todo), args, options)
+    except ValueError:
+        if not has_placeholder([owner, args]):
+            raise
+        return current().unknown("The code treats the categories one by one.")
+
+
+def _call_on_data(
+    function: Value, name: str, owner: Value, args: Sequence[Value], options: Mapping[str, Value]
+) -> Value:
+    given, is_text = [*args, *options.values()], isinstance(owner, str)
+    others = [value for value in given if not isinstance(value, Unknown)]
+    if len(others) < len(given) and name in ("add_argument", "option", "argument", "set_defaults"):
+        return function(*args, **{key: value for key, value in options.items() if key != "help"})
+    if unknowns_in(given) and name not in (*MUTATORS, "write"):
+        return derive(given, None if options else function, is_text=is_text)
+
+    def pass_scalars() -> Value:
+        values, named = [*map(settle, args)], {key: settle(value) for key, value in options.items()}
+        scalar = next((part for part in parts_of([values, named]) if isinstance(part, Scalar | Row)), None)
+        if isinstance(function, type) and issubclass(function, np.number):
+            return values[0].astype(function)
+        if scalar is None:
+            raise Unsupported(f"`{name}` is not supported for tables.")
+        return scalar.passed_to(function, *values, **named)
+
+    result = in_library(f"`{name}`", pass_scalars, is_text=is_text)
+    if not isinstance(result, Foreign):
+        return result
+    if name in (*MUTATORS, "write") or is_in_place(options):
+        rebind(owner, result)
+    result.name, result.only_reads = name, not _key_of(function).startswith(("heapq", "bisect", "operator"))
+    return call_unknown(result, args, options)

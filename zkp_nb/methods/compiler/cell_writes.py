@@ -1,0 +1,77 @@
+"""Turns assignments such as `df.loc[label, "x"] = value` in a loop over the data into one expression."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Opaque, call
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.relations import correlation
+from zkp_nb.frontends.relations.rows import FALSE, Rows
+from zkp_nb.methods.compiler.accumulators import inline
+from zkp_nb.methods.compiler.values import Loop
+
+
+def written_column(loop: Loop, rows: Rows, updated: Col, previous: Col, initial: Col) -> Col | None:
+    """A column after a loop, if each row is changed only by the iteration whose key it has. Otherwise None.
+
+    Args:
+        updated: the column after one iteration, in which it was `previous` before.
+    """
+    if len(loop.key) != 1:
+        return None
+    (key,) = loop.key
+    for test, label in _key_tests(updated.expr, key):
+        if (
+            correlation.parameters_in(loop.values, [label])
+            or _fold(updated.expr, {test: FALSE}) != previous.expr
+        ):
+            continue
+        # A read of the column in other rows stays a parameter without a value, which makes the result opaque.
+        own = _fold(updated.expr, {test: TRUE, previous.expr: initial.expr})
+        if rows.members is loop.rows.members and label == loop.values[key.name]:
+            return updated.moved(correlation.bind(own, rows, loop.values))
+        keys = [loop.values[key.name]], [label]
+        values = {
+            name: label
+            if name == key.name
+            else expr
+            if isinstance(expr, Opaque)
+            else loop.rows.lookup(expr, *keys)
+            for name, expr in loop.values.items()
+        }
+        is_visited = Col(loop.rows.lookup(TRUE, *keys), "bool")
+        return c.case([(is_visited, replace(updated, expr=correlation.bind(own, rows, values)))], initial)
+    return None
+
+
+def _key_tests(expr: Expr, key: Column) -> Iterator[tuple[Expr, Expr]]:
+    """The comparisons with the key in an expression, each with its other side."""
+    if isinstance(part := inline(expr), Call):
+        if part.function == "=" and key in part.args:
+            yield part, part.args[part.args[0] == key]
+        for argument in part.args:
+            yield from _key_tests(argument, key)
+
+
+def _fold(expr: Expr, known: Mapping[Expr, Expr]) -> Expr:
+    """The expression with some parts replaced, and without the branches that this rules out."""
+    part = inline(expr)
+    if part in known or not isinstance(part, Call):
+        return known.get(part, part)
+    args = [_fold(argument, known) for argument in part.args]
+    if args == [*part.args]:
+        return expr
+    if part.function == "coalesce" and args[0] in (TRUE, FALSE):
+        return args[0]
+    if part.function == "and" and FALSE in args:
+        return FALSE
+    if part.function != "case":
+        return call(part.function, *args)
+    result = args[-1]
+    for test, value in reversed([*zip(args[:-1:2], args[1::2], strict=True)]):
+        if test != FALSE and value != result:
+            result = value if test == TRUE else call("case", test, value, result)
+    return result

@@ -1,0 +1,85 @@
+"""What stand-ins ask of the compiler: conditions, variables and the global generator."""
+
+from __future__ import annotations
+
+import ast
+from typing import NoReturn
+
+from zkp_nb.formats.plan.expressions import TRUE, Expr, Unsupported
+from zkp_nb.frontends.categories import Spreads
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.scalars import Scalar
+from zkp_nb.frontends.python.evaluator import Evaluator
+from zkp_nb.frontends.python.scopes import Scope
+from zkp_nb.frontends.symbolic import Context, Symbolic
+from zkp_nb.methods.compiler import flow
+from zkp_nb.methods.compiler.guards import both, column_of, negate, without
+from zkp_nb.methods.compiler.library_calls import LibraryError, settle, varies_by_row
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.truth import is_in_row_function, truth_of
+from zkp_nb.methods.compiler.values import Value
+
+
+class CompilerContext(Context):
+    """A translation that holds for any data.
+
+    Attributes:
+        state: is part of the script's state, so that branches and loops apply to it.
+    """
+
+    def __init__(self, spreads: Spreads) -> None:
+        self.state: dict[str, Symbolic | None] = {}
+        super().__init__(add_source=_refuse_source, variable=_variable)
+        self.spreads, self.evaluate = spreads, _evaluate
+
+    @property
+    def generator(self) -> Symbolic | None:
+        """See `Context`."""
+        return self.state.get("generator")
+
+    @generator.setter
+    def generator(self, generator: Symbolic | None) -> None:
+        self.state["generator"] = generator
+
+    def require(self, condition: Expr, value: Expr, error: type[Exception] | None = None) -> Expr:
+        """See `Context`. It need hold only on the current path, and the script may catch the error instead."""
+        session, holds = current(), Col(condition, "bool", False)
+        if condition == TRUE:
+            return value
+        is_single = not varies_by_row(condition)
+        if (
+            error
+            and flow.handler_of(error)
+            and (is_single or (is_in_row_function() and session.is_on_scalars))
+        ):
+            try:
+                flow.leave_if(negate(truth_of(Scalar(holds))), error())
+            except error as raised:
+                raise LibraryError(raised) from None
+            return value
+        path = without(flow.current_guard(), lambda test: test.is_unknown)
+        if is_single and both(session.path, negate(session.guard_of(holds))) is False:
+            return value
+        condition = c.logic("or", [column_of(negate(path)), holds]).expr
+        session.fallible.add(session.location())
+        session.origins.add_condition(condition, session.location())
+        return super().require(condition, value, error)
+
+
+def _variable(name: str) -> Value:
+    variables = current().variables()
+    return settle(variables[name]) if name in variables else current().unknown(f"`{name}` is not defined.")
+
+
+def _evaluate(node: ast.expr, given: dict[str, Value]) -> Value:
+    names = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)} - given.keys()
+    variables = {name: _variable(name) for name in names & current().variables().keys()}
+    return Evaluator({}, given).value(node, Scope(None, variables | given))
+
+
+def _refuse_source(frame: object, name: str) -> NoReturn:
+    raise Unsupported(
+        "It uses values that no source determines, such as a fitted model or an unseeded draw.",
+        todo="Give the draw a seed, or read the model's scores from a source.",
+    )

@@ -1,0 +1,112 @@
+"""Branches, loops and comprehensions."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import Final
+
+from zkp_nb.frontends.pandas.scalars import Scalar
+from zkp_nb.methods.compiler import flow, loops
+from zkp_nb.methods.compiler.containers import live_entries, unpack
+from zkp_nb.methods.compiler.flow import Join
+from zkp_nb.methods.compiler.guards import negate, simplify, tests_in
+from zkp_nb.methods.compiler.iteration import MAX_ITERATIONS
+from zkp_nb.methods.compiler.rewrite_expressions import Pattern
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.truth import flag_of, is_in_row_function, truth_of
+from zkp_nb.methods.compiler.values import Thunk, Value
+
+_MAX_EXITS: Final = 64
+"""Iterations of a `while` loop in which the data may end it."""
+
+_WHILE: Final = (
+    "The data decide when this `while` loop ends.",
+    "Use operations on whole columns, or `for` with a fixed number of rounds.",
+)
+
+
+def branch(test: Value, then: Thunk, otherwise: Thunk, *lines: int) -> Value:
+    """An `if`, whose sides start on these lines."""
+    session, guard = current(), truth_of(test)
+    if not isinstance(guard, bool) and not any(part.is_unknown for part in tests_in(guard)):
+        if text := session.texts.get(then.__code__.co_filename):
+            session.branches.update(map(text.location, lines))
+    return flow.fork([(guard, then), (negate(guard), otherwise)])
+
+
+def logic(is_or: bool, first: Thunk, *others: Thunk) -> Value:
+    """`and` or `or`."""
+    value = first()
+    if not others:
+        return value
+    decides = truth_of(value) if is_or else negate(truth_of(value))
+    # A constant flag keeps the two tests apart, so that later code knows the outcome of each.
+    if (
+        isinstance(value, Scalar)
+        and value.col.kind == "bool"
+        and not (value.col.nullable or is_in_row_function())
+    ):
+        value = is_or
+    return flow.fork([(decides, lambda: value), (negate(decides), partial(logic, is_or, *others))])
+
+
+def logical_not(value: Value) -> Value:
+    """`not`."""
+    return flag_of(negate(truth_of(value)))
+
+
+def for_loop(items: Value, body: Callable[[Value], None], otherwise: Thunk) -> None:
+    """`for`, with its `else`."""
+
+    def run() -> None:
+        loops.visit(live_entries(items), lambda item: _iterate(partial(body, item)), body)
+        otherwise()
+
+    flow.region(Join("loop", [body]), run)
+
+
+def while_loop(test: Thunk, body: Thunk, otherwise: Thunk) -> None:
+    """`while`, with its `else`. If the data decide its test, all that it changes is unknown."""
+    session = current()
+
+    def run() -> None:
+        paths = {session.path}
+        for _ in range(MAX_ITERATIONS):
+            goes_on = simplify(truth_of(test()), session.path)
+            if goes_on is not True:
+                if goes_on is not False:
+                    loops.repeat(lambda: (_iterate(body), test()), session.unknown(*_WHILE), body)
+                otherwise()
+                return
+            _iterate(body)
+            paths.add(session.path)
+            if len(paths) > _MAX_EXITS:
+                session.stop(*_WHILE)
+        session.stop(
+            f"A loop has more than {MAX_ITERATIONS:,} iterations.", "Use operations on whole columns."
+        )
+
+    flow.region(Join("loop", [body]), run)
+
+
+def _iterate(body: Thunk) -> None:
+    flow.region(Join("iteration"), body)
+
+
+def comprehend(
+    items: Value, pattern: Pattern, element: Callable[..., Value], *tests: Callable[..., Value]
+) -> Value:
+    """The entries of a comprehension. `element` gives those of one iteration."""
+    entries: list[Value] = []
+
+    def add(item: Value) -> None:
+        values = unpack(pattern, item)
+        is_kept = truth_of(logic(False, *(partial(test, *values) for test in tests))) if tests else True
+        flow.fork(
+            [(is_kept, lambda: entries.extend(element(*values))), (negate(is_kept), lambda: None)], values
+        )
+
+    with flow.entered(Join("branch", [entries, element, *tests])):
+        loops.visit(live_entries(items), add)
+    return entries

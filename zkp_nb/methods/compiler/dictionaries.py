@@ -1,0 +1,162 @@
+"""Dictionaries whose keys come from the data, or exist on only some paths."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from zkp_nb.formats.plan.expressions import Expr, Unsupported
+from zkp_nb.frontends.pandas import arithmetic
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.scalars import Scalar
+from zkp_nb.methods.compiler import flow
+from zkp_nb.methods.compiler.guards import Guard, any_of, both, negate
+from zkp_nb.methods.compiler.iteration import as_single_loop, only_item
+from zkp_nb.methods.compiler.merging import choice_of, merge
+from zkp_nb.methods.compiler.records import (
+    cell,
+    has_items,
+    items_in,
+    map_entries,
+    new_parameter,
+    stack_records,
+)
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.values import ABSENT, DataKey, Gap, Many, Value, is_constant, is_open, options_of
+
+
+@dataclass(eq=False)
+class EarlierPairs(Gap):
+    """What earlier iterations of a loop have added to a dictionary.
+
+    Attributes:
+        tallies: for each key that was read with a number as its default, the parameter for its value, and that number.
+    """
+
+    tallies: dict[DataKey, tuple[Col, Value]] = field(default_factory=dict)
+
+
+def key_cells(key: Value) -> list[Col]:
+    """The parts of a key."""
+    return [*map(cell, key if isinstance(key, tuple) else [key])]
+
+
+def stored_key(key: Value) -> Value:
+    """A key as a dictionary holds it."""
+    if is_constant(key):
+        return key
+    return DataKey(tuple(col.expr for col in key_cells(key)), key)
+
+
+def stored_pairs(dictionary: dict[Value, Value]) -> list[Value]:
+    """Its entries, which are pairs. Keys from the data may repeat."""
+
+    def pair(key: Value, value: Value) -> Value:
+        if value is ABSENT or isinstance(key, Many | Gap):
+            return value if value is ABSENT else key
+        return key.value if isinstance(key, DataKey) else key, value
+
+    return [
+        choice_of((guard, pair(key, option)) for guard, option in options_of(value))
+        for key, value in dictionary.items()
+    ]
+
+
+def distinct_pairs(dictionary: dict[Value, Value]) -> list[Value]:
+    """Its entries. Unless the code shows it, a condition of the method says that no key was set twice."""
+    pairs = stored_pairs(dictionary)
+    if is_open([*dictionary]) and not _has_distinct_keys(pairs, set()):
+        try:
+            widths = {len(key_cells(key)) for key, _ in items_in(pairs)}
+            if len(widths) != 1:
+                raise Unsupported(
+                    "The keys of a dictionary have different lengths.", todo="Use a list of records."
+                )
+            rows, cols = stack_records(
+                pairs, lambda pair: [*map(Scalar, key_cells(pair[0]))], ["key"] * max(widths)
+            )
+        except Unsupported as error:
+            return [Gap(current().unknown(error.what, error.todo))]
+        counts = (
+            Col(it.scalar("count"), "int", False) for it in (rows, rows.group([col.expr for col in cols]))
+        )
+        flow.assume(current().guard_of(arithmetic.compare("=", *counts)))
+    return pairs
+
+
+def _has_distinct_keys(pairs: Sequence[Value], loop_keys: set[Expr]) -> bool:
+    def is_distinct(option: Value) -> bool:
+        if isinstance(option, Many):
+            return bool(option.loop.key) and _has_distinct_keys(
+                option.entries, {*loop_keys, *option.loop.key}
+            )
+        return not isinstance(option, tuple) or loop_keys <= {col.expr for col in key_cells(option[0])}
+
+    return len(pairs) == 1 and all(is_distinct(option) for _, option in options_of(pairs[0]))
+
+
+def is_same_key(left: Value, right: Value) -> Guard:
+    """Whether two keys are equal."""
+    if is_constant([left, right]):
+        return bool(left == right)
+    ours, theirs = key_cells(left), key_cells(right)
+    tests = (arithmetic.compare("=", *pair) for pair in zip(ours, theirs, strict=True))
+    return len(ours) == len(theirs) and current().guard_of(c.logic("and", tests))
+
+
+def _matches(dictionary: dict[Value, Value], key: Value) -> list[Value]:
+    return map_entries(
+        distinct_pairs(dictionary), lambda pair: merge(is_same_key(key, pair[0]), pair[1], ABSENT)
+    )
+
+
+def has_key(dictionary: dict[Value, Value], key: Value) -> Guard:
+    """`key in dictionary`."""
+    if is_constant(key) and not is_open([*dictionary]):
+        return has_items([dictionary.get(key, ABSENT)])
+    return has_items(_matches(dictionary, key))
+
+
+def look_up(dictionary: dict[Value, Value], key: Value, default: Value = ABSENT) -> Value:
+    """The value for a key, or the default."""
+    stored, gaps = stored_key(key), [gap for gap in dictionary if isinstance(gap, Gap)]
+    value = dictionary.get(stored, ABSENT)
+    if gaps and is_open([value]):
+        if value is not ABSENT or not isinstance(gaps[0], EarlierPairs) or type(default) not in (int, float):
+            return gaps[0].unknown
+        tally = Col(new_parameter("tally"), c.constant(default).kind, False), default
+        return Scalar(gaps[0].tallies.setdefault(stored, tally)[0])
+    if not gaps and is_open([stored, *dictionary]) and [*dictionary] != [stored]:
+        options = [
+            (guard, only_item(as_single_loop([option])) if isinstance(option, Many | Gap) else option)
+            for entry in _matches(dictionary, key)
+            for guard, option in options_of(entry)
+        ]
+        value = ABSENT
+        for guard, option in reversed(options):
+            value = merge(both(guard, has_items([option])), option, value)
+    is_missing = any_of(guard for guard, option in options_of(value) if option is ABSENT)
+    return merge(negate(is_missing), value, default)
+
+
+def default_of(dictionary: dict[Value, Value]) -> Value:
+    """What `[]` gives for a missing key."""
+    if isinstance(dictionary, defaultdict) and dictionary.default_factory:
+        return dictionary.default_factory()
+    return 0 if isinstance(dictionary, Counter) else ABSENT
+
+
+def add_pairs(dictionary: dict[Value, Value], pairs: Sequence[Value]) -> None:
+    """`update` with entries."""
+    for guard, option in (option for entry in pairs for option in options_of(entry)):
+        if isinstance(option, Gap):
+            dictionary.clear()
+            dictionary[option] = None
+        elif isinstance(option, Many):
+            dictionary[option] = merge(guard, None, ABSENT)
+        elif option is not ABSENT:
+            for key_guard, key in options_of(option[0]):
+                stored = stored_key(key)
+                dictionary[stored] = merge(both(guard, key_guard), option[1], dictionary.get(stored, ABSENT))

@@ -1,0 +1,115 @@
+"""Imports. The script's own modules are rewritten and run, and any other is a `Module`."""
+
+from __future__ import annotations
+import __future__
+
+import ast
+import os
+import sys
+from functools import lru_cache
+from importlib.machinery import ModuleSpec, PathFinder
+from importlib.util import find_spec, resolve_name
+from pathlib import Path
+from types import CodeType, ModuleType
+
+from zkp_nb.methods.compilation import Problem
+from zkp_nb.methods.compiler import flow
+from zkp_nb.methods.compiler.modules import Module
+from zkp_nb.methods.compiler.rewrite_statements import rewrite_module
+from zkp_nb.methods.compiler.session import Stop, current
+from zkp_nb.methods.compiler.values import Value
+from zkp_nb.methods.script import read_source
+
+
+@lru_cache(maxsize=64)
+def compile_code(code: str, file: str) -> tuple[CodeType, frozenset[object]]:
+    """The rewritten module, and the numbers and strings in it."""
+    tree = ast.parse(code, file)
+    literals = (node.value for node in ast.walk(tree) if isinstance(node, ast.Constant))
+    constants = frozenset(value for value in literals if isinstance(value, str | int | float))
+    # Annotations stay text, since most name classes that have no stand-in.
+    flags = __future__.annotations.compiler_flag
+    return compile(rewrite_module(tree), file, "exec", flags, dont_inherit=True), constants
+
+
+def run_module(name: str, spec: ModuleSpec) -> ModuleType:
+    """Runs a module of the script under a name."""
+    session = current()
+    module = session.modules[name] = ModuleType(name)
+    vars(module).update(__builtins__=session.builtins, __package__=spec.parent, __file__=spec.origin)
+    if spec.submodule_search_locations is not None:
+        module.__path__ = [*spec.submodule_search_locations]
+    if name == "__main__" or name not in sys.modules:
+        sys.modules[name] = module  # `dataclass` and `typing` look for it there.
+    if spec.origin is None:
+        return module
+    text = session.texts[spec.origin] = read_source(Path(spec.origin), session.script.folder)
+    for line in text.unknown_magics:
+        cause = "This magic or shell command may change the result."
+        session.problems.append(Problem(text.location(line), cause, "Write it in Python, or remove it."))
+    try:
+        code, constants = compile_code(text.code, spec.origin)
+    except SyntaxError as error:
+        session.problems.append(
+            Problem(text.location(error.lineno or 1), f"This is not valid Python: {error.msg}.")
+        )
+        raise Stop from None
+    session.constants |= constants
+    exec(code, vars(module))  # noqa: S102 - the user asked to run it
+    return module
+
+
+def find_local(name: str) -> ModuleSpec | None:
+    """Where a module of the script is. It imports the packages around it."""
+    session, (package, _, _) = current(), name.rpartition(".")
+    if package:
+        parent = import_module(package)
+        folders = vars(parent).get("__path__", [])
+    else:
+        inside = [entry for entry in sys.path if Path(entry).is_relative_to(session.script.folder)]
+        folders = [entry for entry in session.search_path if isinstance(entry, str)] + inside
+    folders = [os.path.abspath(folder) for folder in folders if "-packages" not in folder]
+    spec = PathFinder.find_spec(name, folders) if folders and name != "zkp_nb" else None
+    if spec and spec.origin is None:  # Any folder is a package, unless a library has its name.
+        spec.submodule_search_locations = [
+            os.path.join(folder, name.rpartition(".")[2]) for folder in folders
+        ]
+        return spec if package or not _is_installed(name) else None
+    return spec if spec and str(spec.origin).endswith(".py") else None
+
+
+def _is_installed(name: str) -> bool:
+    spec = vars(sys.modules[name]).get("__spec__") if name in sys.modules else find_spec(name)
+    return bool(spec and spec.origin) or name == "mpl_toolkits"
+
+
+def import_module(name: str) -> Value:
+    """The module with a dotted name."""
+    session, (package, _, last) = current(), name.rpartition(".")
+    spec = None if name in session.modules else find_local(name)
+    if name in session.modules:
+        return session.modules[name]
+    if spec:
+        module = run_module(name, spec)
+        if package:
+            setattr(session.modules[package], last, module)
+        return module
+    is_optional = flow.handler_of(ModuleNotFoundError) is not None
+    if package in session.modules or (is_optional and not _is_installed(name.partition(".")[0])):
+        raise ModuleNotFoundError(f"No module named {name!r}")
+    return Module(name)
+
+
+def import_from(source: str, name: str) -> Value:
+    """`from source import name`."""
+    variables = sys._getframe(1).f_globals
+    module = import_module(resolve_name(source, variables.get("__package__")))
+    if isinstance(module, Module):
+        if name != "*":
+            return module.look_up(name)
+        return variables.update({member: module.look_up(member) for member in module.public_names()})
+    members = vars(module)
+    if name != "*":
+        return members[name] if name in members else import_module(f"{module.__name__}.{name}")
+    names = members.get("__all__", [member for member in members if not member.startswith("_")])
+    return variables.update({member: members[member] for member in names})

@@ -1,0 +1,232 @@
+"""What a loop runs over, as *entries*: items, choices that may lack an item, `Many` and `Gap`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, MappingView, Sequence
+from copy import copy
+from dataclasses import replace
+from itertools import islice
+from typing import Final
+
+from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, call
+from zkp_nb.frontends.numpy.arrays import Matrix
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.groupby import GroupBy
+from zkp_nb.frontends.pandas.loops import Turns
+from zkp_nb.frontends.pandas.reductions import only
+from zkp_nb.frontends.pandas.scalars import Row, Scalar
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.table import Level, Table
+from zkp_nb.frontends.relations.rows import Rows, ascending
+from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.methods.compiler import heap, polars_values
+from zkp_nb.methods.compiler.guards import any_of, column_of, negate
+from zkp_nb.methods.compiler.merging import choice_of, is_scalar, merge
+from zkp_nb.methods.compiler.records import (
+    add_parameter,
+    bind,
+    cell,
+    holds_in_some_iteration,
+    items_in,
+    live_options,
+    stack_records,
+)
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.values import (
+    ABSENT,
+    Choice,
+    Gap,
+    Items,
+    Loop,
+    Many,
+    Value,
+    attributes_of,
+    is_instance,
+    is_open,
+    options_of,
+    parts_of,
+)
+
+MAX_ITERATIONS: Final = 100_000
+"""Of one loop over constants."""
+
+
+class KeyList(list[Level]):
+    """The keys of a group-by that were given as a list. A loop then gets tuples, even of one value."""
+
+
+def iterate(value: Value) -> Iterable[Value]:
+    """The entries of anything but an open dictionary. A list stays live, since a loop may extend it."""
+    session = current()
+    if isinstance(value, Unknown):
+        return [Gap(value)]
+    if isinstance(value, Choice):
+        sides = live_options(value)
+        return [merge(guard, entry, ABSENT) for guard, option in sides for entry in bounded(iterate(option))]
+    if isinstance(value, Symbolic):
+        try:
+            return _entries_of_stand_in(value)
+        except Unsupported as error:
+            return [
+                Gap(session.unknown(error.what, error.todo or "Loop over `groupby`, `unique` or `iterrows`."))
+            ]
+    if isinstance(value, Items):
+        return (value.pop(0) for _ in iter(value.__len__, 0))
+    if isinstance(value, set | frozenset) and all(isinstance(member, str) for member in value):
+        return sorted(value)  # Python's order differs from run to run.
+    if isinstance(value, Iterator):
+        require_fresh(value)
+    return [*value] if isinstance(value, dict | set | MappingView) else value  # type: ignore[misc]
+
+
+def require_fresh(value: Value) -> None:
+    """Refuses to change, on only some paths, an object that snapshots cannot copy."""
+    for join in current().stack:
+        earlier = [*join.roots, *(join.parked[-1].state.targets if join.parked else ())]
+        if any(target is value for target in earlier):
+            current().stop(
+                f"An object of type {type(value).__name__} is changed in a branch or loop on the data.",
+                "Use a list or a dictionary in its place.",
+            )
+
+
+def bounded(entries: Iterable[Value]) -> list[Value]:
+    """The entries as a list."""
+    listed = [*islice(entries, MAX_ITERATIONS + 1)]
+    if len(listed) > MAX_ITERATIONS:
+        current().stop(
+            f"A loop has more than {MAX_ITERATIONS:,} iterations.", "Use operations on whole columns."
+        )
+    return listed
+
+
+def _entries_of_stand_in(value: Value) -> list[Value]:
+    value = polars_values.as_iterable(value)
+    if isinstance(value, GroupBy):
+        return [_loop_over_groups(value)]
+    if isinstance(value, Turns):
+        return [loop_over_rows(value._table, value._item)]
+    if isinstance(value, Matrix):
+        return [loop_over_rows(value, [*map(Scalar, value.cols)])]
+    if not isinstance(value, Series):
+        return [*value]
+    if value.container is set:
+        raise Unsupported("The order of a set is arbitrary.", todo="Loop over `sorted(...)`.")
+    values = _as_groups(value.index if value.container is dict else value)
+    scalars = tuple(map(Scalar, values.cols))
+    return [loop_over_rows(values, scalars if len(scalars) > 1 else scalars[0])]
+
+
+def _as_groups(values: Series) -> Series:
+    """The result of `unique` as a group-by, of which the body's aggregates can become measures."""
+    if vars(values).get("distinct_of") is not values.cols[0] or values.group_scope:
+        return values
+    every_row, expr, order = values.every_row, values.col.expr, values.rows.order
+    if values.rows.members is not every_row.distinct([expr]).members:
+        return values
+    groups = every_row.group([expr])
+    if order and order[0].expr == expr:
+        order = (order[0].model_copy(update={"expr": groups.key[0]}),)
+    elif order == every_row.order:
+        order = ascending([groups.measure("min", every_row.sequence())])
+    else:
+        return values
+    return Series(Rows(groups.members, order), None, None, values.col.moved(groups.key[0]))
+
+
+def loop_over_rows(table: Table, item: Value) -> Many:
+    """One iteration for each row. The item's scalars are given as columns of the table."""
+    if table.group_scope:
+        raise Unsupported(
+            "A loop inside `groupby.apply` is not supported.", todo="Loop over the group-by instead."
+        )
+    loop = Loop(table.rows)
+    item = map_cells(item, lambda scalar: add_parameter(loop, cell(scalar)))
+    names = {expr: Column(name=name) for name, expr in loop.values.items()}
+    positions = (replace(table.rows, members=members).position() for members in table.rows.members.lineage)
+    keys: list[tuple[Expr, ...]] = [table.rows.key, *((position,) for position in positions)]
+    loop.key = next((tuple(names[expr] for expr in key) for key in keys if {*key} <= names.keys()), ())
+    loop.owned = {id(part): part for part in parts_of(item)}
+    return Many(loop, [item])
+
+
+def _loop_over_groups(groups: GroupBy) -> Many:
+    keys = replace(groups, as_index=True).grouped([], [])
+    many = loop_over_rows(keys, tuple(Scalar(level.col) for level in keys.levels))
+    (key,) = many.entries
+    equality = "=" if groups.drops_nulls else "not_distinct"
+    tests = [
+        Col(call(equality, level.col.expr, value.col.expr), "bool", False)
+        for level, value in zip(groups.by, key, strict=True)
+    ]
+    table = groups.whole if vars(groups.table).get("unselected") is groups.table.cols else groups.table
+    group = table.kept(c.logic("and", [*tests, *filter(None, [groups.is_data])]))
+    many.loop.owned[id(group)] = group
+    return Many(many.loop, [(key if len(key) > 1 or isinstance(groups.by, KeyList) else key[0], group)])
+
+
+def map_cells(item: Value, change: Callable[[Value], Col]) -> Value:
+    """A copy of a scalar or a nested record, with other scalars."""
+    if isinstance(item, Row):
+        name = None if item.name is None else map_cells(item.name, change)
+        return item.but(cols=[change(Scalar(col)) for col in item.cols], name=name)
+    if isinstance(item, tuple | list) and not is_open(item):
+        return getattr(item, "_make", type(item))([map_cells(part, change) for part in item])
+    if isinstance(item, dict) and not is_open(item):
+        return {key: map_cells(part, change) for key, part in item.items()}
+    if is_instance(item):
+        heap.write(twin := copy(item), map_cells(attributes_of(item), change))
+        return twin
+    options = options_of(item)
+    if isinstance(item, Choice) and all(isinstance(option, dict) for _, option in options):
+        keys = {key: None for _, option in options for key in option}
+        fields = {
+            key: choice_of((guard, option.get(key, ABSENT)) for guard, option in options) for key in keys
+        }
+        return map_cells(fields, change)
+    if not all(is_scalar(option) or isinstance(option, Unknown) for _, option in options):
+        raise Unsupported(
+            "The data decide which of several tables or lists is meant.", todo="Use it inside its loop."
+        )
+    is_none = any_of(guard for guard, option in options if option is None)
+    scalar = Scalar(change(item))
+    return merge(current().guard_of(change(Scalar(column_of(is_none)))), None, scalar) if is_none else scalar
+
+
+def as_single_loop(entries: Sequence[Value]) -> Many:
+    """The same items as one loop that has exactly one in each iteration, so that they have positions."""
+    items = [*items_in(entries)]
+    match entries:
+        case [Many(loop, [entry])] if not any(isinstance(option, Many) for _, option in options_of(entry)):
+            options = [option for option in options_of(entry) if option[1] is not ABSENT]
+            is_present = bind(loop, column_of(any_of(guard for guard, _ in options)))
+            kept = replace(loop, rows=loop.rows.filter(is_present.expr), values=dict(loop.values))
+            return Many(kept, [choice_of(options)])
+
+    def flatten(item: Value) -> list[Value]:
+        scalars: list[Value] = []
+
+        def note(scalar: Value) -> Col:
+            scalars.append(scalar)
+            return cell(scalar)
+
+        map_cells(item, note)
+        return scalars
+
+    shapes = {
+        (len(flatten(item)), *(tuple(it) for it in parts_of(item) if isinstance(it, dict))) for item in items
+    }
+    if len(shapes) != 1:
+        raise Unsupported("The items of a list have different fields.", todo="Make a DataFrame of it first.")
+    rows, cols = stack_records(entries, flatten, ["value"] * len(flatten(items[0])))
+    loop, remaining = Loop(rows), iter(cols)
+    return Many(loop, [map_cells(items[0], lambda _: add_parameter(loop, next(remaining)))])
+
+
+def only_item(many: Many) -> Value:
+    """The item of a single loop with at most one iteration, or else `ABSENT`."""
+    loop = many.loop
+    over = Series(loop.rows, None, None, c.constant(None)).over()
+    item = map_cells(many.entries[0], lambda scalar: only(over, bind(loop, cell(scalar))))
+    return merge(negate(holds_in_some_iteration(loop, True)), ABSENT, item)

@@ -1,0 +1,144 @@
+"""What a script gets from a library: a stand-in, the real member if that has no side effects, or an unknown value."""
+
+from __future__ import annotations
+
+import re
+from functools import partial
+from importlib import import_module
+from pkgutil import resolve_name
+from types import ModuleType
+from typing import Final
+
+from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
+from zkp_nb.frontends.symbolic import CONTEXT, Unknown
+from zkp_nb.methods.compiler import files, sources
+from zkp_nb.methods.compiler.exceptions import exit_script
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.values import ABSENT, Foreign, Value
+
+
+def _any_of(names: str) -> re.Pattern[str]:
+    """Matches these dotted names, and whatever is inside them."""
+    return re.compile(rf"({'|'.join(names.split())})(\..*)?".replace("/", r"\."))
+
+
+_DISPLAY: Final = _any_of(r"""
+    matplotlib mpl_toolkits pylab seaborn plotly altair bokeh plotnine folium missingno IPython ipywidgets logging
+    loguru structlog warnings traceback pprint rich tabulate colorama termcolor tqdm gc time/sleep sys/std(out|err)
+    pandas/(options|plotting|reset_option|ExcelWriter) polars/Config numpy/(set_printoptions|seterr|errstate)
+    (click|typer)/s?echo \w+/__version__ json/dump""")
+_ENVIRONMENT: Final = _any_of(r"os/(environ|getenv) time/(time|strftime) sys/(version|executable)")
+_IMPURE: Final = _any_of(r"""
+    numpy/(random|load\w*|save\w*|genfromtxt|from(file|regex)|memmap|empty\w*|lib|ctypeslib|testing) os/path/get\w+
+    pandas/(io|eval|testing|to_pickle|Excel\w+|HDFStore|api/extensions) (click|typer)/(prompt|confirm|edit|launch)""")
+_PURE: Final = _any_of(r"""
+    __future__ abc argparse attrs? bisect calendar click collections contextlib copy dataclasses datetime dateutil
+    decimal enum fnmatch fractions functools getopt heapq itertools json math numbers numpy operator optparse pandas
+    pathlib pytz re statistics string textwrap tomllib typer types typing typing_extensions unicodedata zlib zoneinfo
+    ast/literal_eval io/(String|Bytes)IO os/(path|sep|pardir|curdir|linesep|getcwd|chdir|fspath|PathLike|name)
+    sys/(argv|maxsize|float_info|version_info|platform) yaml/safe_load polars/exceptions scipy/special
+    zkp_nb/methods/compiler""")
+_READING: Final = _any_of("""
+    pandas polars numpy scipy statsmodels sklearn lifelines linearmodels fairlearn pingouin tableone patsy xgboost
+    lightgbm shap duckdb zkp_nb openpyxl xlsxwriter docx joblib/dump pickle csv yaml hashlib os shutil subprocess""")
+"""Libraries that change no argument unless they are asked to."""
+
+
+class Module(Library):
+    """A module that is not the script's own."""
+
+    def __init__(self, path: str) -> None:
+        super().__init__(path)
+        self.dotted_name = path
+
+    def __getattr__(self, name: str) -> Value:
+        if name.startswith("__"):
+            raise AttributeError(name)
+        return self.look_up(name)
+
+    def look_up(self, name: str) -> Value:
+        """A member or a submodule."""
+        session, path = current(), f"{self.dotted_name}.{name}"
+        if path in _REPLACED:
+            return _REPLACED[path]
+        if path == "sys.path":
+            return session.search_path
+        if re.fullmatch(r"(pandas|polars)\.(read|scan)_\w+", path):
+            return partial(sources.read_table, path)
+        if re.fullmatch(r"tqdm(\.\w+)?\.tqdm", path):
+            return _ProgressBar()
+        if _DISPLAY.fullmatch(path):
+            return display(path)
+        if _ENVIRONMENT.fullmatch(path):
+            return from_environment(path, self._real(name))
+        if self.name in FRONT_ENDS and not isinstance(member := self.member(name), Unknown):
+            session.library_names[id(member)] = name, member
+            return Module(path) if isinstance(member, Library) else member
+        if _PURE.fullmatch(path) and not _IMPURE.fullmatch(path):
+            return Module(path) if isinstance(member := self._real(name), ModuleType) else member
+        unknown = Foreign(
+            session.reason(f"`{path}` is not supported.", "Compute the value with pandas or polars."),
+            only_reads=bool(_READING.fullmatch(path)), name=name,
+        )  # fmt: skip
+        if self.name == "numpy.random":
+            CONTEXT.get().generator = unknown
+        return unknown
+
+    def public_names(self) -> list[str]:
+        """What `import *` binds."""
+        module = import_module(self.dotted_name)
+        return [*getattr(module, "__all__", (name for name in vars(module) if not name.startswith("_")))]
+
+    def _real(self, name: str) -> Value:
+        return resolve_name(f"{self.dotted_name}.{name}")
+
+
+def set_member(module: Module, name: str, value: Value) -> None:
+    """`module.name = value`."""
+    path = f"{module.dotted_name}.{name}"
+    if path in ("sys.argv", "sys.path"):
+        module.look_up(name)[:] = value
+    elif not _DISPLAY.fullmatch(path) and module.name != "sys":
+        current().stop(f"The script replaces `{path}`.", "Call a function of your own instead.")
+
+
+def display(name: str) -> Foreign:
+    """Something that only shows, logs or draws what it is given."""
+    reason = current().reason(
+        f"The value comes from `{name}`, which is taken only to show things.",
+        "Compute it with pandas or polars.",
+    )
+    return Foreign(reason, is_display=True, name=name.rpartition(".")[2])
+
+
+def from_environment(name: str, real: Value = ABSENT) -> Foreign:
+    """The clock or a setting of this machine."""
+    reason = current().reason(
+        f"`{name}` differs from run to run.", "Write the value in the script, or pass it as an argument."
+    )
+    return Foreign(reason, real=real, name=name.rpartition(".")[2])
+
+
+class _ProgressBar:
+    """`tqdm`."""
+
+    def __call__(self, iterable: Value = None, *_: Value, **__: Value) -> Value:
+        return display("tqdm") if iterable is None else iterable
+
+    def __getattr__(self, name: str) -> Foreign:
+        if name.startswith("__"):
+            raise AttributeError(name)
+        return display("tqdm")
+
+
+def _set_option(*args: Value) -> Foreign:
+    if any(isinstance(arg, str) and "use_inf" in arg for arg in args):
+        current().stop("This option changes what pandas computes.", "Use `replace` on the columns.")
+    return display("set_option")
+
+
+_REPLACED: Final[dict[str, Value]] = {
+    **files.FUNCTIONS,
+    **dict.fromkeys(("pandas.set_option", "pandas.option_context"), _set_option),
+    "sys.exit": exit_script,
+}

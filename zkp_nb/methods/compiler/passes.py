@@ -1,0 +1,132 @@
+"""The runs of one compilation.
+
+One run is enough unless the script spreads values into columns. Then a second, with placeholders for the labels,
+shows whether it treats all categories alike. If it does not, the method requires those of the dummy data.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cache, cached_property
+from pathlib import Path
+
+from pydantic import ValidationError
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of
+from zkp_nb.frontends.categories import Spread, Spreads
+from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
+from zkp_nb.methods.compiler.execution import executed
+from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
+from zkp_nb.methods.compiler.session import Session
+from zkp_nb.methods.compiler.sources import DummyFiles
+from zkp_nb.methods.script import Script, read_source
+from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template
+
+
+def compile_script(script: Script) -> Compilation:
+    """The templates of a Python script or a notebook. No file is written.
+
+    Raises:
+        ZkpError: the script cannot be read.
+    """
+    if not script.is_module:
+        read_source(script.folder / script.path, script.folder)
+    return _Passes(script).compilation()
+
+
+@dataclass(frozen=True)
+class _Run:
+    session: Session
+    spreads: Sequence[Spread]
+    drafts: Mapping[Path, Draft]
+
+    def plan_of(self, path: Path) -> op.Project | None:
+        return self.drafts[path].plan if path in self.drafts and not self.session.problems else None
+
+
+class _Passes:
+    def __init__(self, script: Script) -> None:
+        self._script, self._files = script, DummyFiles()
+        self._first = self._run(None)
+        self._without = cache(lambda number: self._run(lambda _: False, number))
+
+    def compilation(self) -> Compilation:
+        session = self._first.session
+        outputs = tuple(map(self._output, self._first.drafts))
+        return Compilation(
+            self._files.files, outputs, tuple(session.problems), frozenset(session.constants),
+            frozenset(session.branches), frozenset(session.fallible), tuple(dict.fromkeys(self._assumptions())),
+        )  # fmt: skip
+
+    def _run(self, is_written: Callable[[object], bool] | None, only: int | None = None) -> _Run:
+        session = Session(self._script, self._files, has_placeholders=is_written is not None)
+
+        def values_of(_: int, plan: op.Project) -> list[Literal]:
+            exprs = (expr for operator in op.operators_of(plan) for expr in op.expressions_of(operator))
+            if columns_of(*exprs) & session.parameters:
+                raise Unsupported(
+                    "Values become columns inside a loop over the data.",
+                    todo="Pivot once, with the loop's key in the index.",
+                )
+            return self._files.distinct_values(self._canonical(plan))
+
+        spreads = Spreads(values_of, is_written, only)
+        with executed(session, spreads):
+            return _Run(session, spreads.all, draft_outputs())
+
+    def _canonical(self, plan: op.Project) -> op.Project:
+        return canonical_plan(plan, self._files.schemas)
+
+    @cached_property
+    def _general(self) -> _Run:
+        constants = {*self._first.session.constants, *self._script.arguments}
+        texts = [str(constant) for constant in constants]
+        words = {*texts, *(word for text in texts for word in re.findall(r"[^\W_]+", text))}
+        return self._run(lambda label: label in constants or str(label) in words)
+
+    def _output(self, path: Path) -> CompiledOutput:
+        draft = self._first.drafts[path]
+        if draft.plan is None:
+            return CompiledOutput(path, draft.location, None, draft.problems)
+        try:
+            op.names_of(draft.plan, self._files.schemas)
+            run, plan, template = self._template(path, draft.plan)
+            template.check()
+        except ZkpError as error:
+            problem = Problem(draft.location, error.what, error.todo)
+        except ValidationError:
+            problem = Problem(draft.location, "The table depends on too many pivots.", "Use a group-by.")
+        else:
+            annotated = run.session.origins.annotate(template, plan, self._canonical(plan), draft.location)
+            return CompiledOutput(path, draft.location, annotated)
+        return CompiledOutput(path, draft.location, None, (problem,))
+
+    def _template(self, path: Path, plan: op.Project) -> tuple[_Run, op.Project, Template]:
+        schemas, listing = self._files.schemas, Template(plan=self._canonical(plan))
+        if self._first.spreads and (general := self._general.plan_of(path)):
+            if template := general_template(general, self._general.spreads, listing, schemas):
+                return self._general, general, template
+
+        def matters(number: int) -> bool:
+            other = self._without(number).plan_of(path) if len(self._first.spreads) > 1 else None
+            return other is None or self._canonical(other) != listing.plan
+
+        spreads = [spread for number, spread in enumerate(self._first.spreads) if matters(number)]
+        return self._first, plan, listing_template(plan, spreads, schemas)
+
+    def _assumptions(self) -> Iterator[str]:
+        session, sources = self._first.session, {file.path for file in self._files.files.values()}
+        yield from session.assumptions
+        for path, location in session.tested_files.items():
+            if path not in sources | session.folders:
+                name, state = (
+                    os.path.relpath(path, self._script.folder),
+                    "does" if path.exists() else "does not",
+                )
+                yield f"{location} asks whether {name} exists. The method takes it that it {state}."

@@ -1,0 +1,183 @@
+"""The state of one run of a script on stand-ins."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable, Iterator
+from contextvars import ContextVar
+from dataclasses import dataclass, field, replace
+from itertools import count
+from pathlib import Path
+from types import FrameType, ModuleType
+from typing import TYPE_CHECKING, Final, NamedTuple, NoReturn
+
+from zkp_nb.formats.plan.expressions import TRUE, Call, Expr
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.relations.rows import FALSE
+from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.methods.compilation import Problem
+from zkp_nb.methods.compiler.guards import Guard, Test, negate
+from zkp_nb.methods.compiler.notes import Origins
+from zkp_nb.methods.compiler.values import HOOKS, Foreign, Value
+from zkp_nb.methods.script import Location, Script, SourceText
+
+if TYPE_CHECKING:
+    from zkp_nb.methods.compiler.flow import Join
+    from zkp_nb.methods.compiler.merging import Alias
+    from zkp_nb.methods.compiler.sources import DummyFiles
+
+
+class Stop(BaseException):
+    """The script cannot be compiled any further. Its problem has been recorded."""
+
+
+class Failure(NamedTuple):
+    """A path on which the script raises.
+
+    Attributes:
+        guard: the data that a condition of the method must exclude, beyond those of earlier failures.
+    """
+
+    path: Guard
+    location: Location
+    guard: Guard
+
+
+@dataclass(eq=False)
+class Session:
+    """One run.
+
+    Attributes:
+        path: the data on which the script gets to the current statement.
+        stack: where paths will meet again, the outermost first.
+        texts: the script's files, by their names in code objects.
+        written: the table in each file. It is part of the script's state, so branches apply to it.
+        tested_files: where the script asked whether they exist.
+        parameters: the names of the columns that stand for the values of a loop.
+        is_in_library: a stand-in is running, so a function of the script is its callback.
+        is_on_scalars: the running stand-in was given no table.
+        has_placeholders: they stand for the labels of pivots; see `passes`.
+        handled: the exceptions whose `except` clauses are running.
+        folders: those that the script has made.
+        search_path: what the script sees as `sys.path`.
+        substitutes: the functions of that module, compiled.
+        library_names: by their ids, members of libraries with their names.
+    """
+
+    script: Script
+    files: DummyFiles
+    path: Guard = True
+    stack: list[Join] = field(default_factory=list)
+    failures: list[Failure] = field(default_factory=list)
+    modules: dict[str, ModuleType] = field(default_factory=dict)
+    texts: dict[str, SourceText] = field(default_factory=dict)
+    written: dict[Path, Value] = field(default_factory=dict)
+    write_locations: dict[Path, Location] = field(default_factory=dict)
+    tested_files: dict[Path, Location] = field(default_factory=dict)
+    aliases: list[Alias] = field(default_factory=list)
+    parameters: set[str] = field(default_factory=set)
+    is_in_library: bool = False
+    is_on_scalars: bool = False
+    has_placeholders: bool = False
+    handled: list[Value] = field(default_factory=list)
+    folders: set[Path] = field(default_factory=set)
+    search_path: list[Value] = field(default_factory=list)
+    builtins: dict[str, Value] = field(default_factory=dict)
+    substitutes: dict[str, Value] = field(default_factory=dict)
+    library_names: dict[int, tuple[str, Value]] = field(default_factory=dict)
+    assumptions: list[str] = field(default_factory=list)
+    problems: list[Problem] = field(default_factory=list)
+    constants: set[object] = field(default_factory=set)
+    branches: set[Location] = field(default_factory=set)
+    fallible: set[Location] = field(default_factory=set)
+    origins: Origins = field(default_factory=Origins)
+    causes: dict[str, tuple[Problem, ...]] = field(default_factory=dict)
+    _tests: dict[Expr, Test] = field(default_factory=dict)
+    _numbers: Iterator[int] = field(default_factory=count)
+
+    def frames(self) -> Iterator[FrameType]:
+        """The running frames of the script, the innermost first."""
+        frame: FrameType | None = sys._getframe(1)
+        while frame is not None:
+            if frame.f_code.co_filename in self.texts:
+                yield frame
+            frame = frame.f_back
+
+    def variables(self, *, with_globals: bool = True) -> dict[str, Value]:
+        """Those that the running line can read. A block has all those of its function, a lambda only some."""
+        variables: dict[str, Value] = {}
+        for frame in self.frames():
+            variables = {
+                name: value for name, value in frame.f_locals.items() if HOOKS not in name
+            } | variables
+            if frame.f_code.co_name != "<lambda>":
+                return frame.f_globals | variables if with_globals or not variables else variables
+        return variables
+
+    def name_value(self, name: str, value: Value) -> None:
+        """Notes what the script calls a value. The variables of substitutes are not the script's."""
+        frame: FrameType | None = sys._getframe(1)
+        while frame and HOOKS not in frame.f_builtins:
+            frame = frame.f_back
+        if frame and frame.f_code.co_filename in self.texts:
+            self.origins.add_name(name, value, self.location())
+
+    def location(self, line: int | None = None) -> Location:
+        """The line that is running, or another of its file."""
+        for frame in self.frames():
+            return self.texts[frame.f_code.co_filename].location(line or frame.f_lineno)
+        return Location(self.script.path, 1)
+
+    def location_of(self, error: BaseException) -> Location:
+        """The line of the script that raised."""
+        location, trace = self.location(), error.__traceback__
+        while trace is not None:
+            if text := self.texts.get(trace.tb_frame.f_code.co_filename):
+                location = text.location(trace.tb_lineno)
+            trace = trace.tb_next
+        return location
+
+    def reason(self, cause: str, rewrite: str = "") -> str:
+        """The key in `causes` of a problem at this line. Stand-ins pass it on as the reason of an unknown value."""
+        return cause if cause in self.causes else self._register([Problem(self.location(), cause, rewrite)])
+
+    def joint_reason(self, unknowns: Iterable[Unknown]) -> str:
+        """The key of the problems of several values."""
+        reasons = [*dict.fromkeys(self.reason(unknown.reason) for unknown in unknowns)]
+        problems = (problem for reason in reasons for problem in self.causes[reason])
+        return reasons[0] if len(reasons) == 1 else self._register(problems)
+
+    def _register(self, problems: Iterable[Problem]) -> str:
+        reason = f"Problem {len(self.causes)}."
+        self.causes[reason] = tuple(dict.fromkeys(problems))
+        return reason
+
+    def unknown(self, cause: str, rewrite: str = "") -> Foreign:
+        """A value that has no translation. It is a problem only for the outputs that depend on it."""
+        return Foreign(self.reason(cause, rewrite))
+
+    def stop(self, cause: str, rewrite: str = "") -> NoReturn:
+        """Ends the run, for a problem whose effects cannot be contained."""
+        self.problems += self.causes[self.reason(cause, rewrite)]
+        raise Stop
+
+    def guard_of(self, condition: Col) -> Guard:
+        """The guard of a truth value. Null counts as false."""
+        col = c.definite(replace(condition, masked=False))
+        if col.expr in (TRUE, FALSE):
+            return col.expr == TRUE
+        if isinstance(col.expr, Call) and col.expr.function == "not":
+            return negate(self.guard_of(c.negated(col)))
+        if not c.is_known(col):  # Opaque values compare equal, though they may differ.
+            return Test(next(self._numbers), col, is_unknown=True).decide()
+        return self._tests.setdefault(col.expr, Test(next(self._numbers), col)).decide()
+
+    def unknown_guard(self, unknown: Unknown, *, is_failure: bool = False) -> Guard:
+        """A new guard that may or may not hold."""
+        col = c.present(c.opaque(self.reason(unknown.reason), "bool"))
+        return Test(next(self._numbers), col, is_unknown=True, is_failure=is_failure).decide()
+
+
+SESSION: Final = ContextVar[Session]("compilation")
+current: Final = SESSION.get

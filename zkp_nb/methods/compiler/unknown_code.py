@@ -1,0 +1,152 @@
+"""Code that is not compiled. It spoils its result, and whatever it may change."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import Final
+
+from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.methods.compiler import flow, heap
+from zkp_nb.methods.compiler.carried import spoil
+from zkp_nb.methods.compiler.loops import repeat
+from zkp_nb.methods.compiler.merging import is_scalar, note_change
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.values import (
+    ABSENT,
+    Choice,
+    Foreign,
+    Value,
+    is_constant,
+    is_script_function,
+    parts_of,
+    unknowns_in,
+)
+
+MUTATORS: Final = frozenset(
+    {
+        "add", "append", "appendleft", "clear", "difference_update", "discard", "drop_in_place", "extend", "fill",
+        "insert", "insert_column", "intersection_update", "isetitem", "pop", "popitem", "popleft", "put", "remove",
+        "replace_column", "resize", "reverse", "scatter", "setdefault", "sort", "subtract", "update",
+        "__setitem__", "__delitem__", "__setattr__", "__iadd__",
+    }
+)  # fmt: skip
+"""Methods of containers, arrays and frames that may change their object."""
+
+_CHANGE_ARGUMENTS: Final = ("copyto", "fill_diagonal", "place", "put", "putmask", "shuffle", "at")
+"""The functions of numpy that write into an argument."""
+
+_READS: Final = re.compile(
+    r"(get|str|iso|join|with_)\w*|read|now|utcnow|today|time|date|resolve|expanduser|format|split"
+)
+"""Calls on values of the environment that are really made, since their results may name files."""
+
+
+def rebind(old: Value, new: Value) -> None:
+    """Puts an object in every place that holds another, which cannot become it."""
+    for target, contents in flow.snapshot().objects.values():
+        if isinstance(target, tuple) and any(member is old for member in target):
+            rebind(
+                target, getattr(target, "_make", tuple)(new if member is old else member for member in target)
+            )
+        elif isinstance(contents, dict | list):
+            for key, member in [*(contents.items() if isinstance(contents, dict) else enumerate(contents))]:
+                if member is old:
+                    heap.write(target, _with_item(heap.read(target), key, new))
+
+
+def _with_item(contents: Value, key: Value, item: Value) -> Value:
+    contents[key] = item
+    return contents
+
+
+def is_in_place(options: Mapping[str, Value]) -> bool:
+    """Whether keyword arguments may ask a library to change a table in place."""
+    flags = (options.get(name, False) for name in ("inplace", "in_place", "out"))
+    return any(flag is not False and flag is not None for flag in flags)
+
+
+def spoil_all(values: Iterable[Value], unknown: Unknown) -> None:
+    """Makes objects unknown, with all that they hold or may be."""
+    for part in [*parts_of([*values])][1:]:
+        if isinstance(part, Foreign):
+            aliases, part.aliases = part.aliases, ()
+            spoil_all(aliases, unknown)
+        elif not (is_scalar(part) or callable(part) or isinstance(part, Choice | Unknown)):
+            before = heap.read(part)
+            spoil(part, Foreign(current().reason(unknown.reason)))
+            if isinstance(before, heap.StandInState):
+                note_change(part, before)
+
+
+def derive(
+    operands: Sequence[Value],
+    compute: Callable[..., Value] | None = None,
+    *,
+    name: str = "",
+    is_part: bool = False,
+    is_text: bool = False,
+) -> Foreign:
+    """The result of an operation with an unknown operand.
+
+    Args:
+        compute: the operation, if it has no side effects. It is run on values of the environment.
+        is_part: the result may be, or hold, an object that an operand holds.
+        is_text: the operation only formats its operands, which is taken not to raise.
+    """
+    unknowns = unknowns_in(operands)
+    foreign = [unknown for unknown in unknowns if isinstance(unknown, Foreign)]
+    aliases = [alias for unknown in foreign for alias in unknown.aliases]
+    aliases += [part for part in parts_of(operands) if not isinstance(part, Unknown)][1:] if is_part else []
+    result = Foreign(
+        current().joint_reason(unknowns),
+        only_reads=all(unknown.only_reads for unknown in foreign)
+        and not any(map(is_script_function, aliases)),
+        is_display=is_text or any(unknown.is_display for unknown in foreign),
+        aliases=[*{id(alias): alias for alias in aliases if not is_scalar(alias)}.values()]
+        if is_part
+        else (),
+        name=name,
+    )
+    real = [operand.real if isinstance(operand, Foreign) else operand for operand in operands]
+    if compute and is_constant(real) and all(operand is not ABSENT for operand in real):
+        with suppress(Exception):
+            result.real = compute(*real)
+    if result.is_display or result.real is not ABSENT:
+        current().fallible.add(current().location())
+    else:
+        flow.may_raise(result)
+    return result
+
+
+def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str, Value]) -> Foreign:
+    """Calls a function that is not compiled."""
+    known = function if isinstance(function, Foreign) else Foreign(function.reason)
+    given = [*args, *options.values()]
+    if not known.is_display or known.aliases:
+        run_callbacks([*given, *known.aliases], known)
+        if not known.only_reads or known.name in _CHANGE_ARGUMENTS or is_in_place(options):
+            spoil_all(given, known)
+    if known.name in MUTATORS or is_in_place(options):
+        spoil_all([known], known)
+    if known.real is not ABSENT and _READS.fullmatch(known.name):
+        return derive([known, *args], lambda real, *reals: real(*reals, **options))
+    result = derive(
+        [known, *unknowns_in(given)], is_part=known.name in ("get", "pop", "items", "values", "pipe")
+    )
+    # An estimator with `copy=False` changes what it is given later.
+    result.only_reads &= options.get("copy") is not False
+    return result
+
+
+def run_callbacks(values: Sequence[Value], unknown: Foreign) -> None:
+    """Spoils what the script's functions change, since unknown code may call them any number of times."""
+    for part in [*parts_of(values)]:
+        if is_script_function(vars(type(part)).get("__func__") and part.__func__) or is_script_function(part):
+            parameters = inspect.signature(part, follow_wrapped=False).parameters.values()
+            args = [unknown for it in parameters if it.kind <= it.POSITIONAL_OR_KEYWORD]
+            options = {it.name: unknown for it in parameters if it.kind == it.KEYWORD_ONLY}
+            repeat(partial(part, *args, **options), unknown)

@@ -1,0 +1,127 @@
+"""Makes a method from a script, or reports all that prevents it."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Final
+
+from pydantic import ValidationError
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
+from zkp_nb.errors import MethodError
+from zkp_nb.formats.documents import first_error_text
+from zkp_nb.formats.methods.document import Method, MethodSource, output_name
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import columns_of
+from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
+from zkp_nb.methods.compiler import compile_script
+from zkp_nb.methods.script import Script
+
+_ANY_REWRITE: Final = "Write it with filters, arithmetic, `groupby` and `merge`, or leave that column out."
+
+
+def compilation_of(script: Script) -> Compilation:
+    """Compiles a script, a notebook or a SQL file."""
+    if not script.is_query:
+        return compile_script(script)
+    from zkp_nb.methods.queries import compile_queries  # The SQL parser is slow to import.
+
+    return compile_queries(script)
+
+
+def chosen_outputs(script: Script, compilation: Compilation, patterns: Sequence[str]) -> list[CompiledOutput]:
+    """The outputs that some paths or patterns name; without any, all.
+
+    Raises:
+        MethodError: the script ran to its end without writing one.
+    """
+    outputs = compilation.outputs
+    missing = [
+        pattern for pattern in patterns if not any(script.matches(output.path, pattern) for output in outputs)
+    ]
+    if (missing or not outputs) and not compilation.problems:
+        raise MethodError(
+            f"{script.path} writes no table{f' to {missing[0]}' if missing else ''}.",
+            why=" ".join(compilation.assumptions),
+            todo="Write each output as a DataFrame, with to_csv, to_parquet or their polars forms.",
+        )
+    return [
+        output
+        for output in outputs
+        if not patterns or any(script.matches(output.path, pattern) for pattern in patterns)
+    ]
+
+
+def problem_lines(
+    script: Script, compilation: Compilation, outputs: Sequence[CompiledOutput]
+) -> Iterator[str]:
+    """Yields every problem of the script and of these outputs. Outputs with the same problems share a list."""
+    files: dict[tuple[Problem, ...], list[str]] = {compilation.problems: [script.path]}
+    for output in outputs:
+        files.setdefault(output.problems, []).append(os.path.relpath(output.path, script.folder))
+    for problems, names in files.items():
+        if problems:
+            yield f"✗ {listed(names)}"
+        for problem in dict.fromkeys(problems):
+            yield f"    {problem.location}: {problem.cause} {problem.rewrite or _ANY_REWRITE}"
+
+
+def assemble_method(
+    name: str, compilation: Compilation, outputs: Iterable[CompiledOutput], renames: Mapping[str, str] | None = None,
+    signers: Sequence[tuple[str, str]] = (),
+) -> Method:  # fmt: skip
+    """The method of the outputs that have a template.
+
+    Args:
+        renames: other names for sources.
+        signers: pairs of a source, or "" for all, and the key of its custodian.
+
+    Raises:
+        MethodError: a name is unknown or ambiguous.
+    """
+    renames, templates = renames or {}, dict[str, Template]()
+    names = {source: renames.get(source, source) for source in compilation.sources}
+    read: dict[str, set[str]] = {}
+    for path, template in ((output.path, output.template) for output in outputs if output.template):
+        for source in template.sources:
+            read.setdefault(source, set()).update(_columns_read_by(template))
+        renamed = template.with_sources(renames)
+        first = templates.setdefault(output_name(path), renamed)
+        if first.plans != renamed.plans or templates.keys() & {names[source] for source in read}:
+            raise MethodError(
+                f"Two tables are called {fence(output_name(path))}.",
+                todo="Give the output file another name.",
+            )
+    if len({names[source] for source in read}) < len(read):
+        raise MethodError("Two sources would have the same name.", todo="Check --rename.")
+    sources = {
+        names[source]: MethodSource(
+            columns={
+                column: family
+                for column, family in compilation.sources[source].columns.items()
+                if column in own
+            },
+            signed_by=tuple(key for signed, key in signers if signed in ("", names[source])),
+        )
+        for source, own in read.items()
+    }
+    if unknown := (renames.keys() - read.keys()) | (
+        {source for source, _ in signers if source} - sources.keys()
+    ):
+        raise MethodError(
+            f"There is no source {fence(min(unknown))}.", todo=f"Use {listed(map(fence, sources), 'or')}."
+        )
+    try:
+        return Method(name=name, sources=sources, outputs=templates)
+    except ValidationError as error:
+        raise MethodError(
+            "The method cannot be written.", why=first_error_text(error), todo="Change that name."
+        ) from None
+
+
+def _columns_read_by(template: Template) -> set[str]:
+    operators = [operator for plan in template.plans for operator in op.operators_of(plan)]
+    return {*columns_of(*(expr for operator in operators for expr in op.expressions_of(operator)))}
