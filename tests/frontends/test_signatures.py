@@ -134,10 +134,10 @@ def vanishes(binding, args, options, name):
 
 IGNORED = set(
     """
-    OLS.hasconst OLS.missing all.ignore_nulls argsort.axis collect.background collect.engine collect.no_optimization
+    OLS.hasconst all.ignore_nulls argsort.axis collect.background collect.engine collect.no_optimization
     collect.optimizations convert_dtypes.convert_boolean convert_dtypes.convert_floating convert_dtypes.convert_integer
     convert_dtypes.convert_string convert_dtypes.dtype_backend convert_dtypes.infer_objects fillna.axis fit.disp
-    fit.full_output fit.maxiter fit.start_params from_pandas.nan_to_null sort_by.maintain_order squeeze.axis
+    fit.full_output fit.start_params sort_by.maintain_order squeeze.axis
     to_datetime.time_unit to_pandas.use_pyarrow_extension_array
     """.split()  # noqa: SIM905
 )

@@ -68,10 +68,10 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
         dtype=dtype,
         unit=str(getattr(dtype, "tz", None) or ""),
     )
-    return as_read(_for_any_data(col, Rows.scan(source)) if c.is_general() else col, source.kinds.get(name))
+    return as_read(for_any_data(col, Rows.scan(source)) if c.is_general() else col, source.kinds.get(name))
 
 
-def _for_any_data(col: Col, rows: Rows) -> Col:
+def for_any_data(col: Col, rows: Rows) -> Col:
     """A source's column, without trust in the parts of its dtype that follow from its values."""
     if col.categories is not None:
         if [*col.categories] == sorted(col.categories):

@@ -11,8 +11,10 @@ import polars as pl
 
 from zkp_nb.formats.plan.expressions import Column, Unsupported
 from zkp_nb.frontends.pandas import api as pandas
+from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import table as pandas_table
 from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.construction import for_any_data
 from zkp_nb.frontends.pandas.times import as_read
 from zkp_nb.frontends.polars import dtypes, frame, selectors, series
 from zkp_nb.frontends.polars.functions import FUNCTIONS
@@ -30,13 +32,17 @@ def stand_in(source: Source) -> Table:
     for name, (label, dtype) in zip(source.names, schema.items(), strict=True):
         values, first = cache(partial(source.distinct, name)), cache(partial(source.first, name))
         col = Col(Column(name=name), nullable=name in source.nullable, values=values, exact=True, first=first)
+        if dtype.is_integer() and c.is_general():
+            # Unlike in pandas, a null does not turn integers into floats.
+            numbers = for_any_data(replace(col, kind="int", nullable=False), Rows.scan(source))
+            col = replace(col, whole_if=numbers.whole_if)
         cols[label] = as_read(dtypes.typed(col, dtype), source.kinds.get(name))
     return (series.Series if is_series else frame.DataFrame)(Rows.scan(source), cols)
 
 
 def converted(data: Any, *, include_index: bool = False, **options: Any) -> Table:
     """The stand-in of any library as one of polars."""
-    ignore(options, "rechunk nan_to_null")
+    ignore(options, "rechunk" if c.is_general() else "rechunk nan_to_null")
     if isinstance(data, Table):
         return data.clone() if isinstance(data, series.Series) else frame.DataFrame(data.rows, data.cols)
     if not isinstance(data, pandas_table.Table):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any, Final
 
+import numpy as np
 import polars as pl
 
 from zkp_nb.formats.plan.expressions import NULL, Unsupported
@@ -55,15 +56,15 @@ def typed(col: Col, dtype: Any) -> Col:
 def cast(col: Col, dtype: Any, *, strict: bool = True) -> Col:
     """`cast`. An overflow raises or gives null, and then the column does not fit."""
     dtype = resolved(dtype)
-    kind, was = kind_of(dtype), col.kind
+    kind, was, given = kind_of(dtype), col.kind, col
     if col.expr == NULL:
         return typed(col, dtype)
     if kind in ("int", "float") and was in ("int", "float", "bool", "string"):
-        if was == "string" and kind == "int" and not strict:
+        if was == "string" and kind == "int" and (not strict or c.is_general()):
             digits = computed("regexp_full_match", "bool", col, "[-+]?[0-9]+")
             col = c.case([(digits, c.once(col))], c.constant(None))
         col = c.number(col)
-        if was == "float" and kind == "int":
+        if c.may_be_float(given) and kind == "int":
             col = a.whole("trunc", col)
         elif dtype == pl.Float32:
             col = computed("to_float32", "float", col)
@@ -79,20 +80,49 @@ def cast(col: Col, dtype: Any, *, strict: bool = True) -> Col:
     elif kind == "string" and dtype_of(col) == pl.Decimal:
         col = computed("format_number", "string", col, dtype_of(col).scale, "")
     elif kind == "string" and was in ("string", "int", "float"):
-        col = c.text(col)
+        col = c.text(require_whole(col))
     elif kind == "time" and was in ("time", "string"):
         col = times.to_datetime(col, "raise" if strict else "coerce")
         col = times.PROPERTIES["date"](col) if dtype == pl.Date and dtype_of(col) != pl.Date else col
     elif kind != was:
         raise Unsupported("This cast is not supported.")
+    if c.is_general():
+        if strict and was == "string" and kind in c.NUMERIC:
+            col = c.require_parsed(given, col, None)
+        col = _within_type(replace(col, whole_if=(), masked=True), dtype, strict=strict)
     return typed(col, dtype)
+
+
+def _within_type(col: Col, dtype: pl.DataType, *, strict: bool) -> Col:
+    """A value that the type lacks is an error, or else becomes null."""
+    if isinstance(dtype, pl.Enum):
+        fits = a.is_in(col, [*dtype.categories, None])
+    elif dtype.is_integer() and dtype not in (pl.Int64, pl.Int128):
+        limits = np.iinfo(str(dtype).lower())
+        if (known := col.values()) is not None and all(limits.min <= value <= limits.max for value in known):
+            return col
+        within = [computed(">=", "bool", col, limits.min), computed("<=", "bool", col, limits.max)]
+        fits = c.filled(c.logic("and", within), c.constant(True))
+    else:
+        return col
+    return (
+        c.require(fits, col, pl.exceptions.InvalidOperationError)
+        if strict
+        else c.case([(fits, col)], c.constant(None))
+    )
+
+
+def require_whole(value: Col, *others: Col) -> Col:
+    """A value that is right only if it, or else these other columns, are integers on the real data too."""
+    tests = {test: None for col in others or [value] if col.kind == "int" for test in col.whole_if}
+    return c.require(c.logic("and", (Col(test, "bool", False) for test in tests)), value)
 
 
 def physical(col: Col) -> Col:
     """`to_physical`. A Categorical numbers its strings as they first occur."""
     if col.kind in c.NUMERIC:
         return col
-    known = col.categories or (col.values() if col.kind == "string" else None)
+    known = col.categories or (col.values() if col.kind == "string" and not c.is_general() else None)
     if known is None:
         raise Unsupported("`to_physical` is supported only for numbers and categories.")
     CONTEXT.get().computed |= col.categories is None

@@ -9,11 +9,13 @@ from functools import partial
 from itertools import pairwise
 from typing import Any, Final
 
-from zkp_nb.formats.plan.expressions import Unsupported
+import polars as pl
+
+from zkp_nb.formats.plan.expressions import Literal, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
-from zkp_nb.frontends.polars import dtypes
+from zkp_nb.frontends.polars import dtypes, nans
 
 _MISSING: Final = object()
 
@@ -36,8 +38,8 @@ def _round(col: Col, decimals: int = 0, mode: str = "half_to_even") -> Col:
 
 def _log(col: Col, base: Any = math.e) -> Col:
     if not isinstance(base, Col) and (named := {math.e: "ln", 2: "log2", 10: "log10"}.get(base)):
-        return a.real(named, col)
-    return a.divide(a.real("ln", col), a.real("ln", constant(base)))
+        return nans.require_number(a.real(named, col))
+    return a.divide(_log(col), _log(constant(base)))
 
 
 def between(col: Col, lower: Col, upper: Col, closed: str = "both") -> Col:
@@ -71,9 +73,12 @@ def _pairs(old: Any, new: Any) -> Mapping[Any, Any]:
 
 
 def _replace_strict(
-    col: Col, old: Any, new: Any = _MISSING, *, default: Any = None, return_dtype: Any = None
+    col: Col, old: Any, new: Any = _MISSING, *, default: Any = _MISSING, return_dtype: Any = None
 ) -> Col:
-    found = c.mapped(col, _pairs(old, new), constant(default))
+    pairs = _pairs(old, new)
+    found = c.mapped(col, pairs, constant(None if default is _MISSING else default))
+    if default is _MISSING:
+        found = c.require(a.is_in(col, [*pairs, None]), found, pl.exceptions.InvalidOperationError)
     return found if return_dtype is None else dtypes.cast(found, return_dtype)
 
 
@@ -99,18 +104,48 @@ def _bin_intervals(col: Col, intervals: Sequence[Any], *, labels: Any, right_clo
     return binned(col, intervals, labels or range(len(intervals) + 1), right_closed=right_closed)
 
 
-def _is_nan(col: Col) -> Col:
-    """NaN is committed as null, so this fits where the column has only one of the two."""
-    return c.is_null(col) if col.kind == "float" else constant(False)
+def _compare(function: Callable[[Col, Col], Col], left: Col, right: Col) -> Col:
+    """Null stays null, also where the order of categories makes it a test of membership."""
+    result = function(left, right)
+    if result.nullable or not c.is_general():
+        return result
+    return c.where_present(left, c.where_present(right, result))
 
 
-BINARY: Final[dict[str, Callable[[Col, Col], Col]]] = {**a.BINARY, "add": _add}
+def _unsigned(function: Callable[[Col, Col], Col], left: Col, right: Col) -> Col:
+    """Counts have an unsigned type, in which a negative difference wraps around."""
+    result = function(left, right)
+    types = [dtypes.dtype_of(col) for col in (left, right) if not isinstance(col.expr, Literal)]
+    is_signed = any(isinstance(col.expr, Literal) and col.expr.value.startswith("-") for col in (left, right))
+    if not (c.is_general() and result.kind == "int" and types) or is_signed:
+        return result
+    if not all(dtype.is_unsigned_integer() for dtype in types):
+        return result
+    if function is a.subtract:
+        result = c.require(c.filled(a.compare(">=", left, right), constant(True)), result)
+    return replace(result, dtype=types[0])
+
+
+def _remainder(left: Col, right: Col) -> Col:
+    """For a divisor of zero, it is null or NaN, as the type says."""
+    return a.require_divisor(right, a.BINARY["mod"](left, right))
+
+
+BINARY: Final[dict[str, Callable[[Col, Col], Col]]] = {
+    **a.BINARY,
+    **{name: nans.without_nan(a.BINARY[name]) for name in ("truediv", "pow")},
+    **{name: partial(_compare, a.BINARY[name]) for name in ("lt", "le", "gt", "ge")},
+    "add": partial(_unsigned, _add),
+    "sub": partial(_unsigned, a.subtract),
+    "mul": partial(_unsigned, a.multiply),
+    "mod": _remainder,
+}
 """By the names of Python's special methods."""
 
 METHODS: Final[dict[str, Callable[..., Col]]] = {
     **{
         name: a.UNARY[name]
-        for name in "abs sign floor ceil sqrt log1p log10 exp radians degrees".split()  # noqa: SIM905
+        for name in "abs sign floor ceil exp radians degrees".split()  # noqa: SIM905
     },
     **{
         f"{name}_" if name in ("and", "or") else name: partial(
@@ -118,17 +153,18 @@ METHODS: Final[dict[str, Callable[..., Col]]] = {
         )
         for name, function in BINARY.items()
     },
+    **{name: nans.without_nan(a.UNARY[name]) for name in ("sqrt", "log1p", "log10")},
     "neg": a.negative,
     "not_": a.invert,
     "eq_missing": _same,
     "ne_missing": lambda col, other: c.negated(_same(col, other)),
     "is_null": c.is_null,
     "is_not_null": c.not_null,
-    "is_nan": _is_nan,
-    "is_not_nan": lambda col: c.negated(_is_nan(col)),
-    "is_finite": a.is_finite,
-    "is_infinite": lambda col: c.negated(a.is_finite(col)),
-    "fill_nan": lambda col, value: c.filled(col, constant(value)) if col.kind == "float" else col,
+    "is_nan": nans.is_nan,
+    "is_not_nan": lambda col: c.negated(nans.is_nan(col)),
+    "is_finite": nans.is_finite,
+    "is_infinite": partial(nans.is_finite, negated=True),
+    "fill_nan": nans.fill_nan,
     "round": _round,
     "log": _log,
     "clip": lambda col, lower_bound=None, upper_bound=None: a.clipped(

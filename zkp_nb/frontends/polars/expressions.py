@@ -9,13 +9,14 @@ from typing import Any
 
 import polars as pl
 
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.conditions import is_check
+from zkp_nb.formats.plan.expressions import Unsupported, call
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.pandas.values import Values, by_cases, invoked
-from zkp_nb.frontends.polars import dtypes, elementwise, namespaces, sequences
+from zkp_nb.frontends.polars import dtypes, elementwise, namespaces, nans, sequences
 from zkp_nb.frontends.polars.values import Scope, Series, Value, combined, masked, sort_keys
 from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore
 
@@ -68,7 +69,7 @@ class Expr(Symbolic):
         """A method that reads many rows."""
         operands, call = _separated(name, function, args, options)
         if name == "fill_null" and operands:
-            return self.applied(name, c.filled, *operands)
+            return self.applied(name, nans.fill_null, *operands)
         return self.each(
             name, lambda scope, own, *others: call(Series(scope, own), *(it.col for it in others)), *operands
         )
@@ -85,10 +86,10 @@ class Expr(Symbolic):
 
     def exclude(self, *columns: Any) -> Expr:
         def evaluate(scope: Scope) -> list[Value]:
-            dropped = {
-                each.name for each in evaluated(replace(scope, columns=_Lenient(scope.columns)), columns)
-            }
-            return [each for each in self.evaluate(scope) if each.name not in dropped]
+            dropped = evaluated(replace(scope, columns=_Lenient(scope.columns)), columns)
+            names = {each.name for each in dropped}
+            kept = [each for each in self.evaluate(scope) if each.name not in names]
+            return [replace(each, col=keep_type_conditions(scope, dropped, each.col)) for each in kept]
 
         return Expr(evaluate)
 
@@ -151,10 +152,14 @@ class Expr(Symbolic):
 
     def map_elements(self, function: Any, return_dtype: Any = None, *, skip_nulls: bool = True) -> Expr:
         def mapped(col: Col) -> Col:
-            argument = Scalar(replace(col, masked=False, nullable=col.nullable and not skip_nulls))
+            argument = Scalar(
+                replace(col, masked=False, is_python=True, nullable=col.nullable and not skip_nulls)
+            )
             (found,), _ = by_cases(lambda: invoked(function, argument), lambda result: [c.constant(result)])
             if return_dtype is not None and dtypes.kind_of(dtypes.resolved(return_dtype)) == "float":
                 found = replace(c.number(found), kind="float")
+            else:
+                found = dtypes.require_whole(found)
             return c.case([(c.not_null(col), found)], c.constant(None)) if skip_nulls else found
 
         return self.applied("map_elements", mapped)
@@ -265,15 +270,27 @@ def selection(selector: Any) -> Expr:
     """The columns that a name, a type or a real selector picks."""
 
     def evaluate(scope: Scope) -> list[Value]:
-        plain = isinstance(selector, str) and selector != "*" and not selector.startswith("^")
-        names = (
-            [selector]
-            if plain
-            else scope.expanded(selector if isinstance(selector, pl.Expr) else pl.col(selector))
-        )
-        return [Value(name, scope.columns[name]) for name in names]
+        if isinstance(selector, str) and selector != "*" and not selector.startswith("^"):
+            return [Value(selector, scope.columns[selector])]
+        real, cols = selector if isinstance(selector, pl.Expr) else pl.col(selector), scope.columns
+        names = scope.expanded(real)
+        # A fraction in the real data would move a column of integers into the selection, or out of it.
+        widened = [name for name, col in cols.items() if col.kind == "int" and col.whole_if]
+        if not widened or not (moved := sorted({*names} ^ {*scope.expanded(real, widened)})):
+            return [Value(name, cols[name]) for name in names]
+        if not names:
+            raise Unsupported("The data decide which columns have this type.", todo="Name the columns.")
+        return [Value(name, dtypes.require_whole(cols[name], *(cols[it] for it in moved))) for name in names]
 
     return Expr(evaluate)
+
+
+def keep_type_conditions(scope: Scope, selected: Iterable[Value], col: Col) -> Col:
+    """A column with the conditions of a `selection` of which only the names are used."""
+    for value in selected:
+        if is_check(check := value.col.expr) and check != scope.columns[value.name].expr:
+            return replace(col, expr=call("checked", check.args[0], col.expr))
+    return col
 
 
 def operand(value: Any) -> Expr:

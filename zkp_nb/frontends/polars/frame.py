@@ -11,7 +11,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
-from zkp_nb.frontends.polars import dtypes, grouping, joining, reshaping
+from zkp_nb.frontends.polars import dtypes, grouping, joining, nans, reshaping
 from zkp_nb.frontends.polars.expressions import Expr, condition, flattened, operand, selection
 from zkp_nb.frontends.polars.functions import FUNCTIONS
 from zkp_nb.frontends.polars.series import Series
@@ -120,12 +120,18 @@ class DataFrame(Table):
     def names(self, *selectors: Any) -> list[str]:
         """The columns that some names and selectors pick; all for None."""
         is_all = len(selectors) == 1 and selectors[0] is None
-        return self.columns if is_all else [each.name for each in self.values(*selectors)]
+        values = [] if is_all else self.values(*selectors)
+        if c.is_general() and any(value.col.expr != self.cols[value.name].expr for value in values):
+            raise Unsupported(
+                "Here a method takes no expression, and no selector that tells integers from floats.",
+                todo="Name the columns, or use `cs.numeric()`.",
+            )
+        return self.columns if is_all else [value.name for value in values]
 
     def select(self, *inputs: Any, **named: Any) -> Self:
         values = self.values(*inputs, **named)
         columns = [each for each in values if each.single is None]
-        if not columns and any(each.aggregated for each in values):
+        if not columns and any(each.aggregated or c.is_general() for each in values):
             return self.made(self.rows.group(()), {each.name: each.single for each in values if each.single})
         shapes = {(each.mask, each.order) for each in columns}
         if len(shapes) != 1:
@@ -190,16 +196,11 @@ class DataFrame(Table):
     def to_series(self, index: int = 0) -> Series:
         return self.get_column(self.columns[index])
 
-    def item(self, row: int = 0, column: int | str = 0) -> Any:
-        if not self.rows.key:
-            return Scalar(
-                replace(
-                    self.cols[self.columns[column] if isinstance(column, int) else column],
-                    masked=False,
-                    dtype=None,
-                )
-            )
-        return self[row, column]
+    def item(self, row: int | None = None, column: int | str | None = None) -> Any:
+        name = column if isinstance(column, str) else self.columns[column or 0]
+        if self.is_one_row or not (self.rows.key or c.is_general()):
+            return Scalar(replace(self.cols[name], masked=False, dtype=None, is_python=True))
+        return self.get_column(name).item(row)
 
     def __getitem__(self, key: Any) -> Any:
         match key:
@@ -241,7 +242,12 @@ class DataFrame(Table):
         )
 
     def drop_nans(self, subset: Any = None) -> Self:
-        return self.drop_nulls([name for name in self.names(subset) if self.cols[name].kind == "float"])
+        names = [name for name in self.names(subset) if self.cols[name].kind == "float"]
+        if not c.is_general():
+            return self.drop_nulls(names)
+        has_nan = c.logic("or", (c.filled(nans.is_nan(self.cols[name]), c.constant(False)) for name in names))
+        kept = self.with_rows(self.rows.filter(c.negated(has_nan).expr))
+        return self.made(kept.rows, kept.cols | {name: nans.as_null(kept.cols[name]) for name in names})
 
     def sort(
         self,

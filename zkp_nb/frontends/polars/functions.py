@@ -61,10 +61,21 @@ def _row_index(name: str = "index") -> Expr:
 
 
 def _int_range(start: Any = 0, end: Any = None, step: int = 1, *, dtype: Any = None) -> Any:
-    """A range that is a column has one value for each row, whatever its end."""
+    """A range that is a column has one value for each row. An `end` of `...` is wherever the rows end."""
+    start, end = (0, start) if end is None else (start, end)
     found: Any = _row_index("literal")
     found = found if step == 1 else found * step
-    return found if end is None or (isinstance(start, int) and not start) else found + start
+    found = found if isinstance(start, int) and not start else found + start
+    if end is ... or not c.is_general():
+        return found
+
+    def fitted(numbers: Col, first: Col, last: Col, count: Col) -> Col:
+        if step == 1 and first.expr == constant(0).expr and last.expr == count.expr:
+            return numbers
+        length = a.negative(a.BINARY["floordiv"](a.subtract(first, last), constant(step)))
+        return c.require(a.compare("=", length, count), numbers)
+
+    return found.applied("int_range", fitted, parsed(start), parsed(end), _len())
 
 
 def _nth(*indices: Any) -> Expr:
@@ -117,8 +128,12 @@ def _duration(**parts: Any) -> Expr:
 
 
 def _date(year: Any, month: Any, day: Any) -> Expr:
-    found = _horizontal(lambda cols: typed(computed("make_date", "time", *cols), pl.Date()), year, month, day)
-    return found.alias("date")
+    def make(cols: Sequence[Col]) -> Col:
+        date = computed("make_date", "time", *cols)
+        is_valid = c.logic("or", [*map(c.is_null, cols), c.not_null(replace(date, nullable=True))])
+        return typed(c.require(is_valid, date), pl.Date())
+
+    return _horizontal(make, year, month, day).alias("date")
 
 
 def _datetime(year: Any, month: Any, day: Any, hour: Any = 0, minute: Any = 0, second: Any = 0) -> Any:
@@ -128,7 +143,9 @@ def _datetime(year: Any, month: Any, day: Any, hour: Any = 0, minute: Any = 0, s
 
 def _paired(first: Any, second: Any, *, normalised: bool) -> Expr:
     def measure(scope: Scope, x: Value, y: Value) -> Value:
-        return Series(scope, x).reduced(lambda over: covariance(over, x.col, y.col, normalised=normalised))
+        return Series(scope, x).reduced(
+            lambda over: c.require_present(covariance(over, x.col, y.col, normalised=normalised))
+        )
 
     return parsed(first).each("corr", measure, parsed(second))
 

@@ -11,7 +11,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.polars.expressions import evaluated, selection
 from zkp_nb.frontends.polars.functions import FUNCTIONS
 from zkp_nb.frontends.polars.namespaces import offset_by, span, truncate
-from zkp_nb.frontends.polars.values import Scope, Series, Value
+from zkp_nb.frontends.polars.values import Scope, Series, Value, require_sorted
 from zkp_nb.frontends.relations.rows import Rows, ascending
 from zkp_nb.frontends.symbolic import Symbolic
 
@@ -117,7 +117,8 @@ def group_by_dynamic(
             "`group_by_dynamic` is supported only for adjacent intervals that are closed on the left."
         )
     (index,) = self.values(index_column)
-    col = index.in_rows()
+    keys = [] if group_by is None else self.values(group_by)
+    col = require_sorted(self.rows, index, keys).in_rows()
     if isinstance(every, str) and every.endswith("i") and offset is None and label == "left":
         start = c.computed("-", "int", col, c.computed("floor_mod", "int", col, int(every[:-1])))
     else:
@@ -128,5 +129,4 @@ def group_by_dynamic(
             else truncate(col, every)
         )
         start = offset_by(start, every) if label == "right" else start
-    keys = [] if group_by is None else self.values(group_by)
     return GroupBy(self, [*keys, Value(index.name, start)], len(keys))

@@ -8,15 +8,19 @@ from datetime import timedelta
 from functools import reduce
 from typing import TYPE_CHECKING, Any
 
+import polars as pl
+
 from zkp_nb.formats.plan.expressions import NULL, Expr, Unsupported, all_of, call
 from zkp_nb.formats.plan.operators import SortKey
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import conditions
 from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.polars.dtypes import require_whole
 from zkp_nb.frontends.polars.expressions import flattened
 from zkp_nb.frontends.polars.namespaces import span
 from zkp_nb.frontends.polars.table import Table
-from zkp_nb.frontends.polars.values import Value
+from zkp_nb.frontends.polars.values import Value, require_sorted
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import ignore, refusal
@@ -51,6 +55,17 @@ def _beside(left: dict[str, Col], right: dict[str, Col], suffix: str) -> dict[st
     return left | {name + suffix * (name in left): col for name, col in right.items()}
 
 
+def _key_columns(
+    frame: Table, keys: Sequence[Value], *, is_unique: bool, nulls_equal: bool
+) -> list[tuple[str, Expr]]:
+    """The keys of one side, with what `validate` requires of them."""
+    cols = [key.in_rows() for key in keys]
+    if is_unique and c.is_general():
+        first = conditions.require_unique(frame.as_pandas(), cols, pl.exceptions.ComputeError)[0]
+        cols[0] = first if nulls_equal else c.case([(c.logic("and", map(c.not_null, cols)), first)], cols[0])
+    return [(key.name, col.expr) for key, col in zip(keys, cols, strict=True)]
+
+
 def join(
     self: DataFrame,
     other: Any,
@@ -69,8 +84,8 @@ def join(
     other = table_of(other)
     ours, theirs = _keys(self, on, left_on), _keys(other, on, right_on)
     sides = [
-        [*frame.for_plan(), *((it.name, it.in_rows().expr) for it in keys)]
-        for frame, keys in ((self, ours), (other, theirs))
+        [*frame.for_plan(), *_key_columns(frame, keys, is_unique=count == "1", nulls_equal=nulls_equal)]
+        for frame, keys, count in zip((self, other), (ours, theirs), validate.split(":"), strict=True)
     ]
 
     def equal(left: list[Expr], right: list[Expr]) -> Expr:
@@ -126,6 +141,7 @@ def join_asof(
     other = table_of(other)
     (time,), (offered,) = _keys(self, on, left_on), _keys(other, on, right_on)
     ours, theirs = _keys(self, by, by_left), _keys(other, by, by_right)
+    time, offered = require_sorted(self.rows, time, ours), require_sorted(other.rows, offered, theirs)
     number, count = other.rows.sequence(), len(self.cols)
     names = [*self.cols, "partner", time.name, *(each.name for each in ours)]
     present = c.logic("and", (c.not_null(each.col) for each in (offered, *theirs)))
@@ -195,4 +211,13 @@ def concat(items: Iterable[Any], *, how: str = "vertical", **options: Any) -> An
         raise Unsupported("This form of `concat` is not supported.")
     names = [*dict.fromkeys(name for each in frames for name in each.cols)]
     parts = [(each.rows, [each.cols.get(name, c.constant(None)) for name in names]) for each in frames]
+    if not how.endswith("_relaxed"):  # Integers and floats cannot be stacked.
+        may_differ = [
+            len({col.whole_if for col in column if col.kind == "int"}) > 1
+            for column in zip(*(cols for _, cols in parts), strict=True)
+        ]
+        parts = [
+            (rows, [require_whole(col) if may_differ[at] else col for at, col in enumerate(cols)])
+            for rows, cols in parts
+        ]
     return frames[0].made(*stacked(names, parts))

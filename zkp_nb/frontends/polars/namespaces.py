@@ -180,6 +180,11 @@ def _strptime(col: Col, dtype: Any, format: str | None = None, *, strict: bool =
     return cast(found, dtype) if has_clock else typed(found, resolved(dtype))
 
 
+def _part(col: Col, by: str, index: int, *, null_on_oob: bool = False) -> Col:
+    part = strings.part(col, by, index)
+    return part if null_on_oob else c.require_parsed(col, part, None)
+
+
 def _pandas(name: str) -> Callable[..., Col]:
     return lambda col, *args, **options: strings.applied(name, col, *args, *options.values())
 
@@ -213,7 +218,7 @@ STR: Final[dict[str, Callable[..., Col]]] = {
 }  # fmt: skip
 
 PARTS: Final[dict[str, Callable[..., Col]]] = {
-    "get": lambda col, by, index, null_on_oob=False: strings.part(col, by, index),
+    "get": _part,
     "first": lambda col, by: strings.part(col, by, 0),
     "last": lambda col, by: strings.part(col, by, -1),
     "len": strings.part_count,

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import conditions
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.reductions import only
 from zkp_nb.frontends.pandas.reshaping import spread_labels
@@ -43,7 +44,14 @@ def transpose(
 ) -> DataFrame:
     """One row for each column, and one column for each row."""
     cols, shown = dict(self.cols), CONTEXT.get().result_labels
-    if isinstance(column_names, str):
+    if c.is_general() and column_names is None and self.is_one_row:
+        names = ["column_0"]
+    elif c.is_general() and isinstance(column_names, str | None):
+        raise Unsupported(
+            "The data decide which columns `transpose` gives.",
+            todo="List them in `column_names`, or use `pivot`.",
+        )
+    elif isinstance(column_names, str):
         known = _categories(cols.pop(column_names), None)
         # The result shows the order of the rows, and which of them a filter kept.
         names = [name for name in shown if name in known]
@@ -64,6 +72,7 @@ def transpose(
         + [only(frame.over(), c.case([(is_here, col)], c.constant(None))) for is_here in places]
         for name, col in zip(cols, cells, strict=True)
     ]
+    records = [[self.require_height("=", len(names), cell) for cell in record] for record in records]
     labels = [header_name] * include_header + names
     found = of_cells(None, labels, records)
     return self.made(found.rows, zip(labels, found.cols, strict=True))
@@ -76,6 +85,11 @@ def _label(value: Any) -> str:
 def _categories(col: Col, prefix: str | None) -> list[Any]:
     """The values of a column that become columns with this prefix, or all, in the order of their first rows."""
     context, known = CONTEXT.get(), col.values()
+    if context.is_general:
+        raise Unsupported(
+            "The result depends on which values a column has, and on the order of their first rows.",
+            todo="Use `group_by`, or drop a column by its name.",
+        )
     if known is None:
         raise Unsupported("The values that become columns are not known.")
     context.computed = True
@@ -104,7 +118,11 @@ def pivot(
     (key,) = self.names(on)
     rest = [name for name in self.cols if name not in (key, *self.names(values if index is None else index))]
     kept, measured = (rest if each is None else self.names(each) for each in (index, values))
-    exprs = []
+    exprs, cols = [], dict(self.cols)
+    if on_columns is None:
+        cols[key] = c.require_present(cols[key])  # Null would get a column.
+    if aggregate_function in (None, "item"):
+        cols[key] = conditions.require_unique(self.as_pandas(), [cols[name] for name in (key, *kept)])[0]
     for name in measured:
         prefix = name + separator if len(measured) > 1 else ""
         spread = spread_labels(self.rows, self.cols[key]) if on_columns is None else None
@@ -117,7 +135,7 @@ def pivot(
                 cells, "max" if aggregate_function in (None, "item") else str(aggregate_function)
             )
             exprs.append(measure().alias(prefix + _label(label)))
-    return self.group_by(kept, maintain_order=maintain_order).agg(exprs)
+    return self.made(self.rows, cols).group_by(kept, maintain_order=maintain_order).agg(exprs)
 
 
 def to_dummies(
@@ -136,6 +154,7 @@ def to_dummies(
             continue
         spread = None if drop_first else spread_labels(self.rows, col)
         labels = spread or _categories(col, name + separator)
+        col = col if drop_nulls else c.require_present(col)  # Null would get a column.
         labels = labels[1:] if drop_first and col.exact else labels
         for label in spread or sorted(
             (each for each in labels if each is not None or not drop_nulls), key=_label

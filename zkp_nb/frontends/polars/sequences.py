@@ -5,14 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import pairwise
 from typing import Any, Final
+
+import polars as pl
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.reductions import Over, reduced
-from zkp_nb.frontends.polars.elementwise import binned
+from zkp_nb.frontends.polars import nans
+from zkp_nb.frontends.polars.dtypes import dtype_of, require_whole
+from zkp_nb.frontends.polars.elementwise import BINARY, binned
 from zkp_nb.frontends.polars.values import Series, Value, combined, masked, sort_keys
 
 _NULL: Final = constant(None)
@@ -27,7 +32,14 @@ def _integer(expr: Any) -> Col:
 
 
 def _reduction(name: str, series: Series, *args: Any, **options: Any) -> Value:
-    return series.reduced(lambda over: reduced(name, over, series.col, *args, **options))
+    sums_counts = name == "sum" and (series.col.kind == "bool" or dtype_of(series.col) == pl.UInt32)
+    is_count = c.is_general() and (sums_counts or name in ("count", "size", "nunique"))
+
+    def reduce(over: Over) -> Col:
+        result = reduced(name, over, series.col, *args, **options)
+        return replace(result, dtype=pl.UInt32()) if is_count else result
+
+    return series.reduced(reduce)
 
 
 def _edge(name: str, series: Series, *, ignore_nulls: bool = False) -> Value:
@@ -67,10 +79,28 @@ def _most_frequent(series: Series) -> Value:
     return _edge("first", Series(series.scope, ordered))
 
 
+def _mode(series: Series) -> Value:
+    if not c.is_general():
+        is_mode = c.computed("not_distinct", "bool", series.col, _most_frequent(series).col)
+        return series.kept(c.logic("and", [_is_first(series), is_mode]))
+    count = _integer(series.window("count", None, [series.col.expr]))
+    is_mode = a.compare("=", count, _integer(series.window("max", count.expr)))
+    return sorted_by(
+        Series(series.scope, series.kept(c.logic("and", [_is_first(series), is_mode]))), [series.col]
+    )
+
+
 def _item(series: Series, index: int, *, null_on_oob: bool = False) -> Value:
-    place = series.position(reverse=index < 0)
-    chosen = c.case([(a.compare("=", place, constant(index if index >= 0 else ~index)), series.col)], _NULL)
-    return series.reduced(lambda over: reduced("first", over, chosen))
+    place, wanted = series.position(reverse=index < 0), constant(index if index >= 0 else ~index)
+    chosen = c.case([(a.compare("=", place, wanted), series.col)], _NULL)
+
+    def item(over: Over) -> Col:
+        value = reduced("first", over, chosen)
+        if null_on_oob or not c.is_general():
+            return value
+        return c.require(a.compare(">", reduced("size", over, chosen), wanted), value)
+
+    return series.reduced(item)
 
 
 # -- windows ------------------------------------------------------------------------------------------
@@ -89,6 +119,11 @@ def _shift(series: Series, n: int = 1, *, fill_value: Any = None) -> Col:
     return c.shifted(series.col, lag, fill_value) if n else series.col
 
 
+def _pct_change(series: Series, n: int = 1) -> Col:
+    divide = BINARY["truediv"] if c.is_general() else a.divide
+    return a.subtract(divide(series.col, _shift(series, n)), _ONE)
+
+
 def _fill(series: Series, limit: int | None = None, *, forward: bool) -> Col:
     over = series.framed(limit, 0) if forward else series.framed(0, limit)
     return over.of("last" if forward else "first", series.col) if series.col.nullable else series.col
@@ -102,12 +137,13 @@ def _fill_null(
         return series.holding(_fill(series, limit, forward=strategy == "forward"))
     if strategy in ("min", "max", "mean"):
         fill = _reduction(strategy, series).col
-        fill = replace(a.whole("trunc", fill), kind="int") if col.kind == "int" else fill
+        if col.kind == "int" and strategy == "mean":
+            fill = require_whole(replace(a.whole("trunc", fill), kind="int"), col)
         return series.holding(c.filled(col, fill))
     if strategy is not None:
         number = {"zero": 0, "one": 1}[strategy]
         value = bool(number) if col.kind == "bool" else "" if col.kind == "string" else number
-    return combined(lambda each: c.filled(each, constant(value)), [series.value])
+    return combined(lambda each: nans.fill_null(each, constant(value)), [series.value])
 
 
 def _rank(series: Series, method: str = "average", *, descending: bool = False) -> Col:
@@ -160,7 +196,8 @@ def _qcut(
         [at / quantiles for at in range(1, quantiles)] if isinstance(quantiles, int) else sorted(quantiles)
     )
     edges = [_reduction("quantile", series, each).col for each in fractions]
-    return binned(series.col, edges, labels, right_closed=not left_closed)
+    are_distinct = c.logic("and", (a.compare("<", *pair) for pair in pairwise(edges)))
+    return c.require(are_distinct, binned(series.col, edges, labels, right_closed=not left_closed))
 
 
 def _run_number(series: Series) -> Col:
@@ -177,7 +214,7 @@ _WINDOWS: Final[dict[str, Callable[..., Col]]] = {
     },
     "shift": _shift,
     "diff": lambda series, n=1: a.subtract(series.col, _shift(series, n)),
-    "pct_change": lambda series, n=1: a.subtract(a.divide(series.col, _shift(series, n)), _ONE),
+    "pct_change": _pct_change,
     "forward_fill": partial(_fill, forward=True),
     "backward_fill": partial(_fill, forward=False),
     "rank": _rank,
@@ -224,17 +261,14 @@ METHODS: Final[dict[str, Callable[..., Value]]] = {
     **{name: partial(_truth, name) for name in ("any", "all")},
     "len": partial(_reduction, "size"),
     "n_unique": partial(_reduction, "nunique", dropna=False),
-    "null_count": lambda series: series.reduced(lambda over: reduced("sum", over, c.is_null(series.col))),
+    "null_count": lambda series: _reduction(
+        "sum", Series(series.scope, series.holding(c.is_null(series.col)))
+    ),
     "arg_min": partial(_reduction, "idxmin"),
     "arg_max": partial(_reduction, "idxmax"),
     "quantile": _quantile,
     "get": _item,
-    "mode": lambda series: series.kept(
-        c.logic(
-            "and",
-            [_is_first(series), c.computed("not_distinct", "bool", series.col, _most_frequent(series).col)],
-        )
-    ),
+    "mode": _mode,
     "fill_null": _fill_null,
     "drop_nulls": lambda series: series.kept(c.not_null(series.col)),
     "unique": lambda series, maintain_order=False: series.kept(_is_first(series)),

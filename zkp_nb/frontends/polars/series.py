@@ -75,7 +75,7 @@ class Series(Table):
         """The series or scalar that an expression gives."""
         (value,) = self.values(expr)
         if value.aggregated and value.single:
-            return Scalar(replace(value.single, masked=False, dtype=None))
+            return Scalar(replace(value.single, masked=False, dtype=None, is_python=True))
         return self.to_frame().select(expr).to_series()
 
     def to_frame(self, name: str | None = None) -> DataFrame:
@@ -84,8 +84,7 @@ class Series(Table):
         return DataFrame(self.rows, {name or self.name: self.cols[self.name]})
 
     def to_pandas(self, **options: Any) -> Any:
-        ignore(options, "use_pyarrow_extension_array date_as_object")
-        return self.as_pandas()[self.name]
+        return super().to_pandas(**options)[self.name]
 
     def to_list(self) -> Any:
         return self.to_pandas().tolist()
@@ -123,8 +122,13 @@ class Series(Table):
     def to_dummies(self, **options: Any) -> Any:
         return self.to_frame().to_dummies(**options)
 
-    def item(self, index: int = 0) -> Any:
-        return self.first() if index == 0 else self.last() if index == -1 else self.get(index)
+    def item(self, index: int | None = None) -> Any:
+        if index is None:
+            return Scalar(self.require_height("=", 1, self.first().col, ValueError))
+        value = (
+            self.first() if index == 0 else self.last() if index == -1 else self.get(index, null_on_oob=True)
+        )
+        return Scalar(self.require_height(">", max(index, ~index), value.col, IndexError))
 
     def __getitem__(self, key: Any) -> Any:
         return self.sliced(key) if isinstance(key, slice) else self.item(key)
@@ -133,7 +137,7 @@ class Series(Table):
         """Only the distinct values of a column can be looped over."""
         col = self.cols[self.name]
         known = col.values()
-        if known is None or self.rows.key != (col.expr,):
+        if known is None or CONTEXT.get().is_general or self.rows.key != (col.expr,):
             raise Unsupported("The code loops over values of the data.")
         CONTEXT.get().computed = True
         return iter(known)

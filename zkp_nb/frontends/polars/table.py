@@ -9,9 +9,11 @@ from typing import Any, Self
 from zkp_nb.formats.plan.expressions import Expr, Unsupported
 from zkp_nb.frontends.numpy.arrays import as_array
 from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import conditions
 from zkp_nb.frontends.pandas import frame as pandas_frame
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.table import stored
+from zkp_nb.frontends.polars import nans
 from zkp_nb.frontends.polars.expressions import condition, evaluated
 from zkp_nb.frontends.polars.values import Scope, Value, masked, sort_keys
 from zkp_nb.frontends.relations.rows import Rows
@@ -53,10 +55,27 @@ class Table(Symbolic):
         if rows.members is self.rows.members and rows.order == self.rows.order:
             return col
         found = rows.lookup(col.expr, [rows.position()], [self.rows.position()])
-        return col.moved(found, nullable=rows.count is None or rows.count != self.rows.count)
+        col = col.moved(found, nullable=rows.count is None or rows.count != self.rows.count)
+        if not c.is_general() or rows.members is self.rows.members:
+            return col
+        return self.require_height("=", Col(rows.scalar("count"), "int", False), col)
+
+    def require_height(self, comparison: str, count: Col | int, value: Col, error: c.Error = None) -> Col:
+        """A value that needs the number of rows to compare in this way."""
+        if self.is_one_row and (comparison, count) in (("=", 1), (">", 0)):
+            return value
+        return conditions.require_count(self.as_pandas(), None, comparison, count, value, error)
+
+    @property
+    def is_one_row(self) -> bool:
+        """Whether it has exactly one row on any data."""
+        return not self.rows.key and len(self.rows.members.lineage) == 1
+
+    def is_empty(self) -> Any:
+        return self.as_pandas().empty
 
     def as_result(self) -> Result:
-        found: Result = self.as_pandas().as_result()
+        found: Result = self.as_pandas().each(nans.as_null).as_result()
         return found
 
     def as_pandas(self) -> Any:
@@ -69,7 +88,7 @@ class Table(Symbolic):
 
     def to_pandas(self, **options: Any) -> Any:
         ignore(options, "use_pyarrow_extension_array date_as_object")
-        return self.as_pandas()
+        return self.as_pandas().each(nans.as_null)
 
     def to_numpy(self) -> Any:
         return as_array(self.to_pandas())

@@ -49,9 +49,10 @@ class Scope:
     partition: tuple[Expr, ...] = ()
     hidden: frozenset[str] = frozenset()
 
-    def expanded(self, selector: Any) -> list[str]:
-        """The columns that a real selector picks."""
+    def expanded(self, selector: Any, floats: Iterable[str] = ()) -> list[str]:
+        """The columns that a real selector picks, if those named had floats."""
         schema = {name: dtype_of(col) for name, col in self.columns.items() if name not in self.hidden}
+        schema |= {name: pl.Float64 for name in floats if name in schema}
         return pl.DataFrame(schema=schema).select(selector).columns
 
 
@@ -83,6 +84,18 @@ class Value:
         if self.mask is not None or self.order is not None:
             return c.opaque("A column that is filtered or sorted on its own is not supported.", self.col.kind)
         return self.col
+
+
+def require_sorted(rows: Rows, value: Value, keys: Sequence[Value]) -> Value:
+    """A column that must ascend, without nulls, among the rows of equal keys."""
+    if not c.is_general():
+        return value
+    col, partition = value.in_rows(), [key.in_rows().expr for key in keys]
+    first = next((key for key in rows.order if key.expr not in partition), None)
+    if first is None or first.expr != col.expr or first.descending:
+        previous = rows.window("lag", col.expr, partition, order=rows.order or ascending(rows.key), offset=1)
+        col = c.require(c.definite(Col(call(">=", col.expr, previous), "bool"), True), col)
+    return replace(value, col=c.require_present(col))
 
 
 def combined(function: Callable[..., Col], values: Sequence[Value]) -> Value:

@@ -27,6 +27,11 @@ class _Encoder(Columnwise):
         """The values of a training column in the order of their codes."""
         if not isinstance(given := self.params["categories"], str):
             return list(given[at])
+        if c.is_general():
+            raise Unsupported(
+                "The data decide which columns the encoder gives.",
+                todo="List its `categories`, or use `pd.get_dummies`.",
+            )
         CONTEXT.get().computed = True
         col = None if self.training is None else self.training.cols[at]
         known = None if col is None else col.values()
@@ -40,6 +45,12 @@ class _Encoder(Columnwise):
 
     def code(self, at: int, col: Col) -> Col:
         """The number of each value. Null comes last, and a value that the training table lacks has none."""
+        code = self._code(at, col)
+        if self.params.get("handle_unknown", "error") != "error":
+            return code
+        return c.require_present(code, ValueError)
+
+    def _code(self, at: int, col: Col) -> Col:
         self._check_categories()
         if self.training is None or not isinstance(self.params["categories"], str):
             return c.mapped(col, {each: place for place, each in enumerate(self.categories(at))})

@@ -12,6 +12,7 @@ from zkp_nb.formats.plan.expressions import Literal, call, columns_of, sum_of, w
 from zkp_nb.frontends.numpy.arrays import Array, as_array, matrix_of
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import conditions
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.reductions import across
@@ -37,17 +38,36 @@ def array_of(frame: DataFrame, cols: list[Col]) -> Any:
 
 
 def _vector(values: Any) -> Any:
-    return as_array(features(values), Array)
+    return as_array(features(values).each(c.require_present, ValueError), Array)
+
+
+def _mean(values: Array) -> Any:
+    return values.mean().each(c.require_present, ValueError)
+
+
+def _require_label(col: Col) -> Col:
+    if not (c.is_general() and c.may_be_float(col)):
+        return col
+    return c.require(a.compare("=", col, a.whole("trunc", col)), col, ValueError)
+
+
+def _is_positive(labels: object) -> Any:
+    return _vector(labels).each(lambda col: c.require(a.is_in(col, [0, 1]), col)) == 1
+
+
+def _rate(hits: Scalar, total: Scalar) -> Any:
+    """scikit-learn gives 0 for a total of 0."""
+    return Scalar(c.filled(a.divide(hits.col, total.col), constant(0))) if c.is_general() else hits / total
 
 
 def accuracy_score(y_true: Any, y_pred: Any) -> Any:
     """The share of equal labels."""
-    return (_vector(y_true) == _vector(y_pred)).mean()
+    return _mean(_vector(y_true).each(_require_label) == _vector(y_pred).each(_require_label))
 
 
 def mean_squared_error(y_true: Any, y_pred: Any) -> Any:
     """The mean of the squared differences."""
-    return ((_vector(y_true) - _vector(y_pred)) ** 2).mean()
+    return _mean((_vector(y_true) - _vector(y_pred)) ** 2)
 
 
 def root_mean_squared_error(y_true: Any, y_pred: Any) -> Any:
@@ -57,35 +77,37 @@ def root_mean_squared_error(y_true: Any, y_pred: Any) -> Any:
 
 def mean_absolute_error(y_true: Any, y_pred: Any) -> Any:
     """The mean of the absolute differences."""
-    return abs(_vector(y_true) - _vector(y_pred)).mean()
+    return _mean(abs(_vector(y_true) - _vector(y_pred)))
 
 
 def r2_score(y_true: Any, y_pred: Any) -> Any:
     """The coefficient of determination."""
-    return 1 - mean_squared_error(y_true, y_pred) / features(y_true).iloc[:, 0].var(ddof=0)
+    unexplained = mean_squared_error(y_true, y_pred) / features(y_true).iloc[:, 0].var(ddof=0)
+    return 1 - unexplained.each(c.require_present)
 
 
 def _hits(y_true: Any, y_pred: Any) -> tuple[Any, Any, Any]:
-    actual, predicted = _vector(y_true) == 1, _vector(y_pred) == 1
-    return (actual & predicted).sum(), actual.sum(), predicted.sum()
+    actual, predicted = _is_positive(y_true), _is_positive(y_pred)
+    hits = conditions.require_count(actual, None, ">", 0, (actual & predicted).sum().col)
+    return Scalar(hits), actual.sum(), predicted.sum()
 
 
 def precision_score(y_true: Any, y_pred: Any) -> Any:
     """Of the label 1."""
     both, _, predicted = _hits(y_true, y_pred)
-    return both / predicted
+    return _rate(both, predicted)
 
 
 def recall_score(y_true: Any, y_pred: Any) -> Any:
     """Of the label 1."""
     both, actual, _ = _hits(y_true, y_pred)
-    return both / actual
+    return _rate(both, actual)
 
 
 def f1_score(y_true: Any, y_pred: Any) -> Any:
     """Of the label 1."""
     both, actual, predicted = _hits(y_true, y_pred)
-    return 2 * both / (actual + predicted)
+    return _rate(2 * both, actual + predicted)
 
 
 METRICS: Final[tuple[Callable[..., Any], ...]] = (

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable
-from dataclasses import replace
 from functools import reduce
 from itertools import combinations, combinations_with_replacement
 from typing import Any, ClassVar, TypeAlias
@@ -144,7 +143,7 @@ class SimpleImputer(Columnwise):
 
     def _with_nulls(self, col: Col) -> Col:
         missing = self.params["missing_values"]
-        return col if pd.isna(missing) else c.mapped(col, {missing: None}, col)
+        return col if pd.isna(missing) else c.mapped(c.require_present(col), {missing: None}, col)
 
     def _fill(self, at: int, col: Col) -> Col:
         stored = self.stored()
@@ -173,7 +172,8 @@ class SimpleImputer(Columnwise):
 
     def changed(self, at: int, col: Col) -> Col:
         col = self._with_nulls(col)
-        return replace(c.filled(col, self._fill(at, col)), nullable=False) if col.nullable else col
+        # scikit-learn drops a column that has no value to learn from.
+        return c.present(c.filled(col, c.require_present(self._fill(at, col)))) if col.nullable else col
 
     def transformed(self, frame: DataFrame) -> DataFrame:
         found = super().transformed(frame)
@@ -190,14 +190,16 @@ class Binarizer(Columnwise):
     defaults: ClassVar = {"threshold": 0}
 
     def changed(self, at: int, col: Col) -> Col:
-        return c.number(a.compare(">", col, constant(self.params["threshold"])))
+        return c.number(
+            a.compare(">", c.require_present(col, ValueError), constant(self.params["threshold"]))
+        )
 
 
 class Normalizer(Estimator):
     defaults: ClassVar = {"norm": "l2"}
 
     def transformed(self, frame: DataFrame) -> DataFrame:
-        norm = self.params["norm"]
+        norm, frame = self.params["norm"], frame.each(c.require_present, ValueError)
         sizes = [a.UNARY["square" if norm == "l2" else "abs"](each) for each in frame.cols]
         total = _nonzero(across("max" if norm == "max" else "sum", (), sizes))
         return frame.each(a.divide, c.once(a.real("sqrt", total) if norm == "l2" else total))
@@ -208,7 +210,7 @@ class PolynomialFeatures(Estimator):
     harmless = "order"
 
     def transformed(self, frame: DataFrame) -> DataFrame:
-        degree = self.params["degree"]
+        degree, frame = self.params["degree"], frame.each(c.require_present, ValueError)
         low, high = (1, degree) if isinstance(degree, int) else (max(degree[0], 1), degree[1])
         choose: Any = combinations if self.params["interaction_only"] else combinations_with_replacement
         columns = [("1", constant(1))] * bool(self.params["include_bias"])

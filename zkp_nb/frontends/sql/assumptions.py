@@ -1,4 +1,4 @@
-"""What a query's plan assumes about column types that a method leaves open.
+"""What a query's plan assumes about the column types and values that a method leaves open.
 
 A method knows only that a column has numbers or times, but `//`, casts and date arithmetic depend on the exact type.
 """
@@ -9,11 +9,23 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import TRUE, Column, Expr, Unsupported, call
+from zkp_nb.formats.plan.expressions import (
+    NULL,
+    TRUE,
+    Call,
+    Column,
+    Expr,
+    Literal,
+    Node,
+    Unsupported,
+    call,
+    rewrite,
+)
 from zkp_nb.frontends.building import string
 from zkp_nb.frontends.sql import Kinds
 
 _WIDER: Final = {"int": "float64", "date": "timestamp"}
+_ZERO: Final = Literal(type="number", value="0")
 
 
 def type_conditions(translate: Callable[[Kinds], op.Plan], kinds: Kinds) -> dict[str, dict[str, Expr]]:
@@ -62,3 +74,33 @@ def with_conditions(
     }
     columns = (op.Named(name=name, expr=checked.get(name, Column(name=name))) for name in schemas[plan.table])
     return op.Project(input=plan, columns=tuple(columns))
+
+
+def with_domains(plan: op.Plan, *, parsers_raise: bool) -> op.Plan:
+    """The plan, which proves that it has no null where DuckDB or polars has an infinity, NaN or an error."""
+
+    def add_check(node: Node) -> Node:
+        if isinstance(node, Call) and (test := _domain(node, parsers_raise=parsers_raise)):
+            return call("checked", call("coalesce", test, TRUE), node)
+        return node
+
+    return rewrite(plan, add_check)
+
+
+def _domain(expr: Call, *, parsers_raise: bool) -> Expr | None:
+    match expr.function, expr.args:
+        case "/" | "%", (_, Literal() as divisor) if divisor != _ZERO:
+            return None
+        case "/" | "%", (_, Call(function="case", args=args)) if args == (
+            call("=", args[-1], _ZERO),
+            NULL,
+            args[-1],
+        ):
+            return None
+        case "/" | "%", (_, divisor):
+            return call("!=", divisor, _ZERO)
+        case "sqrt" | "ln" | "log2" | "log10", (value,):
+            return call(">=" if expr.function == "sqrt" else ">", value, _ZERO)
+        case "pow" | "to_number" | "strptime", args if parsers_raise or expr.function == "pow":
+            return call("or", *(call("is_null", arg) for arg in args), call("not", call("is_null", expr)))
+    return None

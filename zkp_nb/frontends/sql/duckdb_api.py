@@ -20,10 +20,24 @@ _CHANGE: Final = re.compile(
     r"\s*(?:insert\s+(?:or\s+\w+\s+)?into|merge\s+into|delete\s+from|update|truncate|(?:alter|drop)\s+table)\s+\"?(\w+)",
     re.IGNORECASE,
 )
+_READS_ONLY: Final = re.compile(
+    r"\s*(?:\(|(?:select|from|with|pivot|unpivot|describe|summarize|show|explain|install|load"
+    r"|(?:set|pragma)\s+(?:threads|memory_limit|temp_directory|\w+_progress_bar))\b)[^;]*;?\s*",
+    re.IGNORECASE,
+)
 
 
 class Relation(DataFrame):
     """The result of a query. Other queries can read it."""
+
+    def attribute(self, name: str) -> Any:
+        # The methods of polars have some of the same names, but take no SQL and treat nulls differently.
+        if CONTEXT.get().is_general and name not in (*vars(Relation), "columns", "shape", "limit"):
+            raise Unsupported(
+                f"`{name}` of a relation is not supported.",
+                todo="Write it in the query, or call `df()` first.",
+            )
+        return getattr(self, name)
 
     def df(self, **options: Any) -> Any:
         ignore(options, "date_as_object")
@@ -44,6 +58,7 @@ class Connection(Symbolic):
         ignore(config or {}, "threads memory_limit max_memory temp_directory enable_external_access")
         self._tables: dict[str, Any] = {}
         self._last: Any = Unknown("No query was run.")
+        self._is_known = True
 
     def register(self, view_name: str, python_object: Any) -> Connection:
         self._tables[view_name] = python_object
@@ -52,11 +67,17 @@ class Connection(Symbolic):
     def sql(self, query: Any, params: Any = None, *, parameters: Any = None, alias: str = "") -> Any:
         if not isinstance(query, str):
             raise refusal(query, "The text of the query is not known.")
+        if CONTEXT.get().is_general and not self._is_known:
+            raise Unsupported(
+                "An earlier statement may have changed the database.",
+                todo="Use only SELECT and CREATE TABLE AS.",
+            )
         created = _CREATE.match(query := with_parameters(query, params or parameters))
         try:
             self._last = Relation(*run(query[created.end() :] if created else query, self._tables, "duckdb"))
         except Unsupported as error:
             self._last = Unknown(error.what)
+            self._is_known &= bool(created or _READS_ONLY.fullmatch(query))
             if changed := _CHANGE.match(query):
                 self._tables |= {it: self._last for it in self._tables if it.lower() == changed[1].lower()}
         if created:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
 import typing
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from datetime import date, datetime
 from decimal import Decimal
+from functools import partial
 from itertools import pairwise
 from typing import Any, Final
 
@@ -24,6 +26,7 @@ from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.sql import translated
+from zkp_nb.frontends.sql.assumptions import type_conditions, with_conditions, with_domains
 from zkp_nb.frontends.sql.categories import Orders, with_category_order
 from zkp_nb.frontends.sql.syntax import folded, table_names
 from zkp_nb.frontends.symbolic import CONTEXT, literal, refusal
@@ -70,14 +73,15 @@ def run(
     kinds = {name: {label: _kind(col) for label, col in each.cols.items()} for name, each in frames.items()}
     nullable = any(col.nullable for each in frames.values() for col in each.cols.values())
     in_duckdb = engine == "duckdb"
-    plan, outputs = translated(
+    translate = partial(
+        translated,
         query,
         schemas,
-        kinds,
         polars=engine == "polars",
         durations=not in_duckdb,
         nulls_largest=nullable and not in_duckdb,
     )
+    plan, outputs = translate(kinds)
     columns = {name: _ordered(found[name], frame, in_duckdb=in_duckdb) for name, frame in frames.items()}
     orders = {
         name: orders_of({label: col.categories or () for label, col in cols.items()})
@@ -87,6 +91,13 @@ def run(
         plan = ranked
         for col in (col for cols in columns.values() for col in cols.values()):
             categories(col)  # notes that constants come from the data
+    if CONTEXT.get().is_general:
+        if engine != "zkp":
+            is_lenient = re.search(r"(?i)\btry_", query) and not re.search(
+                r"(?i)::|\b(cast|strptime)\b", query
+            )
+            plan = with_domains(plan, parsers_raise=not is_lenient)
+        plan = with_conditions(plan, type_conditions(lambda other: translate(other)[0], kinds), schemas)
     named = plan.columns if isinstance(plan, op.Project) else copies(op.names_of(plan, schemas))
     plan, order = plan.input if isinstance(plan, op.Project) else plan, tuple[op.SortKey, ...]()
     if isinstance(plan, op.Sort):
@@ -98,7 +109,13 @@ def run(
         (*op.names_of(plan, schemas), number.name),
         (Column(name=number.name),),
     )
-    cols = (Col(it.expr, _COLUMN_KINDS.get(kind, "object")) for it, kind in zip(named, outputs, strict=True))
+    whole_if = (
+        *{test: None for frame in frames.values() for col in frame.cols.values() for test in col.whole_if},
+    )
+    cols = (
+        Col(it.expr, _COLUMN_KINDS.get(kind, "object"), whole_if=whole_if * (kind == "int"))
+        for it, kind in zip(named, outputs, strict=True)
+    )
     return Rows(deferred.RowSet(base), order), dict(zip((each.name for each in named), cols, strict=True))
 
 

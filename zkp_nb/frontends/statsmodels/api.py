@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any, Final
 
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -28,6 +29,10 @@ _COVARIANCES: Final[dict[str, Covariance]] = {
     "nonrobust": "classical", "hc0": "HC0", "hc1": "HC1", "hc2": "HC2", "hc3": "HC3", "cluster": "cluster",
 }  # fmt: skip
 
+_ITERATIONS: Final = 35
+_TOLERANCE: Final = 1e-8
+"""The defaults of statsmodels for Newton's method."""
+
 
 class Model(Symbolic):
     """A model before `fit`."""
@@ -41,9 +46,11 @@ class Model(Symbolic):
 
     def fit(
         self, *, cov_type: str = "nonrobust", cov_kwds: Mapping[str, object] | None = None, use_t: bool | None = None,
-        method: str = "newton", **options: object,
+        method: str = "newton", maxiter: int = _ITERATIONS, tol: float = _TOLERANCE, **options: object,
     ) -> Results:  # fmt: skip
-        ignore(options, "disp maxiter full_output start_params tol")
+        ignore(options, "disp full_output start_params")
+        if c.is_general() and (maxiter < _ITERATIONS or tol > _TOLERANCE):
+            raise Unsupported("The fit may stop before the optimum.", todo="Leave out `maxiter` and `tol`.")
         ignore(cov_kwds := cov_kwds or {}, "groups")
         if method not in ("newton", "pinv", "qr"):
             raise Unsupported("This `method` stops too far from the optimum for a proof. Use the default.")
@@ -53,6 +60,9 @@ class Model(Symbolic):
         if not is_linear and covariance.startswith("HC"):
             covariance = "HC0"  # statsmodels applies none of the corrections to these models.
         cluster = _column(design.data, cov_kwds["groups"]) if covariance == "cluster" else None
+        if cluster:  # statsmodels needs exactly one key for each row that it keeps.
+            is_kept = c.logic("and", map(c.not_null, design.operands))
+            cluster = c.require(c.computed("=", "bool", is_kept, c.not_null(cluster)), cluster)
         use_t = is_linear and covariance == "classical" if use_t is None else use_t
         return Results(design, covariance, cluster, use_t=use_t)
 
@@ -71,28 +81,35 @@ class ModelClass:
         return self._make(*args, **options)
 
     def _from_arrays(
-        self, endog: object, exog: object, *, weights: object = None, **options: object
+        self, endog: object, exog: object, *, weights: object = None, missing: str = "none", **options: object
     ) -> Model:
-        ignore(options, "missing hasconst check_rank")
         data, has_labels = _table(exog), not (_table(exog).by_position and _table(endog).by_position)
         features = _numbers(data)
         labels = _default_labels(features) if data.by_position else [*data.columns]
         target, weight = c.number(_column(data, endog)), self._weight(data, weights)
-        return Model(
-            Design(self._family, data, target, features, weight, labels if has_labels else None, _numbers)
+        return _model(
+            Design(self._family, data, target, features, weight, labels if has_labels else None, _numbers),
+            missing,
+            options,
         )
 
     def _from_formula(
-        self, formula: str, data: object, subset: object = None, *, weights: object = None, **options: object
+        self,
+        formula: str,
+        data: object,
+        subset: object = None,
+        *,
+        weights: object = None,
+        missing: str = "drop",
+        **options: object,
     ) -> Model:
-        ignore(options, "missing hasconst check_rank")
         if not isinstance(formula, str):
             raise refusal(formula, "A formula must be a string.")
         if not isinstance(data, DataFrame):
             raise refusal(data, "The data of a formula must be a committed pandas frame.")
         frame = data if subset is None else data.loc[subset]
         terms, weight = Formula(formula, frame), self._weight(frame, weights)
-        return Model(
+        return _model(
             Design(
                 self._family,
                 frame,
@@ -101,7 +118,9 @@ class ModelClass:
                 weight,
                 terms.labels,
                 terms.features,
-            )
+            ),
+            missing,
+            options,
         )
 
     def _weight(self, data: Table, weights: object) -> Col | None:
@@ -126,6 +145,18 @@ def add_constant(data: object, prepend: bool = True, has_constant: str = "skip")
     return (
         matrix(table.rows, cols) if table.by_position else DataFrame(table.rows, table.levels, labels, cols)
     )
+
+
+def _model(design: Design, missing: str, options: Mapping[str, object]) -> Model:
+    """A plan drops the rows with a missing value. Unless statsmodels does too, there may be none."""
+    ignore(
+        options,
+        "check_rank" if c.is_general() and options.get("hasconst") is False else "check_rank hasconst",
+    )
+    if missing != "drop":
+        is_complete = c.logic("and", map(c.not_null, design.operands))
+        design = replace(design, target=c.require(is_complete, design.target))
+    return Model(design)
 
 
 def _table(values: object) -> Table:

@@ -44,7 +44,7 @@ class Formula:
         targets = [factor for term in description.lhs_termlist for factor in term.factors]
         if len(targets) != 1 or isinstance(target := _evaluate(targets[0].code, data), _Categorical):
             raise Unsupported("The left side of a formula must be one column of numbers.")
-        self.target = data.column_from(target)
+        self.target, self._data = data.column_from(target), data
         terms = [[factor.code for factor in term.factors] for term in description.rhs_termlist]
         samples = {code: _sample(_evaluate(code, data), data) for term in terms for code in term}
         lookups = [patsy.Term(map(patsy.LookupFactor, term)) for term in terms]
@@ -61,6 +61,8 @@ class Formula:
                 value = _evaluate(factor.name(), data)
                 if isinstance(value, _Categorical):
                     col, levels = data.column_from(value.data), self._design.factor_infos[factor].categories
+                    if value.levels is not None or data is not self._data:
+                        col = c.require(arithmetic.is_in(col, [*levels, None]), col)
                     contrasts = subterm.contrast_matrices[factor].matrix.T
                     factors.append([_contrast(col, levels, weights) for weights in contrasts])
                 else:
