@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import numpy as np
 import pandas as pd
 import pytest
 
 from tests.frontends.general import General
+from tests.frontends.pandas_cases import FRAMES
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.symbolic import Context
 from zkp_nb.methods.checking.evaluation import ConditionFailed, evaluate
@@ -118,10 +121,21 @@ def cases(*texts):
     return pytest.mark.parametrize("code", [line for text in texts for line in text.strip().splitlines()])
 
 
-@cases(EQUAL)
+@cases(EQUAL, CONSTANT_FRAMES)
 def test_it_gives_what_pandas_gives(code):
     general = General(code, DUMMY)
     assert (general.mismatch(DUMMY), general.mismatch(REAL)) == (None, None)
+
+
+@cases(Path(__file__).with_name("idioms.txt").read_text())
+def test_idioms_of_reports_hold_with_other_nulls_and_ties(code):
+    other = FRAMES["t"].assign(
+        n=[4.5, nan, 0, 0, 7.25, 4.5, -0.02, 15, nan, 6],
+        x=[nan, 0, nan, 8, nan, 2, 0, nan, 0, 2],
+        k=[None, *"bcacb", None, *"cba"],
+    )
+    general = General(code, FRAMES)
+    assert (general.mismatch(FRAMES), general.mismatch({**FRAMES, "t": other})) == (None, None)
 
 
 @cases(RAISING)

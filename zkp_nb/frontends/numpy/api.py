@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial, reduce
+from itertools import pairwise, product
 from typing import Any, Final
 
 import numpy as np
@@ -77,11 +78,14 @@ def _reduction(name: str, value: Any, axis: Any = None, *, skipna: bool = False,
     return value if isinstance(value, Scalar) else getattr(value, name)(axis=axis, **options)
 
 
-def _quantile(scale: int, value: Any, q: Any, axis: Any = None, *, skipna: bool = False) -> Any:
+def _quantile(
+    scale: int, value: Any, q: Any, axis: Any = None, *, method: str = "linear", skipna: bool = False
+) -> Any:
+    value = _array(value) if isinstance(value, list | tuple) else value
     if getattr(value, "ndim", 1) == 2 and axis != 0:
         raise Unsupported("A quantile of a matrix is supported only along its columns.")
-    fractions = np.round(np.divide(q, scale), 12).tolist()
-    return as_array(value.quantile(fractions, skipna=skipna or not c.is_general()))
+    fractions = q / scale if isinstance(q, Scalar) else np.round(np.divide(q, scale), 12).tolist()
+    return as_array(value.quantile(fractions, interpolation=method, skipna=skipna or not c.is_general()))
 
 
 def _average(value: Any, axis: Any = None, weights: Any = None) -> Any:
@@ -105,6 +109,29 @@ def _digitize(x: Any, bins: Any, right: bool = False) -> Any:
 def _is_close(x: Col, y: Col, rtol: float = 1e-5, atol: float = 1e-8) -> Col:
     size = a.UNARY["abs"]
     return a.compare("<=", size(a.subtract(x, y)), a.add(constant(atol), a.multiply(constant(rtol), size(y))))
+
+
+def _are_close(x: Any, y: Any, rtol: float = 1e-5, atol: float = 1e-8) -> Any:
+    return elementwise(partial(_is_close, rtol=rtol, atol=atol), as_array(x), as_array(y))
+
+
+def _correlations(x: Any, y: Any) -> Any:
+    """Of two vectors. Unlike pandas, numpy skips no NaN."""
+    columns = [column for _, column in _column_stack([x, y]).items()]
+    matrix = np.empty((len(columns),) * 2, object)
+    for (i, first), (j, second) in product(enumerate(columns), repeat=2):
+        matrix[i, j] = first.corr(second).mask(first.hasnans | second.hasnans)
+    return matrix
+
+
+def _histogram(values: Any, bins: Any = 10) -> Any:
+    if isinstance(bins, int | str):
+        raise Unsupported("`histogram` is supported only with a list of edges.")
+    counts = [
+        values.between(*edges, "both" if at == len(bins) - 2 else "left").sum()
+        for at, edges in enumerate(pairwise(bins))
+    ]
+    return _array(counts), _NAMES["array"](bins)
 
 
 def _column_stack(parts: Any) -> Any:
@@ -184,7 +211,6 @@ _BINARY: Final[dict[str, Callable[..., Col]]] = {
     "fmin": partial(a.extreme, "least", skip=True),
     "fmax": partial(a.extreme, "greatest", skip=True),
     "hypot": lambda x, y: a.real("sqrt", a.add(*map(a.UNARY["square"], (x, y)))),
-    "isclose": _is_close,
 }  # fmt: skip
 _SYNONYMS: Final = {
     "absolute": "abs",
@@ -219,6 +245,10 @@ _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "amin": partial(_reduction, "min"),
     "amax": partial(_reduction, "max"),
     "around": _method("round"),
+    "isclose": _are_close,
+    "allclose": lambda x, y, rtol=1e-5, atol=1e-8: _reduction("all", _are_close(x, y, rtol, atol)),
+    "corrcoef": _correlations,
+    "histogram": _histogram,
     "where": _where,
     **{name: getattr(polynomials, name) for name in ("polyfit", "polyval", "poly1d")},
     "select": _select,

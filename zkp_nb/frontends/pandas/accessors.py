@@ -167,7 +167,10 @@ class Categories(_Accessor):
 
     def add_categories(self, new_categories: Any) -> Any:
         col, added = self._series.col, [new_categories] if isinstance(new_categories, str) else new_categories
-        col = replace(col, domain=None)
+        if col.domain:
+            if col.kind not in c.TEXT:
+                raise Unsupported("Categories can be added only to strings. List all with `pd.Categorical`.")
+            col = replace(col, domain=(*col.domain[:2], (*col.domain[2], *added)))
         return self._series.holding(replace(col, categories=col.categories and (*c.categories(col), *added)))
 
     def remove_categories(self, removals: Any) -> Any:
@@ -190,7 +193,7 @@ class Categories(_Accessor):
 
     def remove_unused_categories(self) -> Any:
         series = self._series
-        return series.each(replace, domain=(series.rows, series.col.expr) if c.is_general() else None)
+        return series.each(replace, domain=(series.rows, series.col.expr, ()) if c.is_general() else None)
 
 
 for _name, _accessor in {"str": Strings, "dt": Times, "cat": Categories}.items():

@@ -9,13 +9,19 @@ from typing import Any
 import pandas as pd
 from pandas import (
     NA,
+    BooleanDtype,
     CategoricalDtype,
     DateOffset,
+    Float64Dtype,
     IndexSlice,
+    Int32Dtype,
+    Int64Dtype,
     Interval,
+    IntervalIndex,
     NamedAgg,
     NaT,
     Period,
+    StringDtype,
     Timedelta,
     Timestamp,
     bdate_range,
@@ -23,7 +29,7 @@ from pandas import (
 
 from zkp_nb.frontends.numpy.arrays import as_array
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import conversions, times
+from zkp_nb.frontends.pandas import conversions, multi_index, times
 from zkp_nb.frontends.pandas import frame as frames
 from zkp_nb.frontends.pandas.construction import Constructor, data_frame, from_dict, series
 from zkp_nb.frontends.pandas.construction import stand_in as stand_in
@@ -38,21 +44,28 @@ from zkp_nb.frontends.symbolic import Symbolic
 
 __all__ = [
     "NA",
+    "BooleanDtype",
     "Categorical",
     "CategoricalDtype",
     "CategoricalIndex",
     "DataFrame",
     "DateOffset",
     "DatetimeIndex",
+    "Float64Dtype",
     "Grouper",
     "Index",
     "IndexSlice",
+    "Int32Dtype",
+    "Int64Dtype",
     "Interval",
+    "IntervalIndex",
+    "MultiIndex",
     "NaT",
     "NamedAgg",
     "Period",
     "PeriodIndex",
     "Series",
+    "StringDtype",
     "Timedelta",
     "Timestamp",
     "api",
@@ -103,6 +116,14 @@ offsets = _Names(
 )
 tseries = _Names(offsets=offsets)
 DataFrame = Constructor(data_frame, pd.DataFrame, from_dict=from_dict, from_records=data_frame)
+MultiIndex = Constructor(
+    pd.MultiIndex,
+    pd.MultiIndex,
+    **{
+        name: getattr(multi_index, name)
+        for name in ("from_arrays", "from_frame", "from_product", "from_tuples")
+    },
+)
 Series = Constructor(series, pd.Series)
 
 

@@ -146,6 +146,8 @@ def compare(function: str, a: Col, b: Col) -> Col:
         return constant(None if a.masked else function == "!=")
     if isinstance(b.expr, Literal) and infinities.is_infinity(c.value_of(b)):
         a = infinities.with_infinities(a)
+    if a.kind == "mixed" and b.kind in NUMERIC and (function not in ("=", "!=") or a.is_recoded):
+        a = number(a)
     if a.kind == "period" and b.kind == "string":
         b = constant(pd.Period(c.value_of(b)).start_time)
     elif isinstance(b.expr, Literal) and b.kind not in _SPANS:
@@ -243,7 +245,9 @@ def ratio(a: Col, b: Col) -> Col:
 
 def python_integer(function: Callable[[Col], Col], col: Col) -> Col:
     """What `round` or `math.floor` gives."""
-    return replace(function(c.require_present(col, ValueError)), kind="int", whole_if=(), is_python=True)
+    return replace(
+        function(c.require_present(col, ValueError)), kind="int", whole_if=(), int_if=(), is_python=True
+    )
 
 
 BINARY: Final[dict[str, Callable[[Col, Col], Col]]] = {

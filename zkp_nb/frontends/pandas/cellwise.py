@@ -41,10 +41,28 @@ def _down(self: Values, value: Any, axis: Any = 0) -> Any:
     return self.down(value) if isinstance(self, DataFrame) and axis in (0, "index", "rows") else value
 
 
+def _note_nulls(table: Values, col: Col) -> Col:
+    """The column with `int_if`: one null makes floats of all its integers."""
+    is_plain = col.kind == "int" and not (
+        col.masked or col.whole_if or col.categories or c.holds_objects(col)
+    )
+    if not (c.is_general() and is_plain and col.nullable and isinstance(table, Table)) or table.group_scope:
+        return col
+    is_complete = a.compare("=", conditions.row_count(table, c.is_null(col)), constant(0))
+    return dataclasses.replace(col, int_if=(*col.int_if, is_complete.expr))
+
+
 def _flexible(function: Callable[[Col, Col], Col], reverse: bool) -> Callable[..., Any]:
     def operation(self: Values, other: Any, axis: Any = 1, fill_value: Any = None, level: Any = None) -> Any:
-        if level is not None:
-            raise Unsupported("The argument `level` is not supported.")
+        if level is not None and isinstance(other, Table):
+            if len(other.levels) > 1 or (
+                isinstance(self, DataFrame) and is_columns(axis) and other.ndim == 1
+            ):
+                raise Unsupported("`level` is supported only to spread a plain index over the rows.")
+            spread = self.but(levels=[self.levels[self.level_at(level)]]).brought(other)
+            other = spread.as_type(type(other), levels=self.levels)
+        elif level is not None:
+            raise Unsupported("`level` is supported only with a series or a frame of the data.")
 
         def cell(x: Col, y: Col) -> Col:
             found = function(
@@ -97,10 +115,11 @@ def round_(self: Values, decimals: Any = 0) -> Any:
 @method(Values)
 def astype(self: Values, dtype: Any, errors: str = "raise") -> Any:
     def cast(col: Col, dtype: Any) -> Col:
-        col = conversions.cast(col, dtype)
+        is_text = c.kind_of(pd.api.types.pandas_dtype(dtype)) == "string"
+        col = conversions.cast(_note_nulls(self, col) if is_text else col, dtype)
         is_unlisted = isinstance(col.dtype, pd.CategoricalDtype) and col.categories is col.domain is None
         if is_unlisted and isinstance(self, Table) and c.is_general():
-            return dataclasses.replace(col, domain=(self.rows, col.expr))
+            return dataclasses.replace(col, domain=(self.rows, col.expr, ()))
         return col
 
     if isinstance(dtype, Mapping | pd.Series):
@@ -112,6 +131,7 @@ def astype(self: Values, dtype: Any, errors: str = "raise") -> Any:
 def fillna(self: Values, value: Any = None, method: str | None = None, axis: Any = None) -> Any:
     if method is not None:
         return getattr(self, {"pad": "ffill", "backfill": "bfill"}.get(method, method))(axis=axis)
+    self = self.each(partial(_note_nulls, self))
     if isinstance(self, DataFrame) and isinstance(value, Mapping):
         return _by_label(self, lambda col, given: c.filled(col, self.column_from(given)), value)
     if isinstance(self, Series) and isinstance(value, Mapping):
@@ -293,7 +313,7 @@ def apply(
     call = partial(invoked, func)
     if not is_columns(axis):
         return _of_results(self, [attempted(call, each, *args, **options) for _, each in self.items()])
-    label, cols = Scalar(self.over().label), [c.once(each) for each in self.cols]
+    label, cols = Scalar(self.over().label), [c.once(each) for each in c.in_one_row(self.cols)]
     row = Row(self.columns, cols, label).but(by_position=raw)
     try:
         found, sample = by_cases(lambda: call(row.but(), *args, **options), _cells)

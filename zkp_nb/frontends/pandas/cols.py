@@ -57,7 +57,10 @@ class Col:
         unit: of a period or an offset, or the zone of a time.
         is_python: a scalar of it is a number of Python and not of numpy, so dividing it by zero raises.
         whole_if: an `int` is a float on other data unless these scalars are true, since readers infer that type.
-        domain: the rows and the expression whose values are its categories, if the code does not list them.
+        int_if: an `int` is whole, but has become a float unless these scalars are true.
+        number_kind: that of the numbers in a `mixed` column.
+        domain: the rows and the expression whose values are its categories, if the code does not list them,
+            and the categories that it added.
         is_recoded: it is `mixed` because numbers replaced strings, which is meant to leave none.
     """
 
@@ -74,7 +77,9 @@ class Col:
     is_python: bool = False
     is_recoded: bool = False
     whole_if: tuple[Expr, ...] = ()
-    domain: tuple[Rows, Expr] | None = None
+    int_if: tuple[Expr, ...] = ()
+    number_kind: Kind = "float"
+    domain: tuple[Rows, Expr, tuple[object, ...]] | None = None
 
     def moved(self, expr: Expr, *, nullable: bool = False) -> Col:
         """Some of the same values in other rows."""
@@ -121,7 +126,7 @@ def require_integers(col: Col) -> Col:
     if col.kind != "int" or col.masked or col.categories is not None:
         return col
     col = require(logic("and", (Col(test, "bool", False) for test in col.whole_if)), col)
-    return require_present(col)
+    return col if col.int_if else require_present(col)
 
 
 def may_be_float(col: Col) -> bool:
@@ -130,10 +135,20 @@ def may_be_float(col: Col) -> bool:
 
 
 def _with_number_type(result: Col, operands: Sequence[Col]) -> Col:
-    tests = (test for col in operands if col.kind == result.kind == "int" for test in col.whole_if)
+    integers = [col for col in operands if col.kind == result.kind == "int"]
     return replace(
-        result, is_python=all(col.is_python for col in operands), whole_if=(*dict.fromkeys(tests),)
+        result,
+        is_python=all(col.is_python for col in operands),
+        whole_if=(*dict.fromkeys(test for col in integers for test in col.whole_if),),
+        int_if=(*dict.fromkeys(test for col in integers for test in col.int_if),),
     )
+
+
+def in_one_row(cols: Sequence[Col]) -> list[Col]:
+    """The cells of a row. Its one dtype makes floats of integers that have only numbers beside them."""
+    if not is_general() or {col.kind for col in cols} != {"int", "float"} or any(map(holds_objects, cols)):
+        return [*cols]
+    return [replace(col, int_if=(FALSE,), kind="float" if col.whole_if else col.kind) for col in cols]
 
 
 def opaque(reason: str, kind: Kind = "object") -> Col:
@@ -316,7 +331,9 @@ def number(col: Col) -> Col:
         )
     if col.kind in ("string", "mixed") or (col.kind == "object" and isinstance(col.first(), str)):
         parsed = computed("to_number", "float", col, nullable=True)
-        return require_parsed(col, parsed, None) if col.kind == "mixed" else parsed
+        if col.kind != "mixed" or not is_general():
+            return parsed
+        return replace(require_parsed(col, parsed, None), kind=col.number_kind)
     if col.kind == "duration":
         return computed("seconds", "seconds", col)
     return col
@@ -328,6 +345,10 @@ def text(col: Col) -> Col:
         return col
     if isinstance(col.expr, Literal):
         return constant(str(value_of(col)))
+    if col.kind == "int" and col.int_if:
+        is_int = logic("and", (Col(test, "bool", False) for test in col.int_if))
+        suffix = case([(is_int, constant(""))], constant(".0"))
+        return computed("concat", "string", text(replace(col, int_if=())), suffix)
     if col.kind == "int":
         return replace(computed("to_string", "string", col), values=lambda: _each(str, col.values()))
     if col.kind == "bool":
@@ -347,10 +368,18 @@ def _each(function: Callable[[Any], Any], values: Sequence[Any] | None) -> list[
     return None if values is None else [function(each) for each in values]
 
 
+def _has_only_integers(col: Col) -> bool:
+    """Whether it adds no other number to a `mixed` column. A string of the data may spell any."""
+    if col.kind == "string":
+        return isinstance(col.expr, Literal) and "." not in col.expr.value
+    return (col.number_kind if col.kind == "mixed" else col.kind) in ("int", "null") and not col.whole_if
+
+
 def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
     """Columns that are to become one, in one type; and that column, without its expression."""
     kinds: set[Kind] = {col.kind for col in cols if not isinstance(col.expr, Opaque) and col.kind != "null"}
     kind: Kind
+    number_kind: Kind = "int" if all(map(_has_only_integers, cols)) else "float"
     if len(kinds) > 1 and kinds & {*NUMERIC} and kinds & {"string", "mixed"}:
         cols, kind = [guarded(text, each) for each in cols], "mixed"
     elif len(kinds) > 1 and kinds <= {*NUMERIC}:
@@ -369,9 +398,19 @@ def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
     categories = variable[0].categories if len({each.categories for each in variable}) == 1 else None
     nullable, masked = any(it.nullable for it in cols), any(it.masked for it in cols)
     shape = Col(
-        NULL, kind, nullable, masked, categories, values, first=variable[0].first, unit=variable[0].unit
+        NULL,
+        kind,
+        nullable,
+        masked,
+        categories,
+        values,
+        first=variable[0].first,
+        domain=variable[0].domain if len(variable) == 1 else None,
+        unit=variable[0].unit,
     )
-    return list(cols), _with_number_type(replace(shape, is_recoded=variable[0].is_recoded), cols)
+    return list(cols), _with_number_type(
+        replace(shape, is_recoded=variable[0].is_recoded, number_kind=number_kind), cols
+    )
 
 
 def as_time(col: Col, zone: str = "") -> Col:
@@ -487,6 +526,8 @@ def tabulated(col: Col, function: Callable[[Any], Any], what: str) -> Col:
 
 def codes(col: Col) -> Col:
     """What sorts as the column does: the numbers of its categories, if they are not in ascending order."""
+    if col.domain and col.domain[2]:  # Added categories come last.
+        return mapped(col, {label: f"\U0010ffff{at:04}" for at, label in enumerate(col.domain[2])}, col)
     if col.categories is None:
         return number(col) if col.is_recoded and col.kind == "mixed" else col
     ordered = len({*map(type, col.categories)}) == 1 and list(col.categories) == sorted(col.categories)

@@ -75,7 +75,7 @@ def for_any_data(col: Col, rows: Rows) -> Col:
     """A source's column, without trust in the parts of its dtype that follow from its values."""
     if col.categories is not None:
         if [*col.categories] == sorted(col.categories):
-            return replace(col, categories=None, dtype=pd.CategoricalDtype(), domain=(rows, col.expr))
+            return replace(col, categories=None, dtype=pd.CategoricalDtype(), domain=(rows, col.expr, ()))
         return c.require(arithmetic.is_in(col, [*c.categories(col), None]), col)
     if col.kind != "int" or col.masked:
         return col

@@ -41,6 +41,8 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
         col = c.require_integers(col)
         col = c.text(col) if masked or c.COPY_ON_WRITE else c.filled(c.text(col), constant("nan"))
     elif kind == "bool":
+        if col.kind in ("bool", "object") and not masked:  # None is false, and NaN is true.
+            col = c.require_present(col)
         col = c.case([(c.is_null(col), constant(None))], c.truth(col)) if masked else c.truth(col)
     elif kind == "time":
         col = times.to_datetime(col)
@@ -63,6 +65,7 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
         categories=None,
         dtype=None if real.kind == "U" else real,
         domain=None,
+        int_if=col.int_if if real.kind == "O" else (),
         whole_if=col.whole_if if real.kind == "O" else (),
     )
 
@@ -92,7 +95,7 @@ def categorical(col: Col, categories: Any = None, ordered: bool | None = None) -
     known = col.values()
     if known is None or not {each for each in known if not pd.isna(each)} <= {*listed}:
         col = c.case([(a.is_in(col, listed), c.once(col))], constant(None))
-    return replace(col, categories=listed, dtype=None, values=lambda: listed, exact=False)
+    return replace(col, categories=listed, domain=None, dtype=None, values=lambda: listed, exact=False)
 
 
 def to_numeric(col: Col, errors: str = "raise", downcast: str | None = None) -> Col:

@@ -123,18 +123,20 @@ class GroupBy(Symbolic):
         """With a group for every combination of the keys' values, if some key is categorical."""
         if all(key.col.categories is key.col.domain is None for key in self.by):
             return self
-        if len(self.by) == 1 and (domain := self.by[0].col.domain) and domain[0] == self.whole.rows:
+        if len(self.by) == 1 and self.by[0].col.domain == (self.whole.rows, self.by[0].col.expr, ()):
             return self
         values = (self._key_values(key.col).to_frame(f"key {at}") for at, key in enumerate(self.by))
         return self.padded(lambda: reduce(partial(merge, how="cross"), values))
 
     def _key_values(self, key: Col) -> Series:
         """The categories of a key, or else the values that occur."""
-        rows, expr = key.domain or (self.whole.rows, key.expr)
+        rows, expr, added = key.domain or (self.whole.rows, key.expr, ())
         groups = rows.group([expr])
         observed = Series(groups, None, None, key.moved(groups.key[0]))
+        if key.domain and not key.nullable:
+            observed = observed.kept(c.not_null(Col(groups.key[0])))
         if key.categories is None or key.domain:
-            return observed
+            return concat([observed, listed_rows(self.whole, labels_index(added))]) if added else observed
         values = listed_rows(self.whole, labels_index(c.categories(key)))
         if key.nullable and not self.drops_nulls and len(self.by) > 1:
             values = concat([values, observed.kept(c.is_null(observed.col))], ignore_index=True)
@@ -144,6 +146,8 @@ class GroupBy(Symbolic):
         """With a group for each row of a table of keys, in case that some have no data."""
         if CONTEXT.get().assumes("no empty group"):
             return self
+        if self.whole.group_scope:
+            raise Unsupported("Empty groups inside a group-by are not supported. Group by all keys at once.")
         whole, labels = self.whole, every_key()
         own = [*(each.col for each in whole.levels), *whole.cols]
         parts = [
@@ -197,7 +201,7 @@ class GroupBy(Symbolic):
     def grouped(self, labels: Any, cols: list[Col], cls: type = DataFrame) -> Any:
         """One row for each group, with scalars from inside them."""
         if self.whole.group_scope:
-            raise Unsupported("A group-by inside another is not supported.")
+            return self._with_keys_placed(self._nested(labels, cols).as_type(cls))
         groups = self.whole.rows.group(self._partition)
         levels = [
             Level(name, replace(col, expr=key)) for (name, col), key in zip(self.by, groups.key, strict=True)
@@ -209,8 +213,19 @@ class GroupBy(Symbolic):
         rows = rows.filter(self._counts(levels).expr)
         levels = [Level(name, c.present(col)) for name, col in levels] if self.drops_nulls else levels
         found = DataFrame(rows, levels, labels, [self._of_group(groups, each) for each in cols]).as_type(cls)
+        return self._with_keys_placed(found)
+
+    def _nested(self, labels: Any, cols: list[Col]) -> Table:
+        """Inside another group-by, the first row of each group stands for it."""
+        rows = self.whole.rows.distinct(self._partition).filter(self._counts(self.by).expr)
+        rows = rows.sort(sort_keys(key.col for key in self.by)) if self.is_sorted else rows
+        return self.whole.but(rows=rows, levels=self.by, columns=labels_index(labels), cols=cols)
+
+    def _with_keys_placed(self, found: Any) -> Any:
+        """A result with the keys in its index, or else in columns."""
         if self.as_index:
             return found
+        levels, cls = found.levels, type(found)
         repeated = [at for at, each in enumerate(levels) if each.name in found.columns and cls is DataFrame]
         if len(repeated) == len(levels):
             return found.renumbered()
@@ -253,7 +268,9 @@ class GroupBy(Symbolic):
         ):
             parts = {each: self._reduced(name, each, numeric_only=numeric_only) for each in fractions}
             found = concat(parts)
-            return found.reorder_levels([*range(1, len(self.by) + 1), 0]).sort_index()
+            return found.reorder_levels([*range(1, len(self.by) + 1), 0]).sort_index(
+                level=[*range(len(self.by))], sort_remaining=[*fractions] == sorted(fractions)
+            )
         cols = [c.guarded(reduced, name, table.over(), col, *args, **options) for col in table.cols]
         return self.grouped(table.columns, cols, type(table) if not table.by_position else Series)
 
@@ -315,6 +332,9 @@ class GroupBy(Symbolic):
             not c.COPY_ON_WRITE and self.table.__dict__.get("unselected") is self.table.cols
         ):
             table = self.inside(self.whole)
+        if isinstance(table, DataFrame):
+            keys = [Scalar(c.present(key.col) if self.drops_nulls else key.col) for key in self.by]
+            table = table.but(name=tuple(keys) if keys[1:] else keys[0])
         found = attempted(invoked, func, table, *args, **options)
         if isinstance(found, Table) and found.by_position:
             found = Scalar(c.opaque("The function gives a list for each group."))
@@ -349,7 +369,9 @@ class GroupBy(Symbolic):
         )
         found = found.with_rows(found.rows.sort(order, stable=False)) if order else found
         if normalize:
-            total = found.rows.window("sum", found.col.expr, [each.col.expr for each in keys])
+            total = found.rows.window(
+                "sum", found.col.expr, [*found.partition_keys, *(each.col.expr for each in keys)]
+            )
             found = found.holding(c.present(a.divide(found.col, Col(total, "int", False))))
         found = found.called("proportion" if normalize else "count")
         return found if self.as_index else found.reset_index()

@@ -66,6 +66,9 @@ class Index(Array):
     def difference(self, other: Any) -> Any:
         return self[~self.isin(other)].unique().sort_values()
 
+    def union(self, other: Index) -> Any:
+        return _index(self.as_type(Series).set_axis(self).with_rows_of(other.as_type(Series).set_axis(other)))
+
     def intersection(self, other: Any) -> Any:
         return self[self.isin(other)].unique()
 

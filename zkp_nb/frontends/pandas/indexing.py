@@ -162,7 +162,9 @@ def _require_labels(table: Table, key: Any, selection: Col) -> Col:
 
 
 def _row(self: Table, cols: list[Col], name: Any) -> Any:
-    return Scalar(cols[0]) if isinstance(self, Series) else Row(self.columns, cols, name)
+    if isinstance(self, Series):  # An index may have several levels.
+        return Row(self.columns, cols) if cols[1:] else Scalar(cols[0])
+    return Row(self.columns, c.in_one_row(cols), name)
 
 
 def _looked_up(self: Table, keys: tuple[Any, ...], by_place: bool, *, must_exist: bool = True) -> Any:
@@ -229,7 +231,8 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
         return found.with_rows(found.rows.sort(sort_keys([order])))
     if by_place:
         ends = isinstance(key, int) and key in (0, -1) and not any(each.nullable for each in self.cols)
-        return _cells(self, None, function="last" if key else "first") if ends else _cells(self, test)
+        row = _cells(self, None, function="last" if key else "first") if ends else _cells(self, test)
+        return row.but(name=self.index[key]) if type(self) is DataFrame and c.is_general() else row
     if any(map(_is_several, keys)) or _names_several(self, keys):
         return self.kept(_require_labels(self, key, test))
     if len(keys) < len(self.levels):
@@ -509,6 +512,10 @@ def reindex(
         found = found.but(cols=[constant(fill_value) if each.expr == NULL else each for each in found.cols])
     if index is None:
         return found
+    if isinstance(index, pd.MultiIndex):
+        numbers = merging.counter(self.rows, len(index))
+        levels = [c.mapped(numbers.col, dict(enumerate(labels))) for labels in zip(*index, strict=True)]
+        index = numbers.but(columns=labels_index(index.names), cols=levels)
     if not isinstance(index, Series):
         wanted = pd.Index(index) if isinstance(index, range | np.ndarray) else labels_index(index)
         name, own = wanted.name or self.levels[0].name, self.levels[0].col

@@ -8,7 +8,7 @@ from typing import Any
 from zkp_nb.formats.plan.expressions import Call, Literal, Unsupported
 from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array
 from zkp_nb.frontends.pandas import arithmetic as a
-from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.cols import Col, constant, in_one_row
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.index import Index
 from zkp_nb.frontends.pandas.scalars import Cursor, Row, Scalar
@@ -107,7 +107,7 @@ def _label(table: Table) -> Cursor:
 
 @method(DataFrame)
 def iterrows(self: DataFrame) -> Turns:
-    return Turns(self, (_label(self), Row(self.columns, self.cols, _label(self))))
+    return Turns(self, (_label(self), Row(self.columns, in_one_row(self.cols), _label(self))))
 
 
 @method(DataFrame)
@@ -124,10 +124,19 @@ def items(self: Series) -> Turns:
 def to_dict(self: Series) -> Any:
     """A series with unique labels serves as the dictionary."""
     (label,) = (each.col for each in self.levels)
+    self = self.rename_axis(None)
     values = label.values()
     if (label.expr,) == self.rows.key or (label.exact and values and len(values) == self.rows.count):
         return self.as_container(dict)
     return self[~self.index.duplicated(keep="last")].as_container(dict)
+
+
+@method(DataFrame, names="to_dict")
+def frame_to_dict(self: DataFrame, orient: str = "dict") -> dict[Any, Any]:
+    if orient not in ("dict", "list", "series"):
+        raise Unsupported("`to_dict` is supported only by columns. For rows, use `iterrows`.")
+    convert = {"dict": "to_dict", "list": "tolist", "series": "copy"}[orient]
+    return {label: getattr(series, convert)() for label, series in self.items()}
 
 
 @method(Series)

@@ -264,10 +264,11 @@ def listed_rows(table: Table, labels: pd.Index[Any]) -> Series:
     return Series(rows, None, None, col)
 
 
-def _side_by_side(tables: list[Table], how: str, keys: Any) -> DataFrame:
+def _side_by_side(tables: list[Table], how: str, keys: Any, sort: bool) -> DataFrame:
     base: Any = tables[0].as_type(DataFrame)
     for each in tables[1:]:
-        base = base.with_rows_of(each, how)
+        base = base.with_rows_of(each, how, sort=sort or base.levels[0].col.kind == "time")
+    base = base.sort_index() if sort and not base.has_sorted_index() else base
     numbers = iter(range(len(tables)))
     labels = [
         [next(numbers)] if isinstance(it, Series) and it.name is None else list(it.columns) for it in tables
@@ -310,7 +311,7 @@ def concat(
         return of_cells(given[0].columns, labels, list(zip(*(each.cols for each in given), strict=True)))
     tables = [table_of(each) for each in given]
     if is_columns(axis):
-        frame = _side_by_side(tables, "full" if join == "outer" else "inner", keys)
+        frame = _side_by_side(tables, "full" if join == "outer" else "inner", keys, sort)
         return frame.but(columns=labels_index(range(len(frame.cols)))) if ignore_index else frame
     are_series = len(given) == len(objs) and all(isinstance(each, Series) for each in tables)
     frames = [each.to_frame(0) if are_series else frame_of(each) for each in tables]

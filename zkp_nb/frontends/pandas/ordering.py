@@ -56,15 +56,20 @@ def sort_index(
     ascending: Any = True,
     kind: str = "stable",
     na_position: str = "last",
+    sort_remaining: bool = True,
     ignore_index: bool = False,
     key: Any = None,
 ) -> Any:
     if is_columns(axis):
-        return self.picked(self.ruler().sort_index(axis=1, level=level, ascending=ascending, key=key))
+        return self.picked(
+            self.ruler().sort_index(
+                axis=1, level=level, sort_remaining=sort_remaining, ascending=ascending, key=key
+            )
+        )
     first = [self.level_at(each) for each in listed(level)]
     rest = (
         []
-        if isinstance(ascending, list) and first
+        if (isinstance(ascending, list) or not sort_remaining) and first
         else [at for at in range(len(self.levels)) if at not in first]
     )
     keys = [self.levels[at] for at in (*first, *rest)]

@@ -12,7 +12,7 @@ from zkp_nb.formats.plan.operators import SortKey
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant, number
-from zkp_nb.frontends.symbolic import ignore, literal
+from zkp_nb.frontends.symbolic import ignore
 
 
 @dataclass(frozen=True)
@@ -23,17 +23,23 @@ class Over:
         measure: takes the function, the argument and the other fields of a `Measure`.
         label: of each row, for `idxmax`.
         may_be_empty: there may be no row at all.
+        rank: gives the rank of each row's value, from 1, with nulls last.
     """
 
     measure: Callable[..., Expr]
     order: tuple[SortKey, ...]
     label: Col
     may_be_empty: bool = True
+    rank: Callable[[Expr], Expr] | None = None
 
     def of(self, function: str, col: Col, kind: c.Kind | None = None, **options: Any) -> Col:
         """A measure that is null without values. Without `kind` it is one of the column's values."""
         expr = self.measure(function, col.expr, **options)
-        found = col.moved(expr) if kind is None else Col(expr, kind, col.nullable, whole_if=col.whole_if)
+        found = (
+            col.moved(expr)
+            if kind is None
+            else Col(expr, kind, col.nullable, whole_if=col.whole_if, int_if=col.int_if)
+        )
         return replace(found, nullable=col.nullable or self.may_be_empty)
 
 
@@ -65,10 +71,31 @@ def _var(over: Over, col: Col, ddof: int = 1) -> Col:
 
 
 def _quantile(over: Over, col: Col, q: float = 0.5, interpolation: str = "linear") -> Col:
-    fraction = literal(q)
+    fraction = constant(q).expr
     if interpolation != "linear" or not isinstance(fraction, Literal):
-        raise Unsupported("Only quantiles with linear interpolation are supported.")
+        return _quantile_by_rank(over, number(col), constant(q), interpolation)
     return over.of("quantile", number(col), _real(col), fraction=fraction.value)
+
+
+def _quantile_by_rank(over: Over, col: Col, q: Col, interpolation: str) -> Col:
+    if over.rank is None or interpolation not in ("linear", "lower", "higher", "nearest", "midpoint"):
+        raise Unsupported("This quantile is not supported. Use linear interpolation and a constant fraction.")
+    if not isinstance(q.expr, Literal):
+        is_fraction = c.logic("and", [a.compare(">=", q, constant(0)), a.compare("<=", q, constant(1))])
+        q = c.require(is_fraction, q, ValueError)
+    smaller = a.subtract(Col(over.rank(col.expr), "int", False), constant(1))
+    place = c.once(a.multiply(q, a.subtract(_count(over, col), constant(1))))
+
+    def value_at(place: Col) -> Col:
+        return over.of("max", c.case([(a.compare("<=", smaller, place), col)], constant(None)))
+
+    if interpolation == "nearest":
+        return value_at(a.rounded(place))
+    lower, higher = (value_at(a.whole(direction, place)) for direction in ("floor", "ceil"))
+    if interpolation in ("lower", "higher"):
+        return lower if interpolation == "lower" else higher
+    weight = constant(0.5) if interpolation == "midpoint" else a.subtract(place, a.whole("floor", place))
+    return a.add(lower, a.multiply(a.subtract(higher, lower), weight))
 
 
 def _nunique(over: Over, col: Col, dropna: bool = True) -> Col:
@@ -102,6 +129,7 @@ def _best_label(descending: bool, over: Over, col: Col) -> Col:
 
 
 def _extreme(function: str, over: Over, col: Col) -> Col:
+    col = number(col) if col.kind == "mixed" and c.is_general() else col
     if col.kind == "bool" and not col.nullable:
         return (_any if function == "max" else _all)(over, col)
     return over.of(function, col) if c.codes(col) is col else _best(function == "max", over, col, col)
@@ -204,6 +232,12 @@ def across(name: str, labels: Sequence[Any], cols: Sequence[Col], skipna: bool =
             return reduce(a.add, cols) if all(each.kind == "string" for each in cols) else total(cols)
         case "mean", _:
             return a.divide(total(cols), count)
+        case "nunique", _:
+            firsts = (
+                [c.not_null(col), *(a.compare("!=", col, earlier) for earlier in cols[:at])]
+                for at, col in enumerate(cols)
+            )
+            return total([c.logic("and", tests) for tests in firsts])
         case "prod", _:
             return reduce(a.multiply, [c.filled(number(each), constant(1)) for each in cols])
         case "min" | "max", _:

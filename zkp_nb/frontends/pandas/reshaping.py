@@ -27,6 +27,7 @@ from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT
 
+_SPREADS: Final = ("std", "var", "sem")
 _NULL_IF_EMPTY: Final = ("mean", "median", "min", "max", "first", "last")
 
 
@@ -127,6 +128,9 @@ def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
         return stack(self, by_row=False).swaplevel()
     is_unique = conditions.is_key(self, [level.col.expr for level in self.levels]) if c.is_general() else True
     moved = [self.level_at(each) for each in listed(level)]
+    for at in moved:  # A null would get a column of its own.
+        if c.is_general() and self.levels[at].col.nullable:
+            self = self.kept(c.require(c.not_null(self.levels[at].col), constant(True)))
     groups = GroupBy(
         self, self, [it for at, it in enumerate(self.levels) if at not in moved], drops_nulls=False
     )
@@ -171,6 +175,18 @@ def pivot_table(
     if not index:
         return pivot_table(data, values, columns, None, aggfunc, fill_value).T
     keys = groupby(data, [*index, *columns], observed=True)
+    has_empty_groups = not observed and any(key.col.categories or key.col.domain for key in keys.by)
+    if c.is_general() and (
+        not dropna or (has_empty_groups and aggfunc not in _NULL_IF_EMPTY) or aggfunc in _SPREADS
+    ):
+        if margins or not sort or (not dropna and (index[1:] or columns[1:])):
+            raise Unsupported("This pivot table is not supported. Use `groupby` and `unstack`.")
+        groups = groupby(data, [*index, *columns], observed=observed, dropna=dropna)
+        is_single = columns and values is not None and not isinstance(values, list | tuple)
+        cells = groups[values if is_single else sorted(listed(values) or keys.table.columns)].agg(aggfunc)
+        cells = cells.dropna(how="all") if dropna else cells
+        cells = unstack(cells, [*range(-len(columns), 0)]) if columns else cells
+        return cells.each(c.filled, constant(fill_value))
     data = data.kept(
         c.logic("and", (c.not_null(each.col) for each in keys.by[len(index) :] + keys.by * margins))
     )
@@ -191,27 +207,32 @@ def pivot_table(
         has_rows = a.compare(">", reduced("size", series.over(), found), constant(0))
         return found if found.nullable or fill_value == 0 else c.case([(has_rows, found)], constant(None))
 
-    def part(by: list[Level]) -> Any:
-        groups = GroupBy(data, table, by, is_sorted=sort)
+    # The margins leave out each row that lacks any of the values.
+    is_complete = constant(True)
+    if margins and dropna and c.is_general() and (labels[1:] or not skips_empty):
+        is_complete = c.logic("and", map(c.not_null, table.cols))
+
+    def part(by: list[Level], is_counted: Col) -> Any:
+        groups = GroupBy(data.kept(is_counted), table.kept(is_counted), by, is_sorted=sort)
         if not columns:
             found = groups.agg(dict(sorted(aggfunc.items())) if isinstance(aggfunc, Mapping) else aggfunc)
             return found.dropna(how="all").fillna(fill_value) if dropna else found.fillna(fill_value)
         found = _pivoted(groups, keyed.rows, keys.by[len(index) :], cell, None, outer=outer)
         if dropna and not skips_empty and any(each.nullable for each in table.cols):
             found = found.dropna(how="all")
-        found = found.fillna(fill_value)
+        found = found.each(c.filled, constant(fill_value))
         for label, series in groups.inside().items() if margins else ():
-            total = groups.grouped([None], [cell(series)], Series)
+            total = groups.grouped([None], [cell(series.kept(is_complete))], Series)
             found[(label, margins_name) if outer else margins_name] = total
         return found[[it for label in labels for it in found.columns if it[0] == label]] if outer else found
 
     if not margins:
-        return part(keys.by[: len(index)])
+        return part(keys.by[: len(index)], constant(True))
     names = [constant(margins_name), *[constant("")] * (len(index) - 1)]
     return concat(
         [
-            part(keys.by[: len(index)]),
-            part([Level(it.name, col) for it, col in zip(keys.by, names, strict=False)]),
+            part(keys.by[: len(index)], constant(True)),
+            part([Level(it.name, col) for it, col in zip(keys.by, names, strict=False)], is_complete),
         ]
     )
 
@@ -246,7 +267,7 @@ def crosstab(
     )
     fill = 0 if values is None or normalize is not False else None
     found = pivot_table(
-        data, "value", keys[0], keys[1], aggfunc or "size", fill, margins, dropna, margins_name
+        data, "value", keys[0], keys[1], aggfunc or "size", fill, margins, dropna, margins_name, dropna
     )
     if normalize is False:
         if values is None and dropna and not margins and len(keys[0]) == len(keys[1]) == 1:

@@ -90,6 +90,8 @@ class Scalar(Values):
         return other * self.__index__() if len(other) != 1 else Scalar(c.constant(other[0]))
 
     def __round__(self, digits: int | None = None) -> Any:
+        if self.col.kind == "mixed":
+            return self.each(c.number).__round__(digits)
         return (
             self.each(partial(a.python_integer, a.rounded)) if digits is None else super().__round__(digits)
         )
@@ -388,6 +390,13 @@ class Row(Values):
     def to_numpy(self) -> Row:
         return self.values
 
+    def widened(self, other: Values) -> Any:
+        is_labelled = isinstance(other, Row) and not (self.by_position or other.by_position)
+        if not is_labelled or self.columns.equals(other.columns):
+            return self
+        labels, cells = self.columns.union(other.columns), self.cells()
+        return self.but(columns=labels, cols=[cells.get(label, c.constant(None)) for label in labels])
+
     def spread(self, other: Any) -> list[Col]:
         if isinstance(other, Row):
             by_place = self.by_position or other.by_position
@@ -396,6 +405,8 @@ class Row(Values):
                 if by_place
                 else [other.cells().get(each, c.constant(None)) for each in self.columns]
             )
+        if isinstance(other, Mapping):
+            return [c.constant(other.get(label)) for label in self.columns]
         if not isinstance(other, Symbolic) and pd.api.types.is_list_like(other):
             return [c.constant(each) for each in other]
         return super().spread(other)

@@ -58,6 +58,11 @@ class Series(Table):
             taken_from[0][taken_from[1]] = self
 
     def widened(self, other: Values) -> Self:
+        other = (
+            other.to_series()
+            if other.dimensions == 0.5 and not other.by_position and c.is_general()
+            else other
+        )
         if other.dimensions != 1 or other is self:
             return self
         assert isinstance(other, Series)

@@ -58,6 +58,8 @@ def _reduction(name: str) -> Callable[..., Any]:
 
 def _of_row(name: str) -> Callable[..., Any]:
     def operation(self: Row, axis: Any = 0, **options: Any) -> Any:
+        if self.by_position:  # numpy's defaults
+            options = {"skipna": False, **({"ddof": 0} if name in ("std", "var") else {}), **options}
         if name in ("median", "nunique", "sem"):
             return getattr(self.to_series(), name)(**options)
         return Scalar(c.guarded(across, name, list(self.columns), self.cols, **options))
@@ -155,7 +157,7 @@ def quantile(self: Table, q: Any = 0.5, numeric_only: bool = False, axis: Any = 
         [c.guarded(reduced, "quantile", self.over(), it, each, **options) for it in table.cols]
         for each in listed(q)
     ]
-    if pd.api.types.is_scalar(q):
+    if pd.api.types.is_scalar(q) or isinstance(q, Scalar):
         return Row(table.columns, records[0], q) if isinstance(self, DataFrame) else Scalar(records[0][0])
     return _summary(table, listed(q), records)
 
@@ -242,6 +244,8 @@ def describe(self: Table, percentiles: Any = None, include: Any = None, exclude:
     if isinstance(self, Series):
         cells = description(self, percentiles)
         return Row(cells, cells.values(), self.name)
+    if c.is_general() and include is None and any(col.kind in ("time", "duration") for col in self.cols):
+        raise Unsupported('`describe` of times is not supported. Pass `include="number"`.')
     if isinstance(include, str) and include == "all":
         frame = self
     else:

@@ -144,15 +144,19 @@ class Table(Values):
         """All of its rows, for a reduction."""
         rows, scope = self.rows, self.group_scope
         label = self.levels[0].col if len(self.levels) == 1 else c.opaque("The label of a row is a tuple.")
+
+        def rank(expr: Expr) -> Expr:
+            return rows.window("rank", None, self.partition_keys, order=(SortKey(expr=expr),))
+
         if scope is None:
-            return Over(rows.scalar, rows.order, label, not rows.count)
+            return Over(rows.scalar, rows.order, label, not rows.count, rank)
         whole = rows.members is scope.rows.members
 
         def measure(function: str, arg: Expr | None, **options: Any) -> Expr:
             arg = arg if whole else scope.rows.aligned(arg or literal(1), rows)
             return scope.rows.window(function, arg, scope.partition, **options)
 
-        return Over(measure, rows.order, label, not whole)
+        return Over(measure, rows.order, label, not whole, rank)
 
     def level_at(self, level: Any) -> int:
         """The number of a level that is given by its name or number."""
@@ -234,11 +238,36 @@ class Table(Values):
         """Whether it is a whole committed table with the index 0, 1, 2, ..."""
         return self.rows.count is not None and [it.col.expr for it in self.levels] == list(self.rows.key)
 
-    def with_rows_of(self, other: Table, how: str = "full") -> Self:
-        """Itself over the union of both indexes, or with `inner` their intersection."""
+    def has_sorted_index(self) -> bool:
+        """Whether its labels ascend on any data."""
+        rows, keys = self.rows, tuple(sort_keys(level.col for level in self.levels))
+        numbers = (replace(rows, members=members).position() for members in rows.members.lineage)
+        return rows.order[: len(keys)] == keys or keys[0].expr in numbers
+
+    def with_rows_of(self, other: Table, how: str = "full", *, sort: bool = True) -> Self:
+        """Itself over the union of both indexes, or with `inner` their intersection.
+
+        Args:
+            sort: the union of unequal indexes is sorted. Otherwise the new labels come last.
+        """
+        is_same = self.has_index_of(other) and self.rows == other.rows
+        is_exact = c.is_general() and how == "full" and len(self.levels) == len(other.levels)
+        if not is_exact or is_same or self._by_place(other) or self.group_scope:
+            return self._joined(other, how)
+        union = self._joined(other, how, appends=not sort)
+        if not sort or (union.has_sorted_index() and (self.has_sorted_index() or other.has_sorted_index())):
+            return union
+        keys = [level.col for level in union.levels]
+        if not (self.has_sorted_index() or other.has_sorted_index()):
+            ours, theirs = (union.brought(side.but(cols=[side.places()])).col for side in (self, other))
+            moved = conditions.row_count(union, arithmetic.compare("!=", ours, theirs))
+            keys.insert(0, c.case([(arithmetic.compare("=", moved, c.constant(0)), ours)], c.constant(0)))
+        return union.with_rows(Rows(union.rows.members, tuple(sort_keys(keys))))
+
+    def _joined(self, other: Table, how: str, *, appends: bool = False) -> Self:
         if self.has_index_of(other) and other.rows.is_within(self.rows):
             return self if how == "full" else self.with_rows(replace(self.rows, members=other.rows.members))
-        if self.has_index_of(other) and self.rows.is_within(other.rows):
+        if self.has_index_of(other) and self.rows.is_within(other.rows) and not appends:
             return other.brought(self).as_type(type(self)) if how == "full" else self
         if self._by_place(other) or (
             self._counts() and other._counts() and self.rows.count == other.rows.count
@@ -254,12 +283,12 @@ class Table(Values):
         rows, ours, theirs = combining.join(
             how,
             self.rows,
-            self.for_plan(),
+            [*self.for_plan(), *[("matched", literal(True))] * appends],
             other.rows,
             other.for_plan()[:count],
             lambda left, right: all_of(call(equals, *pair) for pair in zip(left, right, strict=False)),
         )
-        levels = []
+        levels, is_new = [], [c.is_null(Col(ours.pop(), "bool"))] if appends else []
         for own, its, left, right in zip(self.levels, other.levels, ours, theirs, strict=False):
             _, merged = c.harmonised([own.col, its.col])
             expr = call("coalesce", left, right) if how == "full" else left
@@ -267,7 +296,7 @@ class Table(Values):
         cols = [
             col.moved(expr, nullable=how == "full") for col, expr in zip(self.cols, ours[count:], strict=True)
         ]
-        rows = rows.sort(sort_keys(each.col for each in levels)) if how == "full" else rows
+        rows = rows.sort(sort_keys(is_new or [level.col for level in levels])) if how == "full" else rows
         return self.but(rows=rows, levels=levels, cols=cols)
 
     def for_plan(self) -> list[tuple[str, Expr]]:
