@@ -10,9 +10,10 @@ import pytest
 
 import zkp_nb as zkp
 from tests.custody.conftest import STAFF, sign
+from tests.methods.conftest import method_from
 from zkp_nb.errors import MethodError, ReceiptError, SetupError
 from zkp_nb.notebook.publishing.code import WholeCode
-from zkp_nb.notebook.publishing.tables import WrittenTable, method_of
+from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.proving.project.handover import read_handover
 
 READERS = {
@@ -138,7 +139,7 @@ def test_parsed_dates_are_proven_from_the_signed_strings(notebook, staff, job):
 
 
 def test_a_method_decides_the_types_and_refuses_a_copy(notebook, staff, impostor, tmp_path):
-    method = method_of([output_of(notebook, impostor.file, *PARSED)], "agreed", {}, (), None)
+    method = method_from(tmp_path, f"staff = {PARSED[0].format(repr(str(impostor.file)))}\nout = {PARSED[1]}")
     zkp.adopt(staff.file)
     with pytest.raises(MethodError, match="zkp handover FILE --method"):
         output_of(notebook, staff.file, *PARSED).prove(method, None)

@@ -1,5 +1,6 @@
 from contextlib import closing
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import numpy as np
 import pandas as pd
@@ -7,8 +8,8 @@ import pytest
 
 from tests.notebook.conftest import notebook  # noqa: F401
 from zkp_nb import Project
-from zkp_nb.notebook.publishing.code import WholeCode
-from zkp_nb.notebook.publishing.tables import WrittenTable, method_of
+from zkp_nb.methods.making import make_method
+from zkp_nb.methods.script import Script
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
 
@@ -25,6 +26,13 @@ def staff_table(rows=60, sexes="FM"):
     )
 
 
+def method_from(folder, code, signers=()):
+    """The method of code that makes `out`."""
+    head = "import pandas as pd, polars as pl, zkp_nb as zkp"
+    (folder / "job.py").write_text(f"{head}\n{code}\nout.zkp.publish('out.csv')")
+    return make_method(Script("job.py", folder), "agreed", signers=signers, check=False).method
+
+
 class Analyst:
     """Runs code that makes `out` from `staff` in a notebook."""
 
@@ -38,8 +46,9 @@ class Analyst:
         return self.notebook.shell.user_ns["out"]
 
     def method(self, code, signers=()):
-        out = self.compute(code, staff_table())
-        return method_of([WrittenTable(Path("out.csv"), out, WholeCode(out))], "agreed", {}, signers, None)
+        with TemporaryDirectory() as folder:
+            staff_table().to_parquet(f"{folder}/staff.parquet")
+            return method_from(Path(folder), f"staff = pd.read_parquet('staff.parquet')\n{code}", signers)
 
     def publish(self, code, method=None, staff=None):
         self.compute(code, staff_table(90) if staff is None else staff)

@@ -32,7 +32,7 @@ def test_the_same_code_passes_without_the_file(analyst, tracking):
 def test_a_file_that_one_cell_reads_and_filters_is_the_source(analyst):
     method = analyst.method(AGREED)
     staff_table(70).to_csv("staff.csv", index=False)
-    analyst.notebook.run("del staff, paid, out\n%zkp_track on")
+    analyst.notebook.run("import pandas as pd, zkp_nb as zkp\n%zkp_track on")
     analyst.notebook.run("staff = pd.read_csv('staff.csv')\nstaff = staff[staff.pay > 100]")
     analyst.notebook.run("out = staff.groupby('sex').pay.agg(['min', 'max'])")
     assert "pay > 100" in analyst.notebook.run("out.zkp.publish('sent/out.csv')").sentence
@@ -60,7 +60,7 @@ def test_other_code_fails_with_the_first_step_that_differs(analyst, old, new, ac
 def test_a_value_from_outside_the_code_is_no_constant(analyst):
     analyst.notebook.set(limit=4321)
     with pytest.raises(MethodError, match="not written in the code") as error:
-        analyst.method(AGREED.replace("100", "limit"))
+        analyst.publish(AGREED.replace("100", "limit"))
     assert "4321" not in str(error.value)
 
 

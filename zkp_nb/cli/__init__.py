@@ -59,7 +59,8 @@ def run(arguments: Sequence[str] | None = None) -> int:
         say("Stopped. What was finished is kept; run the command again to go on.", err=True)
         return STOPPED
     except ZkpError as error:
-        say(f"Error: {error}", err=True)
+        for line in f"Error: {error}".split("\n"):
+            say(line, err=True)
         return 1
     except BrokenPipeError:
         # The reader of a pipe has gone (`zkp log | head`); Python would complain again when it flushes.

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Sequence
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import click
 
@@ -44,72 +42,53 @@ method.add_command(check)
 @click.option(
     "--rename", "renames", multiple=True, metavar="OLD=NEW", help="Another name for a source. Repeatable."
 )
+@click.option("--no-check", is_flag=True, help="Do not test the method against runs of SCRIPT.")
 @click.option("--force", is_flag=True, help="Replace the file if it holds another method.")
 @click.option("-q", "--quiet", is_flag=True, help="Show no progress bar and no steps.")
 def make(
     script: str, arguments: Sequence[str], module: bool, out: Path | None, name: str | None, publish: Sequence[str],
-    custodians: Sequence[str], renames: Sequence[str], force: bool, quiet: bool,
+    custodians: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,
 ) -> None:  # fmt: skip
-    """Run a script on dummy data, and write its method.
+    """Compile a script into a method. Its dummy data give the columns and their types.
 
-    This RUNS the script, with all its side effects, so use it only on code that you trust. SCRIPT is a Python file,
-    a notebook, or a SQL file followed by the files of its tables. Options go before SCRIPT. Nothing is logged.
+    This RUNS the script, several times unless --no-check is given, so use it only on code that you trust. Its tables
+    go to a scratch folder, and nothing is logged. SCRIPT is a Python file, a notebook, or a SQL file followed by the
+    files of its tables. Options go before SCRIPT.
     """
     # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
     from zkp_nb.formats.methods.document import SUFFIX, output_name
+    from zkp_nb.methods.making import make_method
     from zkp_nb.methods.script import Script
-    from zkp_nb.notebook import session
-    from zkp_nb.notebook.publishing.tables import method_of
-    from zkp_nb.notebook.scripts.publishing import Job
     from zkp_nb.progress import progress_bar
 
     signers, new_names = [*map(_signer, custodians)], dict(map(_rename, renames))
-    if misplaced := {argument.partition("=")[0] for argument in arguments} & {"--custodian", "--publish"}:
+    if misplaced := {argument.partition("=")[0] for argument in arguments} & {
+        "--custodian",
+        "--publish",
+        "--no-check",
+    }:
         raise click.UsageError(f"Write {min(misplaced)} before {script}: what follows it goes to the script.")
-    job = Job(Script(script, Path.cwd(), tuple(arguments), module))
     out = out or Path(output_name(script))
     out = out if out.suffix else out.with_suffix(SUFFIX)
-    if not quiet:
-        say(f"Running {script} to record its steps. It reads and writes its files as usual.", err=True)
-    with TemporaryDirectory() as scratch:
-        os.environ |= {"ZKP_NB_PROJECT": f"{scratch}/project", "ZKP_NB_SERVER": ""}
-        try:
-            code, tables, trouble = job.run(Path(scratch))
-            if code or trouble:
-                raise MethodError(
-                    f"{script} was not followed to its end.", why=trouble, todo="Fix that, and try again."
-                )
-            if (missing := job.unmatched(tables, publish)) or not tables:
-                raise MethodError(
-                    f"{script} wrote no table{f' to {missing[0]}' if missing else ''}.",
-                    todo="Write each output as a DataFrame, with to_csv, to_parquet or their polars forms.",
-                )
-            chosen = [
-                table
-                for table in tables
-                if not publish or any(job.matches(table.file, path) for path in publish)
-            ]
-            with progress_bar(quiet) as progress:
-                agreed = method_of(chosen, name or output_name(script), new_names, signers, progress)
-        finally:
-            session.close()
-    if force or not (job.script.folder / out).exists():
-        agreed.save(job.script.folder / out)
-    elif _id_in(job.script.folder / out) != agreed.id:  # It may carry signatures.
+    if not (quiet or no_check):
+        say(f"Running {script} several times to check its method. --no-check skips that.", err=True)
+    with progress_bar(quiet) as progress:
+        agreed, report = make_method(
+            Script(script, Path.cwd(), tuple(arguments), module), name, publish, new_names, signers,
+            check=not no_check, progress=progress,
+        )  # fmt: skip
+    if force or not out.exists():
+        agreed.save(out)
+    elif _id_in(out) != agreed.id:  # It may carry signatures.
         raise MethodError(
             f"{out} exists already.", todo="Name another file with --out, or replace it with --force."
         )
     for line in () if quiet else (*agreed.lines(), ""):
         say(line)
-    for output, template in agreed.outputs.items():
-        for rule in (rule for rule in template.categories if rule.values):
-            say(
-                f"Note: {output} treats the categories of {rule.name} one by one, so the real data must have the same."
-            )
+    for line in report:
+        say(line)
     if not all(source.signed_by for source in agreed.sources.values()):
         say("Note: A source has no custodian. Add --custodian KEY, or bind it in the policy of the audit.")
-    if not quiet:
-        say("Note: The steps are those that the dummy data took. Test them with `zkp method check`.")
     say(f"Wrote {out}, id {agreed.id}.")
 
 

@@ -26,17 +26,17 @@ def check(path: Path, script: str, arguments: Sequence[str], module: bool, quiet
     # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.methods.checking import check_method
+    from zkp_nb.methods.making import compilation_of
     from zkp_nb.methods.script import Script
     from zkp_nb.progress import progress_bar
 
     method, job = Method.read(path), Script(script, Path.cwd(), tuple(arguments), module)
     with progress_bar(quiet) as progress:
-        report = check_method(method, job, progress=progress)
+        report = check_method(method, job, compilation_of(job), progress=progress)
     for line in report.lines():
         say(line)
     if report.differences:
         raise MethodError(
             f"{path} fails the check against {script}.",
-            todo="Filter out such rows in the script, or replace its branch or loop by an operation on columns. "
-            "Then make the method again.",
+            todo="Make it again with `zkp method make`, and have the new one approved.",
         )

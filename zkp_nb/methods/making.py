@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from pydantic import ValidationError
 
@@ -16,11 +16,79 @@ from zkp_nb.formats.methods.document import Method, MethodSource, output_name
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import columns_of
+from zkp_nb.methods.checking import check_method
+from zkp_nb.methods.checking.report import CheckReport
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler import compile_script
 from zkp_nb.methods.script import Script
+from zkp_nb.progress import Progress
+from zkp_nb.util.text import printable
 
 _ANY_REWRITE: Final = "Write it with filters, arithmetic, `groupby` and `merge`, or leave that column out."
+
+
+class ScriptRefused(MethodError):
+    """A script has no method.
+
+    Attributes:
+        lines: its problems.
+    """
+
+    def __init__(self, what: str, lines: Iterable[str], *, todo: str) -> None:
+        super().__init__(what, todo=todo)
+        self.lines = [*map(printable, lines)]
+
+    def __str__(self) -> str:
+        return "\n".join([self.what, *self.lines, self.todo])
+
+
+class MadeMethod(NamedTuple):
+    """A method, and the lines that its maker should read."""
+
+    method: Method
+    report: Sequence[str]
+
+
+def make_method(
+    script: Script, name: str | None = None, publish: Sequence[str] = (), renames: Mapping[str, str] | None = None,
+    signers: Sequence[tuple[str, str]] = (), *, check: bool = True, progress: Progress | None = None,
+) -> MadeMethod:  # fmt: skip
+    """Compiles a script, and checks the result against it. The arguments are those of `zkp method make`.
+
+    Raises:
+        ScriptRefused: it lists the problems of all outputs.
+    """
+    compilation, title = compilation_of(script), name or output_name(script.path)
+    outputs = chosen_outputs(script, compilation, publish)
+    problems, report = [*problem_lines(script, compilation, outputs)], CheckReport()
+    compiled = [] if compilation.problems else [output for output in outputs if output.template]
+    if compiled:
+        # The options may name a source that only a refused output reads.
+        renames, signers = (None, ()) if problems else (renames, signers)
+        method = assemble_method(title, compilation, compiled, renames, signers)
+        if check:
+            report = check_method(method, script, compilation, renames, progress)
+        if not (problems or report.differences):
+            return MadeMethod(
+                method, [*report.lines(), *(f"Note: {note}" for note in _notes(method, compilation))]
+            )
+    places = {output_name(output.path): output.location for output in compiled}
+    for difference in report.differences:
+        first, *example = difference.lines()
+        problems += [f"✗ {places.get(difference.output, script.path)}: {first}", *example]
+    has_others = bool(report.outcomes) if check else bool(compiled)
+    raise ScriptRefused(
+        f"{script.path} has no method.",
+        problems,
+        todo="Change the script" + ", or name only its other outputs with --publish" * has_others + ".",
+    )
+
+
+def _notes(method: Method, compilation: Compilation) -> Iterator[str]:
+    yield from compilation.assumptions
+    for output, template in method.outputs.items():
+        for rule in (rule for rule in template.categories if rule.values):
+            yield f"{output} treats the categories of {rule.name} one by one, so the real data must have the same."
 
 
 def compilation_of(script: Script) -> Compilation:

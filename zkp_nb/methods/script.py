@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import ast
 import json
+import os
 import re
 from bisect import bisect_right
 from collections.abc import Container
 from dataclasses import dataclass
+from fnmatch import fnmatchcase
 from importlib.util import decode_source
 from itertools import count
 from pathlib import Path
@@ -38,6 +40,13 @@ class Script:
     def is_query(self) -> bool:
         """Whether it is a SQL file, whose arguments are the files of its tables."""
         return not self.is_module and self.path.lower().endswith(".sql")
+
+    def matches(self, file: Path, pattern: str) -> bool:
+        """Whether a path or a pattern with `*` names the file, or a folder above it."""
+        wanted = Path(os.path.abspath(self.folder / pattern))
+        return file.is_relative_to(wanted) or fnmatchcase(
+            os.path.relpath(file, self.folder), os.path.normpath(pattern)
+        )
 
 
 class Location(NamedTuple):

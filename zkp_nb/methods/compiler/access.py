@@ -14,6 +14,7 @@ import numpy as np
 import pandas as pd
 
 from zkp_nb.frontends.numpy.arrays import with_item
+from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import Values
 from zkp_nb.frontends.python import libraries
@@ -71,8 +72,8 @@ def attribute(owner: Value, name: str) -> Value:
     if isinstance(owner, Choice):
         return flow.for_option(owner, lambda option: attribute(option, name))
     if isinstance(owner, Unknown):
-        if writers.is_writer(name):
-            return Bound(owner, name, partial(writers.write, owner, name))
+        if writers.is_writer(name) or name == "zkp":
+            return _special_attribute(owner, name)
         return derive([owner], operator.attrgetter(name), name=name, is_part=True)
     if isinstance(owner, Module):
         return owner.look_up(name)
@@ -105,7 +106,8 @@ def _special_attribute(owner: Value, name: str) -> Value:
     if name == "zkp":
         return writers.Accessor(owner)
     if name == "pipe":
-        return partial(current().substitutes["frame_pipe"], owner)
+        is_copied = COPY_ON_WRITE and isinstance(owner, Values)
+        return partial(current().substitutes["frame_pipe"], owner.but() if is_copied else owner)
     if isinstance(owner, Table) and owner.container is list and name in _LIST_CHANGES:
         rebind(owner, entries := entries_of(owner))
         return getattr(entries, name)

@@ -7,6 +7,7 @@ from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from enum import EnumType
 from functools import partial
+from inspect import isbuiltin
 from io import IOBase
 from types import GeneratorType, MethodDescriptorType
 from typing import Final
@@ -21,12 +22,20 @@ from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import access, builtin_calls, flow
 from zkp_nb.methods.compiler.categories import has_placeholder, unknown_probe
 from zkp_nb.methods.compiler.containers import call_method, collect, entries_of, pairs_of
+from zkp_nb.methods.compiler.functions import HAS_EFFECTS
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import call_stand_in, in_library, settle
 from zkp_nb.methods.compiler.modules import from_environment
-from zkp_nb.methods.compiler.operators import operate
+from zkp_nb.methods.compiler.operators import has_text, operate, unknown_text
 from zkp_nb.methods.compiler.session import current
-from zkp_nb.methods.compiler.unknown_code import MUTATORS, call_unknown, derive, is_in_place, rebind
+from zkp_nb.methods.compiler.unknown_code import (
+    MUTATORS,
+    call_unknown,
+    derive,
+    is_in_place,
+    rebind,
+    spoil_all,
+)
 from zkp_nb.methods.compiler.values import (
     HOOKS,
     SCRIPT_CLASS,
@@ -165,6 +174,9 @@ def _call_library(
     ):
         return from_environment("now")
     if isinstance(function, Bound) or is_stand_in(function):
+        if changed := [value.__self__ for value in given if isbuiltin(value) and value.__name__ in MUTATORS]:
+            spoil_all(changed, unknown := current().unknown(*HAS_EFFECTS))
+            return unknown
         is_arithmetic = name in ("add", "subtract") and isinstance(owner, Table) and not owner.container
         changes = is_in_place(options) or (name in MUTATORS and not is_arithmetic)
         return call_stand_in(name, function, args, options, options.get("out", owner) if changes else None)
@@ -217,6 +229,8 @@ def _call_on_data(
         return function(*args, **{key: value for key, value in options.items() if key != "help"})
     if unknowns_in(given) and name not in (*MUTATORS, "write"):
         return derive(given, None if options else function, is_text=is_text)
+    if is_text and name == "format" and not all(map(has_text, given)):
+        return unknown_text()
 
     def pass_scalars() -> Value:
         values, named = [*map(settle, args)], {key: settle(value) for key, value in options.items()}

@@ -23,6 +23,11 @@ from zkp_nb.methods.compiler.values import Thunk, Value
 
 _MAX_DEPTH: Final = 60
 
+HAS_EFFECTS: Final = (
+    "The function that is applied here changes something outside itself.",
+    "Let it only return a value, or use a `for` loop.",
+)
+
 
 def function(body: Thunk) -> Value:
     """Runs the body of a function, and merges what its paths return."""
@@ -59,10 +64,7 @@ def _call_back(run: Thunk, state: list[Value]) -> Value:
     try:
         result = flow.resume(join) if join.parked else None
         if any(before.changes()) or join.escapes:
-            result = session.unknown(
-                "The function that is applied here changes something outside itself.",
-                "Let it only return a value, or use a `for` loop.",
-            )
+            result = session.unknown(*HAS_EFFECTS)
             for change in changes_since(before, result):
                 change.abandon(result)
         result = settle(result)

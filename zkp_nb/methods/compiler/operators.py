@@ -83,6 +83,9 @@ def _operate(name: str, *operands: Value) -> Value:
     if unknowns_in(operands):
         return derive(operands)
     label, is_text = f"The operator `{name}`", isinstance(left, str)
+    fields = right.values() if isinstance(right, dict) else right if isinstance(right, tuple) else [right]
+    if is_text and name == "mod" and not all(map(has_text, fields)):
+        return unknown_text()
     if is_text or any(isinstance(operand, Symbolic) for operand in operands):
         return in_library(
             label, lambda: operated(name, *map(settle, operands)), given=operands, is_text=is_text
@@ -200,6 +203,16 @@ def _format(conversion: str, value: Value, spec: Value) -> Value:
         and (not conversion or (conversion, spec) == ("s", ""))
     ):
         return in_library("This format", partial(value.as_argument_of, "format", spec), is_text=True)
+    return unknown_text()
+
+
+def has_text(value: Value) -> bool:
+    """Whether a stand-in can format it."""
+    return is_constant(value) or all(is_scalar(option) for _, option in options_of(value))
+
+
+def unknown_text() -> Foreign:
+    """What formatting any other value gives."""
     unknown = current().unknown("The text of a table or list cannot be computed.", "Format single values.")
     return derive([unknown], is_text=True)
 

@@ -1,22 +1,18 @@
-"""A table that is written for a reader: its proof, and the method that several of them make."""
+"""A table that is written for a reader, and its proof."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
 
-from pydantic import ValidationError
-
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
-from zkp_nb.formats.documents import first_error_text
-from zkp_nb.formats.methods.document import Method, MethodSource, output_name
-from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule, OutputRuleError
 from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import DatasetRecord
@@ -117,52 +113,3 @@ class WrittenTable:
             )
             with workspace.tables.step_scope(), withholding_choices() if withholds else nullcontext():
                 yield OutputStep(workspace, self.frame, self.name, self.computation, method, progress)
-
-
-def method_of(
-    tables: Sequence[WrittenTable], name: str, renames: Mapping[str, str], signers: Sequence[tuple[str, str]],
-    progress: Progress | None,
-) -> Method:  # fmt: skip
-    """The method that gives these tables. Nothing is logged.
-
-    Args:
-        renames: other names for sources.
-        signers: pairs of a source, or "" for all, and the key of its custodian.
-
-    Raises:
-        MethodError: a table is not one computation from sources, or a name is unknown or ambiguous.
-    """
-    outputs: dict[str, Template] = {}
-    columns: dict[str, dict[str, str]] = {}
-    original_names: set[str] = set()
-    for table in tables:
-        with table.step(None, progress) as step:
-            template = step.find_template()
-            for source, read in step.source_column_types(template).items():
-                columns.setdefault(renames.get(source, source), {}).update(read)
-        original_names.update(template.sources)
-        template = template.with_sources(renames)
-        if outputs.setdefault(table.name, template) != template or table.name in columns:
-            raise MethodError(
-                f"Two tables are called {fence(table.name)}.", todo="Give the output file another name."
-            )
-    if len(columns) < len(original_names):
-        raise MethodError("Two sources would have the same name.", todo="Check --rename.")
-    if unknown := (renames.keys() - original_names) | (
-        {source for source, _ in signers if source} - columns.keys()
-    ):
-        raise MethodError(
-            f"There is no source {fence(min(unknown))}.", todo=f"Use {listed(map(fence, columns), 'or')}."
-        )
-    sources = {
-        source: MethodSource(
-            columns=read, signed_by=tuple(key for signed, key in signers if signed in ("", source))
-        )
-        for source, read in columns.items()
-    }
-    try:
-        return Method(name=name, sources=sources, outputs=outputs)
-    except ValidationError as error:
-        raise MethodError(
-            "The method cannot be written.", why=first_error_text(error), todo="Change that name."
-        ) from None

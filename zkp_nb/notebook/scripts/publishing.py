@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from fnmatch import fnmatchcase
 from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
@@ -78,17 +76,12 @@ class Job:
                 if source in tables and tables.content(source).digest == digest:
                     yield Input(file, tables[source].record.name, source)
 
-    def matches(self, file: Path, pattern: str) -> bool:
-        """Whether a path or a pattern with `*` names the file, or a folder above it."""
-        wanted = Path(os.path.abspath(self.script.folder / pattern))
-        return file.is_relative_to(wanted) or fnmatchcase(
-            os.path.relpath(file, self.script.folder), os.path.normpath(pattern)
-        )
-
     def unmatched(self, tables: Sequence[WrittenTable], patterns: Sequence[str]) -> list[str]:
         """The patterns that name none of the tables."""
         return [
-            pattern for pattern in patterns if not any(self.matches(table.file, pattern) for table in tables)
+            pattern
+            for pattern in patterns
+            if not any(self.script.matches(table.file, pattern) for table in tables)
         ]
 
 
@@ -120,7 +113,9 @@ def run_outputs(
     if code == INTERRUPTED:
         return Followed(code)
     agreed = method.outputs if method else {}
-    public = [it for it in tables if it.name in agreed or any(job.matches(it.file, path) for path in publish)]
+    public = [
+        it for it in tables if it.name in agreed or any(job.script.matches(it.file, path) for path in publish)
+    ]
     if not (method or publish):
         public = [table for table in tables if table.rule]
     chosen = public if method or publish else tables

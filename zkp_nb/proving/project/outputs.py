@@ -17,7 +17,7 @@ from zkp_nb.formats.methods.steps import condition_sentence, first_difference
 from zkp_nb.formats.methods.template import Template, as_method_error
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Literal, columns_of
+from zkp_nb.formats.plan.expressions import Literal
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.sharing import check_limits
 from zkp_nb.formats.records import DatasetRecord
@@ -136,18 +136,6 @@ class OutputStep:
             why=next(iter(reasons), ""),
             todo=advice if self._workspace.gate.policy.outputs_only else "",
         )
-
-    def source_column_types(self, template: Template) -> dict[str, dict[str, str]]:
-        """For each source of a template, the type of each column that it reads."""
-        operators = [operator for plan in template.plans for operator in op.operators_of(plan)]
-        read = columns_of(*(expr for operator in operators for expr in op.expressions_of(operator)))
-        tables = {name: self.sources[name].content.table for name in template.sources}
-        return {
-            name: {
-                column.name: type_family(column.type.kind) for column in table.columns if column.name in read
-            }
-            for name, table in tables.items()
-        }
 
     def prove(
         self,

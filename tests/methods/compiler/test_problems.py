@@ -1,0 +1,65 @@
+"""What cannot be compiled is refused with its line and its cause."""
+
+import pytest
+
+from zkp_nb.errors import MethodError
+
+
+@pytest.mark.parametrize(
+    ("code", "line", "cause"),
+    [
+        ("import datetime\nout = len(df) + datetime.date.today().year", 3, "from run to run"),
+        ("out = len(df) + pd.Timestamp('now').year", 2, "from run to run"),
+        ("out = len(df) + int(os.getenv('LIMIT', 3))", 2, "from run to run"),
+        ("import random\nout = len(df) + random.random()", 3, "random.random"),
+        ("out = len(df) + np.random.rand()", 2, "rand"),
+        ("out = len(df) + len(open('staff.csv').read())", 2, "not read as a table"),
+        ("import cleaning\ncleaning.trim(df)\nout = len(df)", 3, "cleaning.trim"),
+        ("df.no_such_method(inplace=True)\nout = len(df)", 2, "no_such_method"),
+        (
+            "try:\n    out = df.pay.no_such_method()\nexcept Exception:\n    out = len(df)",
+            3,
+            "no_such_method",
+        ),
+        ("assert df.pay.no_such_method()\nout = len(df)", 2, "no_such_method"),
+        ("out = len(df)\nwhile out > 5:\n    out //= 2", 3, "`while`"),
+        ("out = len(df)\nwhile True:\n    if out < 5:\n        break\n    out -= 2", 3, "`while`"),
+        ("out = 0\nfor pay in df.pay:\n    out = out * 2 + pay", 3, "carried"),
+        ("out = df.assign(text=str(df.pay))", 2, "text of a table"),
+        ("out = df.assign(text='{}'.format([len(df)]))", 2, "text of"),
+        ("out = df.assign(text='%s' % ([len(df)],))", 2, "text of"),
+        (
+            "seen = []\ndf.pay.apply(lambda pay: seen.append(pay))\nout = len(df) + len(seen)",
+            3,
+            "outside itself",
+        ),
+        ("seen = []\ndf.pay.apply(seen.append)\nout = len(df) + len(seen)", 3, "outside itself"),
+        ("out = df.pay.apply(lambda pay: len(df[df.pay < pay]))", 2, "whole table"),
+        (
+            "out = len(df)\nfor team, rows in df.groupby('team'):\n    rows.to_csv(f'{team}.csv')",
+            4,
+            "name of this file",
+        ),
+        ("out = df['wage'].sum()", 2, "wage"),
+        ("out = pd.read_csv('other.csv')", 2, "other.csv does not exist"),
+        ("out = undefined", 2, "NameError"),
+        ("out = (", 2, "not valid Python"),
+    ],
+)
+def test_a_refusal_names_the_line_and_the_cause(job, code, line, cause):
+    with pytest.raises(MethodError, match=f"job.py:{line}: .*{cause}"):
+        job.make(code)
+
+
+def test_one_run_reports_the_problems_of_every_output(job):
+    code = "df['a'] = np.sin(df.pay)\ndf['b'] = df.pay.other()\ndf.to_csv('both.csv')\ndf.b.to_csv('one.csv')\nout = len(df)"
+    with pytest.raises(
+        MethodError, match=r"both.csv\n.*py:2: `sin`.*\n.*py:3: `other`.*\n✗ one.csv\n.*py:3: "
+    ):
+        job.make(code)
+    assert [*job.make(code, publish=["out.csv"]).method.outputs] == ["out"]
+
+
+def test_a_file_that_decides_a_branch_is_listed(job):
+    (note,) = job.make("out = 0 if os.path.exists('excluded.csv') else len(df)").report
+    assert "excluded.csv" in note
