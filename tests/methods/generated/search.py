@@ -1,0 +1,186 @@
+"""Compiles generated scripts on a dummy table, and compares each method with pandas on other tables."""
+
+import argparse
+import gc
+import io
+import sys
+import time
+import traceback
+import warnings
+from collections import Counter
+from contextlib import chdir, redirect_stdout
+from dataclasses import dataclass, field
+from enum import StrEnum
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import pandas as pd
+
+from tests.methods.generated.generator import draw_dummy, draw_script, draw_table
+from zkp_nb.errors import ZkpError
+from zkp_nb.methods.checking.comparison import compare_table
+from zkp_nb.methods.checking.evaluation import ConditionFailed, bind_frames, evaluate_plan, instantiate
+from zkp_nb.methods.compiler import compile_script
+from zkp_nb.methods.script import Location, Script
+
+FILE = "analysis.py"
+TABLES, TABLES_PER_SCRIPT = 64, 4
+MIN_COMPILED, MIN_COMPARED = 0.7, 0.85
+
+
+class Outcome(StrEnum):
+    SAME = "the same table"
+    NOTHING = "the script raises or writes no row, and the method gives nothing"
+    UNUSED = "the script raises at a line that the compiler declares fallible"
+    CONDITION = "lost: a condition of the method fails"
+    UNPROVABLE = "lost: the plan or the script's table cannot be proven"
+    DIFFERENT = "different"
+
+
+class Bench:
+    """A folder for each table."""
+
+    def __init__(self, root):
+        self.dummies = [self._save(root / f"dummy{seed}", draw_dummy(seed)) for seed in range(2)]
+        self.folders = [self._save(root / f"table{seed}", draw_table(seed)) for seed in range(TABLES)]
+        self._tables = {}
+
+    @staticmethod
+    def _save(folder, frame):
+        folder.mkdir()
+        frame.to_csv(folder / "staff.csv", index=False)
+        return folder
+
+    def compile(self, code, dummy=0):
+        (self.dummies[dummy] / FILE).write_text(code)
+        with redirect_stdout(io.StringIO()):
+            return compile_script(Script(FILE, self.dummies[dummy]))
+
+    def compare(self, code, template, table, fallible=frozenset()):
+        """The outcome on the table with a number, and its cause."""
+        folder = self.folders[table]
+        if table not in self._tables:
+            self._tables[table] = bind_frames({"staff": pd.read_csv(folder / "staff.csv")})
+        tables, written = self._tables[table], run(code, folder)
+        has_rows = isinstance(written, pd.DataFrame) and not written.empty
+        try:
+            if has_rows:
+                mismatch = compare_table(template, tables, written)
+                return (Outcome.DIFFERENT, str(mismatch)) if mismatch else (Outcome.SAME, "")
+            if not evaluate_plan(instantiate(template, tables), tables).rows:
+                return Outcome.NOTHING, ""
+        except ConditionFailed:
+            return Outcome.CONDITION if has_rows else Outcome.NOTHING, ""
+        except ZkpError as error:
+            return Outcome.UNPROVABLE, error.what
+        if isinstance(written, pd.DataFrame):
+            return Outcome.DIFFERENT, "only the method gives rows"
+        stack = {
+            Location(frame.filename, frame.lineno) for frame in traceback.extract_tb(written.__traceback__)
+        }
+        return Outcome.UNUSED if stack & fallible else Outcome.DIFFERENT, f"the script raises {written!r}"
+
+
+def run(code, folder):
+    """The frame that plain Python writes, or its exception."""
+    variables = {"__name__": "__main__"}
+    with chdir(folder), redirect_stdout(io.StringIO()), warnings.catch_warnings(action="ignore"):
+        try:
+            exec(compile(code, FILE, "exec"), variables)  # noqa: S102
+        except (Exception, SystemExit) as error:  # noqa: BLE001 - the script may raise anything.
+            return error
+    return variables["out"].reset_index(drop=True)
+
+
+def tables_for(seed):
+    return [(seed * TABLES_PER_SCRIPT + offset) % TABLES for offset in range(TABLES_PER_SCRIPT)]
+
+
+def template_of(compilation):
+    return None if compilation.problems or not compilation.outputs else compilation.outputs[0].template
+
+
+def content_of(compilation):
+    """All that the id of its method depends on."""
+    return template_of(compilation), {name: source.columns for name, source in compilation.sources.items()}
+
+
+@dataclass
+class Report:
+    compiled: int = 0
+    refusals: Counter = field(default_factory=Counter)
+    outcomes: Counter = field(default_factory=Counter)
+    vacuous: list = field(default_factory=list)
+    faults: list = field(default_factory=list)
+
+    def add(self, bench, seed):
+        code = draw_script(seed)
+        compilation = bench.compile(code)
+        if content_of(compilation) != content_of(bench.compile(code, dummy=1)):
+            self.faults.append(f"Seed {seed}: the method depends on the dummy data")
+        if not (template := template_of(compilation)):
+            self.refusals[(compilation.problems or compilation.outputs[0].problems)[0].cause] += 1
+            return
+        self.compiled += 1
+        outcomes = Counter()
+        for table in tables_for(seed):
+            outcome, cause = bench.compare(code, template, table, compilation.fallible)
+            outcomes[outcome] += 1
+            if outcome is Outcome.DIFFERENT:
+                self.faults.append(f"Seed {seed}, table {table}: {cause}")
+        self.outcomes += outcomes
+        if not outcomes[Outcome.SAME] and outcomes[Outcome.CONDITION] + outcomes[Outcome.UNPROVABLE]:
+            self.vacuous.append(seed)
+
+    def failures(self):
+        """The faults, and whatever makes their absence mean little."""
+        useful, scripts = self.compiled - len(self.vacuous), self.compiled + self.refusals.total()
+        compared = self.outcomes[Outcome.SAME] + self.outcomes[Outcome.NOTHING]
+        return (
+            self.faults
+            + ["Too few scripts compile."] * (useful < MIN_COMPILED * scripts)
+            + ["Too few comparisons agree."] * (compared < MIN_COMPARED * self.outcomes.total())
+        )
+
+    def __str__(self):
+        lines = [f"{self.refusals.total()} scripts are refused:"]
+        lines += [f"{count:6} {cause}" for cause, count in self.refusals.most_common()]
+        lines += [f"{self.compiled} compile. Their comparisons:"]
+        lines += [f"{self.outcomes[outcome]:6} {outcome}" for outcome in Outcome]
+        return "\n".join(
+            [*lines, f"{len(self.vacuous)} methods gave none of their script's tables: {self.vacuous}"]
+        )
+
+
+def search(bench, seeds):
+    report = Report()
+    for seed in seeds:
+        try:
+            report.add(bench, seed)
+        except Exception:  # noqa: BLE001 - a crash is a fault, and the search goes on.
+            report.faults.append(f"Seed {seed}: {traceback.format_exc()}")
+    return report
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seed", type=int, default=0, help="of the first script")
+    parser.add_argument("--scripts", type=int, default=2000)
+    parser.add_argument("--show", action="store_true", help="only print the first script and its tables")
+    arguments = parser.parse_args()
+    if arguments.show:
+        tables = (
+            f"Table {table}:\n{draw_table(table).to_csv(index=False)}" for table in tables_for(arguments.seed)
+        )
+        print(draw_script(arguments.seed), *tables, sep="\n")
+        return
+    gc.freeze()  # With the default settings, the collector scans the imported modules again and again.
+    gc.set_threshold(20_000)
+    with TemporaryDirectory() as root:
+        report = search(Bench(Path(root)), range(arguments.seed, arguments.seed + arguments.scripts))
+    print(report, f"{arguments.scripts} scripts in {time.process_time():.0f} CPU seconds", sep="\n")
+    sys.exit("\n".join(report.failures()) or None)
+
+
+if __name__ == "__main__":
+    main()
