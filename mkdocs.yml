@@ -138,6 +138,7 @@ nav:
       - specification/padding.md
       - specification/operations.md
       - specification/meaning.md
+      - specification/conditions.md
       - specification/floats.md
       - specification/distributions.md
       - specification/trees.md

@@ -59,6 +59,7 @@ def test_the_search_finds_a_fault_that_all_choices_share(monkeypatch):
 
 def test_a_search_in_which_plans_are_refused_fails(monkeypatch):
     monkeypatch.setattr(circuit, "MAX_CONSTRAINTS", 0)
+    monkeypatch.setattr(circuit, "MAX_SHARED_CONSTRAINTS", 0)
     assert search(range(3)).shortfalls() == [*MIN_EXACT, "DuckDB"]
 
 

@@ -37,6 +37,11 @@ def test_a_prover_cannot_skip_a_condition_by_an_earlier_version(prove_plan, monk
     assert "does not bind every condition" in audit(prove_plan(plan, FRAME[["k"]], t=FRAME), plan)
 
 
+def test_a_plan_with_a_condition_can_have_a_rounded_column(prove_plan):
+    plan = select(CHECKED, k=call("/", K, number(3)))
+    assert "to within" in prove_plan(plan, FRAME[["k"]] / 3, {"scales": {"k": 1}}, t=FRAME).sentence
+
+
 def test_only_version_1_accepts_further_conditions(prove_plan):
     receipt = prove_plan(CHECKED, FRAME[["k"]], t=FRAME)
     assert audit(receipt, CHECKED) == audit(receipt, select(T, K), version=1) == ""

@@ -14,6 +14,7 @@ from playwright.sync_api import expect
 import zkp_nb as zkp
 from tests.methods.conftest import Analyst, staff_table
 from tests.notebook.conftest import notebook as notebook
+from tests.statements.plans import large
 from zkp_nb.notebook.page.writing import write_page
 
 if TYPE_CHECKING:
@@ -91,6 +92,18 @@ def test_published_values_are_shown_as_text(browser: Browser, page_file: Path, n
         cells = opened.locator("table").first.locator("th, td")
         expect(cells).to_have_text(["sex", "count", "<b>F", "20", "M", "20"], timeout=PATIENCE)
         expect(opened.get_by_text("No custodian's signature")).to_be_visible()
+
+
+def test_large_plans_and_their_conditions_are_checked(page: Page, tmp_path: Path) -> None:
+    project = zkp.Project(tmp_path / "p")
+    plans = {"wide": large.wide(100, least=-77), "deep": large.deep(200), "nested": large.nested(200)}
+    files = [large.prove(project, plan).save(tmp_path / f"{name}.zkp") for name, plan in plans.items()]
+    project.close()
+    (tmp_path / "edited.zkp").write_bytes(files[0].read_bytes().replace(b'"-77"', b'"77"'))
+    _drop(page, *files, tmp_path / "edited.zkp")
+    for name, status in (dict.fromkeys(plans, "proven") | {"edited": "refused"}).items():
+        section = page.locator("section", has=page.get_by_role("heading", name=f"{name}.zkp"))
+        expect(section.locator(f".zkp-{status}")).to_be_visible(timeout=PATIENCE)
 
 
 def test_whoever_knows_the_log_is_told_of_others(page: Page, receipts: Path) -> None:

@@ -50,6 +50,9 @@ SMALL: Final = 256
 MAX_CONSTRAINTS: Final = 2000
 """More do not fit one ledger entry. The limit also bounds the work that a forged statement causes."""
 
+MAX_SHARED_CONSTRAINTS: Final = 10_000
+"""The same from version 4 on, whose entries are larger."""
+
 _FIELD: Final = ColumnType.decimal(0, 128)
 _WORD: Final = ColumnType.integer()
 
@@ -65,6 +68,10 @@ class Subject(Enum):
     WINDOW = auto()
     ASCII = auto()
     FLOATS = auto()
+
+
+class TooManyConstraints(Unsupported):
+    """A circuit exceeds the limit of its version."""
 
 
 class TooNarrow(StatementError):
@@ -255,8 +262,11 @@ class Circuit:
     def add(self, constraint: Constraint) -> None:
         """Adds a constraint; a repeated one is added once."""
         self.constraints[constraint] = None
-        if len(self.constraints) > MAX_CONSTRAINTS:
-            raise Unsupported("The plan is too large for one receipt.", todo="Prove it in several steps.")
+        if len(self.constraints) > (limit := MAX_SHARED_CONSTRAINTS if self.version > 3 else MAX_CONSTRAINTS):
+            raise TooManyConstraints(
+                f"The plan is too large for one receipt: it needs more than {limit:,} constraints.",
+                todo="Split it into several steps or outputs.",
+            )
 
     def balance(self, left: Sequence[Side], right: Sequence[Side], copies: tuple[Copy, ...] = ()) -> None:
         """Adds a `Balance`, after making the keys of its sides linear."""

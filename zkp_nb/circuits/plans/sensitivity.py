@@ -14,6 +14,7 @@ from zkp_nb.circuits.bound_arithmetic import EXACT
 from zkp_nb.circuits.freedom import UNLIMITED, Bound
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Opaque
+from zkp_nb.formats.plan.recursion import cache_recursion
 
 _UNARY: Final[Mapping[str, Callable[[Bound], Bound]]] = {
     "neg": rules.hull,
@@ -53,6 +54,7 @@ class Deviation:
     same_order: bool = True
 
 
+@cache_recursion
 def deviation_of(plan: op.Plan, tables: Mapping[str, Deviation]) -> Deviation:
     """The deviation of a valid plan's result, given those of the tables that it scans."""
     if isinstance(plan, op.Scan):
@@ -130,6 +132,7 @@ def _measure_bound(measure: op.Measure, columns: Mapping[str, Bound], rows: int)
     return UNLIMITED
 
 
+@cache_recursion
 def _expr_bound(expr: Expr, columns: Mapping[str, Bound]) -> Bound:
     match expr:
         case Column():

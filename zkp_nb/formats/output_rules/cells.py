@@ -5,6 +5,7 @@ from __future__ import annotations
 import typing
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
+from functools import cache
 from itertools import count
 from typing import Final, NamedTuple
 
@@ -147,6 +148,7 @@ class Uses:
         self._rule, self._numbers, self._steps = rule, count(), count()
         self._measures: dict[Expr, tuple[_Group, op.Measure]] = {}
         self._untraced: dict[Expr, tuple[str, list[Expr], _Cells]] = {}
+        self._has_measures = cache(has_measures)
         self._top_sort = top_sort(plan)
         cells = self._trace(plan)
         for name, expr in cells.columns.items():
@@ -192,7 +194,7 @@ class Uses:
         for condition in conditions_of(guard):
             for rows in op.inputs_of(condition.operator):
                 read = columns_of(condition.predicate).intersection(op.names_of(rows, self._schemas))
-                if read and has_measures(rows):
+                if read and self._has_measures(rows):
                     self._trace_assertion(condition)
         self._is_in_guard = outer
 
@@ -236,16 +238,18 @@ class Uses:
         return group
 
     def _trace(self, plan: op.Plan) -> _Cells:
+        if self._has_conditions:  # Each occurrence of a shared operator has symbols of its own.
+            self._charge_budget(TRUE)
         # A single row without measures holds only constants.
-        if self._has_conditions and not has_measures(plan) and has_one_row(plan):
+        if self._has_conditions and not self._has_measures(plan) and has_one_row(plan):
             return _Cells({name: self._new_symbol() for name in op.names_of(plan, self._schemas)}, ())
-        if not has_measures(plan):
+        if not self._has_measures(plan):
             raise OutputRuleError(
                 "It has values of single rows.",
                 todo="Publish counts, sums or means. In a join, put them before a lookup table.",
             )
         match plan:
-            case op.Aggregate() if not has_measures(plan.input):
+            case op.Aggregate() if not self._has_measures(plan.input):
                 group = self._new_group(plan)
                 return _Cells(
                     {column.name: symbol for symbol, column in group.columns.items()}, (group,), True
@@ -309,7 +313,9 @@ class Uses:
             self._trace(plan.left),
             {*op.tables_of(plan.left)}.isdisjoint(op.tables_of(plan.right)),
         )
-        if is_other and plan.how in ("inner", "left") and not has_measures(plan.right):  # further labels
+        if (
+            is_other and plan.how in ("inner", "left") and not self._has_measures(plan.right)
+        ):  # further labels
             right = _Cells({name: self._new_symbol() for name in op.names_of(plan.right, self._schemas)}, ())
         else:
             right = self._trace(plan.right)

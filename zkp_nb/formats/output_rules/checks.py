@@ -8,6 +8,7 @@ from typing import Final
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Column, Expr, Literal, all_of, call, columns_of
+from zkp_nb.formats.plan.recursion import cache_recursion
 
 PREFIX: Final = "output rule "
 """Of every column that the checks add."""
@@ -141,6 +142,7 @@ def _argument(measure: op.Measure) -> Expr:
     return measure.arg or NULL
 
 
+@cache_recursion
 def without_checks(plan: op.Plan) -> op.Plan:
     """The plan that checks seem to have been added to. Only adding them again and comparing confirms it."""
     match plan:

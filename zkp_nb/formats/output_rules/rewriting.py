@@ -14,6 +14,7 @@ from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks as without_conditions
 from zkp_nb.formats.plan.expressions import NULL, AnyNode, Expr, distinct_nodes
+from zkp_nb.formats.plan.recursion import cache_recursion
 
 
 class Rewrite:
@@ -61,6 +62,7 @@ class Rewrite:
         self.messages[message] = None
         return self._only in (None, message)
 
+    @cache_recursion
     def _insert_checks(self, plan: op.Plan) -> op.Plan:
         if self._version > 3 and self._uses.keys().isdisjoint(op.operators_of(plan)):
             return plan

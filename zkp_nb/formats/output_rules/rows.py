@@ -11,6 +11,7 @@ from zkp_nb.formats.output_rules.forms import branch_values, is_null_or_zero
 from zkp_nb.formats.output_rules.rule import OutputRuleError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, columns_of, conjuncts
+from zkp_nb.formats.plan.recursion import cache_recursion
 
 _REPEATS: Final = (
     "A join could repeat the rows that are counted. "
@@ -72,6 +73,7 @@ class SourceRows:
         return None
 
 
+@cache_recursion
 def trace_rows(plan: op.Plan, schemas: op.Schemas, is_checked: Callable[[str], bool]) -> SourceRows:
     """Follows a plan without measures. `is_checked` decides on each check, by the message for its failure."""
     if isinstance(plan, op.Scan):

@@ -12,6 +12,7 @@ from typing import Final
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal
 from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of
+from zkp_nb.formats.plan.recursion import cache_recursion
 
 
 class _Value(Enum):
@@ -54,6 +55,7 @@ class Usage:
         self.kind = "" if self._is_data or len(self._kinds) != 1 else min(self._kinds)
         self.outputs = {name for name, value in columns.items() if self.kind and value in _SCORES}
 
+    @cache_recursion
     def _classify_columns(self, plan: Plan) -> dict[str, _Value]:
         """The columns of an operator. Those that are left out are data."""
         match plan:
@@ -87,6 +89,7 @@ class Usage:
     def _mark_as_data_if_leaked(self, values: Iterable[_Value]) -> None:
         self._is_data |= not _INNER.isdisjoint([*values])
 
+    @cache_recursion
     def _classify(self, expr: Expr, known: Mapping[str, _Value]) -> _Value:
         if isinstance(expr, Column):
             return known.get(expr.name, _Value.DATA)

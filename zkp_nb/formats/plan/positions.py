@@ -9,6 +9,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, columns_of, conjuncts
 from zkp_nb.formats.plan.lineage import ORDER, Origins, lineage_of
 from zkp_nb.formats.plan.operators import Plan, Schemas, inputs_of, names_of
+from zkp_nb.formats.plan.recursion import cache_recursion
 
 _MAX_STEPS: Final = 5000
 
@@ -143,6 +144,7 @@ def _is_key_of_union(plan: op.Union, names: Collection[str], schemas: Schemas, s
     )
 
 
+@cache_recursion
 def _constant_values(plan: Plan, name: str, schemas: Schemas) -> set[int] | None:
     """The values of a column, if they are integers that are written in the plan."""
     match plan:

@@ -28,6 +28,7 @@ from zkp_nb.formats.plan.operators import (
     operators_of,
 )
 from zkp_nb.formats.plan.readable_names import with_readable_names
+from zkp_nb.formats.plan.recursion import cache_recursion
 from zkp_nb.formats.plan.select_text import (
     Select,
     add_operator,
@@ -185,6 +186,7 @@ class _Printer:
         return Select(table, star=False, columns={it: Sql(f"{alias}.{text}") for it, text in own.items()})
 
 
+@cache_recursion
 def _project_joined_scans(plan: Plan, read: set[str] | None) -> Plan:
     """The plan with a projection on each joined scan that numbers its rows, if its columns can be inferred.
 
@@ -227,6 +229,7 @@ def _mentioned_names(plan: Plan) -> set[str]:
     return {*(defined or ()), *columns_of(*expressions_of(plan))}
 
 
+@cache_recursion
 def _output_names(plan: Plan) -> list[str] | None:
     """The output columns, if the plan names them all."""
     match plan:

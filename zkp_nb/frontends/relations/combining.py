@@ -11,7 +11,7 @@ from zkp_nb.formats.plan.expressions import TRUE, Column, Expr, Opaque, Unsuppor
 from zkp_nb.formats.plan.operators import Named, Plan, SortKey
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.deferred import Base, RowSet, stem_of
-from zkp_nb.frontends.relations.rows import Rows, as_condition, ascending, unused
+from zkp_nb.frontends.relations.rows import ANY_TABLE, Rows, as_condition, ascending, unused
 from zkp_nb.frontends.symbolic import CONTEXT, literal
 
 Columns: TypeAlias = Sequence[tuple[str, Expr]]
@@ -124,14 +124,10 @@ def one_row(scalars: Sequence[Expr]) -> Rows:
     if opaque := next((part for part in walk(*scalars) if isinstance(part, Opaque)), None):
         raise Unsupported(opaque.reason)
     # Under tracking, a table of constants is no step from the tables that happen to have been read.
-    if (
-        CONTEXT.get().is_general
-        and not columns_of(*scalars)
-        and (table := next(iter(deferred.schemas()), None))
-    ):
-        count = op.Measure(name=CONTEXT.get().fresh("count"), function="count")
-        plan = op.Aggregate(input=op.Scan(table=table), measures=(count,))
-        return Rows(deferred.row_set(Base(plan, (count.name,), ()), one_row))
+    if CONTEXT.get().is_general and not columns_of(*scalars):
+        name = CONTEXT.get().fresh("row")
+        scan = Base(op.Scan(table=ANY_TABLE, position=name), (name,), (Column(name=name),))
+        return Rows(deferred.row_set(scan, ANY_TABLE)).group(())
     raise Unsupported("The values come from no table.")
 
 

@@ -18,7 +18,7 @@ from zkp_nb.formats.plan.operators import Measure, Named, Plan, SortKey
 from zkp_nb.frontends.symbolic import CONTEXT, Context
 
 _MAX_OPERATORS: Final = 1_000
-"""More scans and filters than fit in an entry of the log."""
+"""Scans and filters of one step. It bounds the time that a translation takes."""
 
 _JOINED: Final = 8
 """Tables in a run of inner joins, which the prover orders as a whole. A projection starts a new run."""

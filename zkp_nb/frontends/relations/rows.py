@@ -20,12 +20,15 @@ from zkp_nb.formats.plan.expressions import (
     call,
     nodes_of,
 )
-from zkp_nb.formats.plan.operators import Measure, Named, Scan, SortKey
+from zkp_nb.formats.plan.operators import Measure, Named, Plan, Scan, SortKey, tables_of, with_renamed_tables
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.deferred import Base, Groups, RowSet, Top, Where, define, row_set, stem_of
 from zkp_nb.frontends.symbolic import CONTEXT, Result, Source, literal
 
 FALSE: Final = literal(False)
+ANY_TABLE: Final = "\0any"
+"""Scanned only to make a row of constants. `Rows.result` puts a table in its place."""
+
 _LARGE: Final = 40
 """Nodes of an expression that is not copied. Repeated `x = f(x, x)` would otherwise grow exponentially."""
 
@@ -185,7 +188,17 @@ class Rows:
                 Named(name=column.name, expr=unproven) if deferred.definitions_in([column.expr]) else column
                 for column in named
             )
-        return Result(plan, named, self.order, firm=self.firm)
+        return Result(_with_real_tables(plan), named, self.order, firm=self.firm)
+
+
+def _with_real_tables(plan: Plan) -> Plan:
+    """It prefers a table that the plan reads anyway, so that constants tie it to no other source."""
+    if ANY_TABLE not in (tables := tables_of(plan)):
+        return plan
+    scanned = [table for table in deferred.schemas() if table != ANY_TABLE]
+    if not scanned:
+        raise Unsupported("The values come from no table.")
+    return with_renamed_tables(plan, {ANY_TABLE: min(scanned, key=lambda table: table not in tables)})
 
 
 def _measure(function: Any, arg: Expr | None, options: dict[str, Any]) -> tuple[str, Measure]:

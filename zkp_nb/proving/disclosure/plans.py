@@ -31,7 +31,7 @@ def unnumbered(name: str) -> str:
 
 def private_argument(planned: Planned, written: Written, independent: Container[object]) -> str:
     """What the first private constant that is no `Literal` is used as; "" if there is none."""
-    for use in constant_uses(planned.plan):
+    for use in constant_uses(planned.plan, seen=set()):
         if use.role is Role.ARGUMENT:
             if not _argument_basis(use, planned, written) and use not in independent:
                 return NOUNS[use.key]
@@ -158,10 +158,10 @@ class PlanConstants:
 
     def _term_labels(self) -> Iterator[Expr]:
         """Each use of a constant as the number of a regression's term, or as a label that has only public parts."""
-        from zkp_nb.formats.plan.expressions import Call, Column, Literal, nodes_of
+        from zkp_nb.formats.plan.expressions import Call, Column, Literal, distinct_nodes
         from zkp_nb.formats.plan.operators import Estimate
 
-        estimates = (node for node in nodes_of(self._planned.plan) if isinstance(node, Estimate))
+        estimates = (node for node in distinct_nodes([self._planned.plan]) if isinstance(node, Estimate))
         terms = {estimate.name for estimate in estimates if estimate.quantity == "term"}
         for part in self._planned.expressions:
             match part:

@@ -30,8 +30,10 @@ from zkp_nb.formats.plan.operators import (
     with_inputs,
 )
 from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.formats.plan.recursion import cache_recursion
 
 
+@cache_recursion
 def pruned(plan: Plan, needed: Collection[str], schemas: Schemas) -> Plan:
     """The plan without what the needed columns do not depend on, so that a receipt does not show it."""
     match plan:
@@ -41,7 +43,7 @@ def pruned(plan: Plan, needed: Collection[str], schemas: Schemas) -> Plan:
             places = [at for at, name in enumerate(names_of(plan, schemas)) if name in needed] or [0]
             parts = ([names_of(each, schemas)[at] for at in places] for each in plan.inputs)
             inputs = (
-                _only(pruned(each, it, schemas), it, schemas)
+                _only(pruned(each, {*it}, schemas), it, schemas)
                 for each, it in zip(plan.inputs, parts, strict=True)
             )
             return op.Union(inputs=tuple(inputs))
@@ -130,12 +132,14 @@ def _before_sort(rows: Plan, extend: Callable[[Plan], Plan]) -> Plan:
     return with_inputs(rows, [extend(rows.input)]) if isinstance(rows, op.Sort) else extend(rows)
 
 
+@cache_recursion
 def with_sorted_lists(plan: Plan, is_written: Callable[[str], bool]) -> Plan:
     """The plan with `sorted_lists` applied to each expression."""
     inputs = [with_sorted_lists(source, is_written) for source in inputs_of(plan)]
     return with_inputs(map_expressions(plan, lambda expr: sorted_lists(expr, is_written)), inputs)
 
 
+@cache_recursion
 def sorted_lists(expr: Expr, is_written: Callable[[str], bool]) -> Expr:
     """Sorts the constants of each `in` and `map` unless the user wrote them all, as they may be in row order."""
     if not isinstance(expr, Call):

@@ -16,6 +16,7 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.plan.expression_text import Sql, to_sql
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, call, nodes_of, walk
 from zkp_nb.formats.plan.operators import Measure, SortKey
+from zkp_nb.formats.plan.recursion import cache_recursion
 
 GAP: Final = "\0"
 """Marks where text was left out. No name or string can hold it, as those are escaped."""
@@ -88,6 +89,7 @@ class Formulas:
             seen.update(leaf.reads)
         return [leaf for leaf in leaves if leaf.column is not None]
 
+    @cache_recursion
     def inline(self, expr: Expr, columns: Mapping[str, Expr]) -> Expr:
         """An expression of the plan with the definitions of its columns; one leaf without text if that is large."""
         if isinstance(expr, Column):

@@ -12,13 +12,16 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records
 from zkp_nb.circuits.wording import count_of, name_of
 from zkp_nb.formats.plan.models import Usage
-from zkp_nb.formats.plan.operators import Plan, Project, SortKey, tables_of
+from zkp_nb.formats.plan.operators import Plan, Project, SortKey, fold, tables_of
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.shuffles import is_free_numbering
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.verification.actions.columns import ColumnActions
 from zkp_nb.verification.actions.formulas import GAP, as_sentence, code_span, short_list
 from zkp_nb.verification.actions.rows import Reader, Relation
+
+_MAX_OPERATORS: Final = 2_000
+"""Of a plan as a tree: each occurrence of a shared operator is read again, since it gets its own aliases."""
 
 _MAX_ACTIONS: Final = 16
 """The most actions that are listed about rows, and separately about columns."""
@@ -55,6 +58,8 @@ def plan_actions(
     """
     if is_free_numbering(plan):
         return ["Numbered the rows in an order that the prover chose."]
+    if fold(plan, lambda _, sizes: 1 + sum(sizes))[plan] > _MAX_OPERATORS:
+        return ["Ran a query that is too long to summarize."]
     reader = Reader(records, names)
     sort = top_sort(plan)
     rows = result = reader.read(sort or plan)

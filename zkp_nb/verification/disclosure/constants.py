@@ -46,12 +46,18 @@ _NEUTRAL: Final = {
 
 def constants_of(statement: Statement) -> list[Use]:
     """The constants among the parameters of a statement, without repeats. Its results are not among them."""
-    uses = (use for part in statement.parts for use in constant_uses(part.claimed))
+    uses = (use for part in statement.parts for use in constant_uses(part.claimed, seen=set()))
     return [*{(repr(use.value), use.role, use.columns): use for use in uses}.values()]
 
 
-def constant_uses(model: BaseModel, columns: tuple[str, ...] = ()) -> Iterator[Use]:
-    """Each use of a constant in a statement, a plan, or a part of either."""
+def constant_uses(
+    model: BaseModel, columns: tuple[str, ...] = (), seen: set[object] | None = None
+) -> Iterator[Use]:
+    """Each use of a constant in a statement, a plan, or a part of either. With `seen`, a shared part counts once."""
+    if seen is not None:
+        if (id(model), columns) in seen:
+            return
+        seen.add((id(model), columns))
     columns = _related_columns(model) or columns
     for name in type(model).model_fields:
         key, role = field_key(type(model), name), role_of(type(model), name)
@@ -64,7 +70,7 @@ def constant_uses(model: BaseModel, columns: tuple[str, ...] = ()) -> Iterator[U
         content = getattr(model, name)
         for value in content if isinstance(content, tuple) else (content,):
             if isinstance(value, BaseModel):
-                yield from constant_uses(value, columns)
+                yield from constant_uses(value, columns, seen)
             elif value is not None and value != _NEUTRAL.get(key):
                 yield Use(value, role, columns, key, model)
 

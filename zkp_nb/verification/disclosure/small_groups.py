@@ -12,6 +12,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.circuits.wording import count_of, listed, names_of, quoted
 from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.recursion import cache_recursion
 from zkp_nb.formats.records import AssertedEntry
 
 FEW_ROWS: Final = 10
@@ -72,6 +73,7 @@ def _aggregate_output_ids(
     return [table for table in outputs if is_grouped and records[table].n_rows <= most_groups]
 
 
+@cache_recursion
 def _is_grouped(plan: op.Plan, aggregates: Container[str]) -> bool:
     match plan:
         case op.Scan():

@@ -4,12 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from functools import partial
 from itertools import chain
 from typing import Any, Final, NamedTuple
 from weakref import WeakKeyDictionary, ref
 
-from zkp_nb.circuits.plans.circuit import DEFAULT_WIDTH, LATEST, USUAL, WIDTHS, Circuit, TooNarrow, Version
+from zkp_nb.circuits.plans.circuit import (
+    DEFAULT_WIDTH,
+    LATEST,
+    USUAL,
+    WIDTHS,
+    Circuit,
+    TooManyConstraints,
+    TooNarrow,
+    Version,
+)
 from zkp_nb.circuits.plans.floats import compact
 from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
 from zkp_nb.circuits.plans.floats.relative import TIGHT
@@ -54,9 +62,17 @@ def evaluated(
         StatementFalse: the output is not the result of the plan.
         Unsupported: the plan cannot be proven for these types.
     """
-    version = version or version_for(plan)
-    evaluate = partial(_evaluated, plan, tables, output, version)
-    if version < 3 or not settings.withholds_choices():
+    lowest = version or version_for(plan)
+
+    def evaluate(widths: Sequence[int], *, withholds: bool) -> tuple[Circuit, int]:
+        try:
+            return _evaluated(plan, tables, output, lowest, widths, withholds=withholds)
+        except TooManyConstraints:
+            if version or lowest == LATEST:
+                raise
+        return _evaluated(plan, tables, output, LATEST, widths, withholds=withholds)
+
+    if lowest < 3 or not settings.withholds_choices():
         return evaluate(WIDTHS, withholds=False)
     # Where the defaults leave too little room or precision they are dropped, and every choice is a deviation.
     try:

@@ -9,6 +9,7 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, Opaque, columns_of, conjuncts
+from zkp_nb.formats.plan.recursion import cache_recursion
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.verification.auditing.flow.model import (
     Aspect,
@@ -49,6 +50,7 @@ def plan_flow(statement: Statement, records: Records) -> Flow:
     )
 
 
+@cache_recursion
 def _operator_flow(plan: op.Plan, tables: Mapping[str, DatasetRecord]) -> Flow:
     inputs = [_operator_flow(child, tables) for child in op.inputs_of(plan)]
     match plan:
@@ -135,6 +137,7 @@ def _join_flow(plan: op.Join, left: Flow, right: Flow, tables: Mapping[str, Data
     return Flow(columns, rows, carried=tuple(carried))
 
 
+@cache_recursion
 def _has_at_most_one_row(plan: op.Plan, tables: Mapping[str, DatasetRecord]) -> bool:
     """Whether it has at most one row."""
     match plan:

@@ -1,0 +1,90 @@
+"""Plans of version 4 store each node once, within stated limits."""
+
+from contextlib import closing
+
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.methods.running import LENIENT
+from tests.statements.plans import large
+from tests.statements.plans.building import T, X, select
+from tests.statements.plans.checking import check
+from zkp_nb.circuits.plans import circuit
+from zkp_nb.errors import MethodError
+from zkp_nb.formats.methods.document import MethodSource
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan.expressions import Unsupported, call
+from zkp_nb.formats.plan.sharing import MAX_DEPTH, from_shared, to_shared
+from zkp_nb.formats.plan.text import describe
+from zkp_nb.proving.planner.templates import canonical_plan
+
+
+def method_of(plan):
+    return zkp.Method(name="m", sources={"t": MethodSource(columns={})}, outputs={"out": Template(plan=plan)})
+
+
+@pytest.mark.parametrize(
+    ("build", "size"),
+    [(large.doubling, 15), (large.deep, MAX_DEPTH - 1), (large.nested, MAX_DEPTH - 1), (large.wide, 1000)],
+)
+def test_a_plan_near_a_limit_is_proven_and_audited(tmp_path, build, size):
+    path = method_of(build(size)).save(tmp_path / "m.method")
+    with closing(zkp.Project.open(tmp_path / "owner")) as project:
+        receipt = large.prove(project, build(size))
+    assert receipt.file.version == receipt.file.entry.version == 7
+    assert zkp.verify(receipt.save(tmp_path / "out.zkp"), verifier="both").ok
+    assert not zkp.audit(receipt, LENIENT, method=path).failures
+
+
+@pytest.mark.parametrize(
+    ("build", "size", "limit"),
+    [
+        (large.doubling, 60, "1,000,000"),
+        (large.deep, 201, "200"),
+        (large.nested, 3000, "200"),
+        (large.wide, 1100, "1,048,576"),
+    ],
+)
+def test_a_method_beyond_a_limit_is_refused(build, size, limit):
+    with pytest.raises(MethodError, match=limit):
+        method_of(build(size))
+
+
+def test_a_reader_refuses_a_short_list_that_stands_for_a_huge_tree():
+    with pytest.raises(Unsupported, match="1,000,000"):
+        from_shared(to_shared(large.doubling(60)))
+
+
+def test_shared_operators_are_pruned_and_printed_once():
+    plan = canonical_plan(large.doubling(40), {"t": ["x"]})
+    assert describe(plan, {"t": "t"}).count("greatest(") == 40
+
+
+SCAN, COLUMN, ROOT = to_shared(select(T, X))
+
+
+@pytest.mark.parametrize(
+    "items",
+    [
+        [],
+        [SCAN, COLUMN, COLUMN, ROOT],
+        [{"op": "scan", "table": "t"}, COLUMN, ROOT],
+        [SCAN, COLUMN, ROOT | {"input": SCAN}],
+        [SCAN, COLUMN, ROOT | {"input": {"ref": 0, "table": "u"}}],
+        *([SCAN, COLUMN, ROOT | {"input": {"ref": ref}}] for ref in (1, 2, -2, False, 0.0, "0")),
+    ],
+)
+def test_a_plan_has_only_one_shared_form(items):
+    assert from_shared([SCAN, COLUMN, ROOT]) == select(T, X)
+    with pytest.raises(ValueError, match=r"node|validation error"):
+        from_shared(items)
+
+
+def test_many_constraints_take_version_4_up_to_its_limit(monkeypatch):
+    case = select(T, x=call("abs", X)), {"t": pd.DataFrame({"x": [-1]})}, pd.DataFrame({"x": [1]})
+    monkeypatch.setattr(circuit, "MAX_CONSTRAINTS", 0)
+    assert check(*case).version == 4
+    monkeypatch.setattr(circuit, "MAX_SHARED_CONSTRAINTS", 1)
+    with pytest.raises(Unsupported, match="more than 1 constraints"):
+        check(*case)
