@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from itertools import pairwise
-from typing import Any
+from typing import Any, Final
 
 import numpy as np
 import pandas as pd
@@ -18,6 +18,9 @@ from zkp_nb.frontends.pandas import infinities, strings, times
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.reductions import Over, reduced
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
+
+_MAX_QUANTILES: Final = 20
+"""Above this, `qcut` is cheaper by ranks than by its edges."""
 
 
 def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
@@ -196,11 +199,34 @@ def qcut(
     duplicates: str = "raise",
 ) -> Col:
     """`pd.qcut`, if no two edges are equal."""
+    error = ValueError if duplicates == "raise" or not (labels is None or labels is False) else None
+    if isinstance(q, int) and q > _MAX_QUANTILES and labels is not None and c.is_general():
+        numbers = _quantile_bins(over(), c.once(c.number(col)), q, error)
+        if labels is False:
+            return numbers
+        return replace(c.mapped(numbers, dict(enumerate(labels))), categories=tuple(labels))
     fractions = [at / q for at in range(q + 1)] if isinstance(q, int) else list(q)
     edges = [None if each in (0, 1) else reduced("quantile", over(), col, each) for each in fractions]
     binned = _binned(col, edges, True, labels, closed=True)
     if not c.is_general():
         return binned
     bounds = [edge or reduced("max" if at else "min", over(), col) for at, edge in enumerate(edges)]
-    is_error = duplicates == "raise" or not (labels is None or labels is False)
-    return _require_increasing(bounds, binned, ValueError if is_error else None)
+    return _require_increasing(bounds, binned, error)
+
+
+def _quantile_bins(over: Over, col: Col, count: int, error: c.Error) -> Col:
+    """The bin of each value. Edge `k` lies at the place `k (n - 1) / count` among the `n` sorted values."""
+    assert over.rank is not None
+    one, gaps = constant(1), a.subtract(reduced("count", over, col), constant(1))
+    smaller, larger = (
+        a.subtract(Col(over.rank(key.expr), "int", False), one) for key in (col, a.negative(col))
+    )
+    # The numbers of the edges below and above the value. The others equal it.
+    below, above = (
+        a.negative(computed("floor_div", "int", a.multiply(values, constant(-count)), gaps, nullable=True))
+        for values in (smaller, larger)
+    )
+    number = a.subtract(a.extreme("greatest", below, one, skip=True), one)
+    return c.where_present(
+        col, c.require(a.compare(">=", a.add(below, above), constant(count)), number, error)
+    )

@@ -43,20 +43,24 @@ def formatted(col: Col, spec: str = "") -> Col:
 
 def _number(col: Col, spec: re.Match[str]) -> Col:
     is_fixed, thousands = spec["type"] in ("f", "%"), spec["thousands"] or ""
-    if not is_fixed and (spec["places"] or (thousands and col.kind == "float")):
+    if not is_fixed and spec["places"]:
         raise Unsupported("Significant digits are not supported. Give the places, as in `.2f`.")
     places = int(spec["places"] or 6) if is_fixed else 0
+    is_grouped_float = thousands and not is_fixed and (col.kind == "float" or col.int_if)
 
     def digits(number: Col) -> Col:
         if not is_fixed and not thousands:
             return c.text(number)
+        if is_grouped_float:
+            whole = computed("format_number", "string", a.whole("floor", number), 0, thousands)
+            return a.add(whole, strings.replaced(c.text(number), "^[0-9]+", "", regex=True))
         return computed("format_number", "string", a.rounded(number, places), places, thousands)
 
     col = col if is_fixed else c.require_integers(col)
     col = a.multiply(col, constant(100)) if spec["type"] == "%" else col
     plus = (spec["sign"] or "").strip("-")
     # A negative float that rounds to 0 keeps its sign. That makes the plan longer, and so is a second reading.
-    if plus or (is_fixed and _may_be_negative_zero(col)):
+    if plus or is_grouped_float or (is_fixed and _may_be_negative_zero(col)):
         sign = c.case([(a.compare("<", col, constant(0)), constant("-"))], constant(plus))
         text = a.add(sign, digits(a.UNARY["abs"](col)))
     else:
