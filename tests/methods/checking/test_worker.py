@@ -92,3 +92,10 @@ def test_a_worker_that_dies_reports_its_traceback(run):
     text = run("import pickle; pickle.dumps = lambda _: 1 / 0").failure.text
     assert "in _answer" in text
     assert "ZeroDivisionError" in text
+
+
+def test_a_package_that_pip_put_beside_the_script_is_a_library(run, tmp_path):
+    (tmp_path / "charts-1.dist-info").mkdir()
+    (tmp_path / "charts-1.dist-info/RECORD").write_text("charts.py,,")
+    (tmp_path / "charts.py").write_text("def draw(): raise ValueError")
+    assert run("import charts; charts.draw()").failure.origin == "accident"

@@ -15,6 +15,7 @@ import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import cache
+from importlib.metadata import distributions
 from importlib.util import find_spec
 from pathlib import Path
 from types import FrameType, ModuleType
@@ -125,7 +126,24 @@ def _execute(script: Script, files: list[str]) -> None:
 def _is_local(file: str) -> bool:
     """Whether a file holds the user's own code."""
     is_library = file.startswith(_LIBRARIES) or "site-packages" in file or "dist-packages" in file
-    return not is_library and file.endswith((".py", ".ipynb")) and os.path.isfile(file)
+    return (
+        not is_library
+        and file.endswith((".py", ".ipynb"))
+        and os.path.isfile(file)
+        and not _is_installed(file)
+    )
+
+
+def _is_installed(file: str) -> bool:
+    """Whether pip put it into its folder, as it does with `--target`."""
+    return any(file in _installed_files(str(folder)) for folder in Path(file).parents)
+
+
+@cache
+def _installed_files(folder: str) -> set[str]:
+    # An `.egg-info` has no RECORD. It lists the sources of the user's own project.
+    packages = (package for package in distributions(path=[folder]) if package.read_text("RECORD"))
+    return {str(file.locate()) for package in packages for file in package.files or ()}
 
 
 @cache
