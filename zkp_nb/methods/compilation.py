@@ -60,6 +60,7 @@ class Compilation:
         fallible: lines that may raise without making an output wrong: plots, unknown code, and operations
             whose failure is a condition of just the outputs that use their result.
         assumptions: sentences on what else the method takes from this folder, or leaves out.
+        answers: what the user typed when the script asked.
     """
 
     sources: Mapping[str, SourceFile] = field(default_factory=dict)
@@ -69,3 +70,4 @@ class Compilation:
     branches: frozenset[Location] = frozenset()
     fallible: frozenset[Location] = frozenset()
     assumptions: tuple[str, ...] = ()
+    answers: tuple[str, ...] = ()

@@ -29,12 +29,13 @@ _TEXT_CELLS: Final = re.compile(r"%%(html|markdown|latex|javascript|js|svg)\b", 
 
 @dataclass(frozen=True)
 class Script:
-    """What `python PATH ARGUMENTS`, or `python -m PATH ARGUMENTS`, runs in a folder."""
+    """What `python PATH ARGUMENTS`, or `python -m PATH ARGUMENTS`, runs in a folder, given the answers to `input`."""
 
     path: str
     folder: Path
     arguments: tuple[str, ...] = ()
     is_module: bool = False
+    answers: tuple[str, ...] = ()
 
     @property
     def is_query(self) -> bool:

@@ -1,5 +1,7 @@
 """What cannot be compiled is refused with its line and its cause."""
 
+import io
+
 import pytest
 
 from zkp_nb.errors import MethodError
@@ -10,7 +12,7 @@ from zkp_nb.errors import MethodError
     [
         ("import datetime\nout = len(df) + datetime.date.today().year", 3, "from run to run"),
         ("out = len(df) + pd.Timestamp('now').year", 2, "from run to run"),
-        ("out = len(df) + int(os.getenv('LIMIT', 3))", 2, "from run to run"),
+        ("out = len(df) + len(os.getenv('PATH'))", 2, "from run to run"),
         ("import random\nout = len(df) + random.random()", 3, "random.random"),
         ("out = len(df) + np.random.rand()", 2, "rand"),
         ("out = len(df) + len(open('staff.csv').read())", 2, "not read as a table"),
@@ -63,3 +65,13 @@ def test_one_run_reports_the_problems_of_every_output(job):
 def test_a_file_that_decides_a_branch_is_listed(job):
     (note,) = job.make("out = 0 if os.path.exists('excluded.csv') else len(df)").report
     assert "excluded.csv" in note
+
+
+def test_an_unset_variable_and_an_answer_are_listed(job, monkeypatch):
+    monkeypatch.setattr("sys.stdin", io.StringIO("41\n"))
+    method, report = job.make(
+        "out = df.pay.between(int(os.getenv('LOW', 27)), int(input())).sum()", check=True
+    )
+    assert "pay >= 27 AND pay <= 41" in str(method)
+    assert "variable LOW" in report[-2]
+    assert "your answer" in report[-1]

@@ -156,6 +156,14 @@ def band(row):
             return label
     return "high"
 out = df.apply(band, axis=1).value_counts().sort_index()
+## row function with many paths
+def points(row):
+    total = 0
+    for limit in range(10, 100, 10):
+        if limit < row.pay < 3 * limit:
+            total += row.hours
+    return total
+out = df.apply(points, axis=1).sum()
 ## group function
 def summary(rows):
     women = rows[rows.sex == "F"]

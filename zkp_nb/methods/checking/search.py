@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter, deque
 from collections.abc import Iterator, Mapping
 from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
@@ -49,6 +50,7 @@ def check_method(
         ZkpError: the script cannot be read, or has a magic whose effect is unknown.
     """
     compilation = compilation or Compilation()
+    script = replace(script, answers=compilation.answers)
     if not (script.is_module or script.is_query):
         read_source(script.folder / script.path, script.folder).refuse_unknown_magics()
     if progress:

@@ -22,9 +22,10 @@ from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler import files, flow, writers
 from zkp_nb.methods.compiler.categories import unknown_probe
 from zkp_nb.methods.compiler.containers import add_pairs, call_method, entries_of, item_of_list, value_for
+from zkp_nb.methods.compiler.environment import Environment, from_environment
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import in_library, settle
-from zkp_nb.methods.compiler.modules import Module, display, from_environment, set_member
+from zkp_nb.methods.compiler.modules import Module, display, set_member
 from zkp_nb.methods.compiler.operators import as_single_scalar
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.truth import is_in_row_function
@@ -188,7 +189,7 @@ def set_item(owner: Value, key: Value, value: Value) -> None:
     """`owner[key] = value`."""
     if isinstance(owner, Choice) or isinstance(key, Choice):
         flow.distribute(lambda own, label, _: set_item(own, label, value), owner, key, [value])
-    elif special_method(owner, "__setitem__"):
+    elif special_method(owner, "__setitem__") or isinstance(owner, Environment):
         owner[key] = value
     elif isinstance(owner, Unknown):
         spoil_all([owner], owner)

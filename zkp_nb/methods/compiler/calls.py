@@ -22,10 +22,10 @@ from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import access, builtin_calls, flow
 from zkp_nb.methods.compiler.categories import has_placeholder, unknown_probe
 from zkp_nb.methods.compiler.containers import call_method, collect, entries_of, pairs_of
-from zkp_nb.methods.compiler.functions import HAS_EFFECTS
+from zkp_nb.methods.compiler.environment import from_environment
+from zkp_nb.methods.compiler.functions import HAS_EFFECTS, with_few_paths
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import call_stand_in, in_library, settle
-from zkp_nb.methods.compiler.modules import from_environment
 from zkp_nb.methods.compiler.operators import has_text, operate, unknown_text
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.unknown_code import (
@@ -179,7 +179,10 @@ def _call_library(
             return unknown
         is_arithmetic = name in ("add", "subtract") and isinstance(owner, Table) and not owner.container
         changes = is_in_place(options) or (name in MUTATORS and not is_arithmetic)
-        return call_stand_in(name, function, args, options, options.get("out", owner) if changes else None)
+        run = partial(
+            call_stand_in, name, function, args, options, options.get("out", owner) if changes else None
+        )
+        return run() if changes else with_few_paths(run)
     key = _key_of(function)
     if (result := builtin_calls.call_builtin(function, key, args, options)) is not NotImplemented:
         return result

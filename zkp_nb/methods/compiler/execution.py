@@ -20,11 +20,12 @@ from zkp_nb.frontends.categories import Spreads
 from zkp_nb.frontends.symbolic import CONTEXT
 from zkp_nb.methods.compiler import flow, hooks, substitutes
 from zkp_nb.methods.compiler.context import CompilerContext
+from zkp_nb.methods.compiler.environment import ask, from_environment
 from zkp_nb.methods.compiler.exceptions import exit_script
 from zkp_nb.methods.compiler.files import open_file
 from zkp_nb.methods.compiler.flow import Join
 from zkp_nb.methods.compiler.imports import compile_code, find_local, run_module
-from zkp_nb.methods.compiler.modules import display, from_environment
+from zkp_nb.methods.compiler.modules import display
 from zkp_nb.methods.compiler.session import SESSION, Session, Stop, current
 from zkp_nb.methods.compiler.values import HOOKS, Value
 
@@ -49,7 +50,7 @@ def executed(session: Session, spreads: Spreads) -> Iterator[None]:
         session.builtins = _builtins()
         session.substitutes = _substitutes()
         with suppress(Stop), decimal.localcontext():
-            with flow.entered(end := Join("script", [context.state])):
+            with flow.entered(end := Join("script", [context.state, session.environment])):
                 flow.run_path(end, _run_main)
             if not end.parked:
                 session.stop("The script fails on any data.", "Check that it runs in plain Python.")
@@ -88,10 +89,11 @@ def _builtins() -> dict[str, Value]:
         **dict.fromkeys(("print", "display", "help", "breakpoint"), lambda *_, **__: None),
         **dict.fromkeys(("exit", "quit"), exit_script),
         **dict.fromkeys(("eval", "exec"), _refuse_code),
-        **{name: lambda *_, name=name: from_environment(name) for name in ("input", "id", "hash", "dir")},
+        **{name: lambda *_, name=name: from_environment(name) for name in ("id", "hash", "dir")},
         "get_ipython": lambda: display("get_ipython"),
         "globals": lambda: next(current().frames()).f_globals,
         "locals": lambda: current().variables(with_globals=False),
+        "input": ask,
         "open": open_file,
         HOOKS: hooks,
     }

@@ -11,6 +11,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.pandas.values import Values
+from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
 from zkp_nb.methods.compiler import flow, heap
 from zkp_nb.methods.compiler.carried import changes_since
@@ -38,10 +39,27 @@ def function(body: Thunk) -> Value:
     if not session.is_in_library:
         return run()
     session.is_in_library = False
+    session.callbacks += 1
     try:
         return _call_back(run, _outer_state(body, sys._getframe(1).f_code.co_cellvars))
     finally:
         session.is_in_library = True
+
+
+def with_few_paths(operation: Thunk) -> Value:
+    """Runs an operation of a stand-in, and again with merged branches if a row function had too many paths.
+
+    Listing the paths comes first, since it gives the plan that `--publish` gets from the same code.
+    """
+    session, start = current(), current().callbacks
+    result = operation()
+    if session.callbacks - start < branches.MAX_PATHS or session.merges_callbacks:
+        return result
+    session.merges_callbacks = True
+    try:
+        return operation()
+    finally:
+        session.merges_callbacks = False
 
 
 def _outer_state(body: Thunk, own_names: Container[str]) -> list[Value]:

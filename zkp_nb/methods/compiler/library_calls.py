@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, ItemsView, Mapping, Sequence, ValuesView
 from dataclasses import replace
 from types import GeneratorType
+from typing import Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan.expressions import Expr, Unsupported, columns_of
@@ -49,6 +50,8 @@ from zkp_nb.methods.compiler.values import (
     unknowns_in,
 )
 
+_MAX_OPERATIONS: Final = 30_000
+
 
 class LibraryError(BaseException):
     """Carries an exception that the real library would raise past the stand-ins, which catch their own."""
@@ -69,6 +72,12 @@ def in_library(
         is_text: see `derive`.
     """
     session, before = current(), heap.read(changed)
+    session.operations += 1
+    if session.operations > _MAX_OPERATIONS:
+        session.stop(
+            f"The script has made {_MAX_OPERATIONS:,} operations on the data, and each round of a loop adds more.",
+            "Move a bootstrap or a permutation test to another script, or replace the loop by a group-by.",
+        )
     outer = session.is_in_library, session.is_on_scalars
     session.is_in_library = True
     session.is_on_scalars = all(

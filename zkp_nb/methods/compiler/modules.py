@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from functools import partial
 from importlib import import_module
+from pathlib import Path
 from pkgutil import resolve_name
 from types import ModuleType
 from typing import Final
@@ -12,9 +13,10 @@ from typing import Final
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
 from zkp_nb.frontends.symbolic import CONTEXT, Unknown
 from zkp_nb.methods.compiler import files, sources
+from zkp_nb.methods.compiler.environment import Environment, from_environment, get_variable
 from zkp_nb.methods.compiler.exceptions import exit_script
 from zkp_nb.methods.compiler.session import current
-from zkp_nb.methods.compiler.values import ABSENT, Foreign, Value
+from zkp_nb.methods.compiler.values import Foreign, Value
 
 
 def _any_of(names: str) -> re.Pattern[str]:
@@ -27,7 +29,7 @@ _DISPLAY: Final = _any_of(r"""
     loguru structlog warnings traceback pprint rich tabulate colorama termcolor tqdm gc time/sleep sys/std(out|err)
     pandas/(options|plotting|reset_option|ExcelWriter) polars/Config numpy/(set_printoptions|seterr|errstate)
     (click|typer)/s?echo \w+/__version__ json/dump""")
-_ENVIRONMENT: Final = _any_of(r"os/(environ|getenv) time/(time|strftime) sys/(version|executable)")
+_ENVIRONMENT: Final = _any_of(r"time/(time|strftime) sys/(version|executable)")
 _IMPURE: Final = _any_of(r"""
     numpy/(random|load\w*|save\w*|genfromtxt|from(file|regex)|memmap|empty\w*|lib|ctypeslib|testing) os/path/get\w+
     pandas/(io|eval|testing|to_pickle|Excel\w+|HDFStore|api/extensions) (click|typer)/(prompt|confirm|edit|launch)""")
@@ -80,6 +82,7 @@ class Module(Library):
             session.reason(f"`{path}` is not supported.", "Compute the value with pandas or polars."),
             only_reads=bool(_READING.fullmatch(path)), name=name,
         )  # fmt: skip
+        session.changes_environment |= self.name == "dotenv" and _has_env_file()
         if self.name == "numpy.random":
             CONTEXT.get().generator = unknown
         return unknown
@@ -91,6 +94,11 @@ class Module(Library):
 
     def _real(self, name: str) -> Value:
         return resolve_name(f"{self.dotted_name}.{name}")
+
+
+def _has_env_file() -> bool:
+    folders = {folder for file in current().texts for folder in Path(file).parents} | {Path.cwd()}
+    return any(any(folder.glob("*.env")) for folder in folders)
 
 
 def set_member(module: Module, name: str, value: Value) -> None:
@@ -109,14 +117,6 @@ def display(name: str) -> Foreign:
         "Compute it with pandas or polars.",
     )
     return Foreign(reason, is_display=True, name=name.rpartition(".")[2])
-
-
-def from_environment(name: str, real: Value = ABSENT) -> Foreign:
-    """The clock or a setting of this machine."""
-    reason = current().reason(
-        f"`{name}` differs from run to run.", "Write the value in the script, or pass it as an argument."
-    )
-    return Foreign(reason, real=real, name=name.rpartition(".")[2])
 
 
 class _ProgressBar:
@@ -141,4 +141,6 @@ _REPLACED: Final[dict[str, Value]] = {
     **files.FUNCTIONS,
     **dict.fromkeys(("pandas.set_option", "pandas.option_context"), _set_option),
     "sys.exit": exit_script,
+    "os.getenv": get_variable,
+    "os.environ": Environment(),
 }

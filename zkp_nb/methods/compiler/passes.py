@@ -53,6 +53,7 @@ class _Run:
 class _Passes:
     def __init__(self, script: Script) -> None:
         self._script, self._files = script, DummyFiles()
+        self._answers = [*script.answers]
         self._first = self._run(None)
         self._without = cache(lambda number: self._run(lambda _: False, number))
 
@@ -62,10 +63,13 @@ class _Passes:
         return Compilation(
             self._files.files, outputs, tuple(session.problems), frozenset(session.constants),
             frozenset(session.branches), frozenset(session.fallible), tuple(dict.fromkeys(self._assumptions())),
+            tuple(self._answers),
         )  # fmt: skip
 
     def _run(self, is_written: Callable[[object], bool] | None, only: int | None = None) -> _Run:
-        session = Session(self._script, self._files, has_placeholders=is_written is not None)
+        session = Session(
+            self._script, self._files, answers=self._answers, has_placeholders=is_written is not None
+        )
 
         def values_of(_: int, plan: op.Project) -> list[Literal]:
             exprs = (expr for operator in op.operators_of(plan) for expr in op.expressions_of(operator))

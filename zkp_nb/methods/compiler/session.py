@@ -57,6 +57,10 @@ class Session:
         parameters: the names of the columns that stand for the values of a loop.
         is_in_library: a stand-in is running, so a function of the script is its callback.
         is_on_scalars: the running stand-in was given no table.
+        callbacks: how often stand-ins have called the script.
+        merges_callbacks: the paths of a row function are merged by the compiler, since it has too many to list.
+        answers: to `input`. All runs of a compilation share them, and `questions` counts those of this one.
+        environment: the variables that the script has set; with `changes_environment` there may be others.
         has_placeholders: they stand for the labels of pivots; see `passes`.
         handled: the exceptions whose `except` clauses are running.
         folders: those that the script has made.
@@ -79,6 +83,13 @@ class Session:
     parameters: set[str] = field(default_factory=set)
     is_in_library: bool = False
     is_on_scalars: bool = False
+    operations: int = 0
+    callbacks: int = 0
+    merges_callbacks: bool = False
+    answers: list[str] = field(default_factory=list)
+    questions: int = 0
+    environment: dict[str, Value] = field(default_factory=dict)
+    changes_environment: bool = False
     has_placeholders: bool = False
     handled: list[Value] = field(default_factory=list)
     folders: set[Path] = field(default_factory=set)

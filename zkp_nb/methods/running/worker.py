@@ -17,6 +17,7 @@ from contextlib import contextmanager
 from functools import cache
 from importlib.metadata import distributions
 from importlib.util import find_spec
+from io import StringIO
 from pathlib import Path
 from types import FrameType, ModuleType
 from typing import Final, TypeAlias
@@ -78,6 +79,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
     with (
         fresh_state(sorts_stably=bool(request.replacements)),
         capture.installed(),
+        patch.object(sys, "stdin", StringIO("".join(f"{answer}\n" for answer in script.answers))),
         _watch(request) as reached,
     ):
         try:

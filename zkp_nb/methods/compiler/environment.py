@@ -1,0 +1,75 @@
+"""The clock, environment variables and the keyboard. Each is refused as a value, or listed as an input."""
+
+from __future__ import annotations
+
+import os
+
+from zkp_nb.methods.compiler import flow
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.values import ABSENT, Foreign, Value
+
+
+def from_environment(name: str, real: Value = ABSENT) -> Foreign:
+    """The clock or a setting of this machine."""
+    reason = current().reason(
+        f"`{name}` differs from run to run.", "Write the value in the script, or pass it as an argument."
+    )
+    return Foreign(reason, real=real, name=name.rpartition(".")[2])
+
+
+def get_variable(key: Value, default: Value = None) -> Value:
+    """`os.getenv`. A variable that is set may hold a secret, so it never becomes a constant of a method."""
+    session = current()
+    if not isinstance(key, str) or session.changes_environment:
+        return from_environment("os.environ")
+    if key in session.environment:
+        return flow.distribute(lambda value: default if value is ABSENT else value, session.environment[key])
+    if key in os.environ:
+        return from_environment(key, os.environ[key])
+    session.assumptions.append(
+        f"{session.location()} reads the variable {key}. The method takes it as not set."
+    )
+    return default
+
+
+class Environment:
+    """`os.environ`."""
+
+    get = staticmethod(get_variable)
+
+    def __getitem__(self, key: Value) -> Value:
+        return from_environment("os.environ") if (value := get_variable(key)) is None else value
+
+    def __setitem__(self, key: Value, value: Value) -> None:
+        current().environment[key] = value
+
+    def __contains__(self, key: Value) -> bool:
+        return get_variable(key) is not None
+
+    def setdefault(self, key: Value, value: Value) -> Value:
+        """As that of a dictionary."""
+        is_set = isinstance(key, str) and key in os.environ
+        return get_variable(key) if is_set else current().environment.setdefault(key, value)
+
+    def __getattr__(self, name: str) -> Foreign:
+        if name.startswith("__"):
+            raise AttributeError(name)
+        current().changes_environment |= name != "copy"
+        return from_environment("os.environ")
+
+
+def ask(prompt: Value = "") -> Value:
+    """`input`. The user answers once, and the answer is a constant like an argument."""
+    session = current()
+    if flow.current_guard() is not True or any(join.is_barrier for join in session.stack):
+        return from_environment("input")
+    if session.questions == len(session.answers):
+        try:
+            session.answers.append(
+                input(prompt if isinstance(prompt, str) else f"{session.location()} asks: ")
+            )
+        except (EOFError, OSError):
+            return from_environment("input")
+    session.questions += 1
+    session.assumptions.append(f"{session.location()} asks a question. The method takes your answer.")
+    return session.answers[session.questions - 1]
