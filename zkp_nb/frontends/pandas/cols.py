@@ -56,6 +56,7 @@ class Col:
         dtype: the real one, if it is known.
         unit: of a period or an offset, or the zone of a time.
         is_python: a scalar of it is a number of Python and not of numpy, so dividing it by zero raises.
+        null_is_none: as a scalar or in a list, its null is None and not NaN.
         whole_if: an `int` is a float on other data unless these scalars are true, since readers infer that type.
         int_if: an `int` is whole, but has become a float unless these scalars are true.
         number_kind: that of the numbers in a `mixed` column.
@@ -75,6 +76,7 @@ class Col:
     dtype: Any = None
     unit: str = ""
     is_python: bool = False
+    null_is_none: bool = False
     is_recoded: bool = False
     whole_if: tuple[Expr, ...] = ()
     int_if: tuple[Expr, ...] = ()

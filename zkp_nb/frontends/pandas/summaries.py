@@ -109,6 +109,8 @@ def as_argument_of(self: Table, builtin: str, *args: Any, **options: Any) -> Any
     if isinstance(self, DataFrame) and builtin in ("list", "sorted", "set") and not self.by_position:
         return {"list": list, "sorted": sorted, "set": set}[builtin](self.columns, **options)  # type: ignore[operator]
     if isinstance(self, Series) and not args:
+        if self.col.null_is_none and self.container and builtin in ("sum", "min", "max", "sorted"):
+            self = self.each(c.require_present, TypeError).as_container(self.container)
         match builtin:
             case "sum" | "min" | "max" if not options:
                 return _python_reduction(self.as_type(Series), builtin)

@@ -15,6 +15,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import table as pandas_table
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.construction import for_any_data
+from zkp_nb.frontends.pandas.scalars import Scalar, of_cells
 from zkp_nb.frontends.pandas.times import as_read
 from zkp_nb.frontends.polars import dtypes, frame, selectors, series
 from zkp_nb.frontends.polars.functions import FUNCTIONS
@@ -55,12 +56,34 @@ def converted(data: Any, *, include_index: bool = False, **options: Any) -> Tabl
     )
 
 
-def _data_frame(data: Any, schema: Any = None, *, orient: str | None = None) -> Any:
+def _data_frame(data: Any = None, schema: Any = None, *, orient: str | None = None) -> Any:
+    if data is None or (isinstance(data, list) and not data):
+        data = of_cells(None, [*(schema or ())], [])
+    elif isinstance(data, list) and not any(isinstance(item, Table | pandas_table.Table) for item in data):
+        data = _of_records(pandas.DataFrame(data), schema, orient, are_named=isinstance(data[0], Mapping))
+    elif (
+        isinstance(data, pandas_table.Table)
+        and data.ndim == 2
+        and c.is_general()
+        and (data.container or not data.by_position)
+    ):
+        data = _of_records(data, schema, orient, are_named=not data.by_position)
+    elif orient == "col" and isinstance(data, pandas_table.Table) and data.ndim == 2:
+        raise Unsupported("A frame whose columns are rows of another table is not supported.")
     if orient == "row" and isinstance(data, list):
         raise Unsupported("A frame whose rows are columns of other tables is not supported.")
+    if isinstance(data, Mapping) and all(
+        isinstance(cell, Scalar | str | int | float | None) for cell in data.values()
+    ):
+        data = {name: [cell] for name, cell in data.items()}
+    if isinstance(data, Mapping) and {*(schema or ())} == {*data}:
+        data = {name: data[name] for name in schema}
     if isinstance(data, Mapping):
         data = pandas.DataFrame(
-            {name: it.to_numpy() if isinstance(it, Table) else it for name, it in data.items()}
+            {
+                name: it.to_list().as_container(None) if isinstance(it, Table) else it
+                for name, it in data.items()
+            }
         )
     found: Any = (
         concat([converted(it).to_frame() for it in data], how="horizontal")
@@ -73,6 +96,17 @@ def _data_frame(data: Any, schema: Any = None, *, orient: str | None = None) -> 
     elif isinstance(data, pandas_table.Table) and data.by_position:
         found.columns = [f"column_{at}" for at in range(found.width)]
     return found.cast(schema) if isinstance(schema, Mapping) else found
+
+
+def _of_records(table: Any, schema: Any, orient: str | None, *, are_named: bool) -> Any:
+    """The frame of pandas for a list of dictionaries, tuples or scalars, as polars reads the list."""
+    if are_named:
+        return table if schema is None else table[[*schema]]
+    if orient != "row" and len(table.cols) > 1:
+        raise Unsupported(
+            "polars may take these lists for rows or for columns.", todo='Write `orient="row"`.'
+        )
+    return table.to_numpy()
 
 
 def _series(name: Any = "", values: Any = None, dtype: Any = None) -> Any:
@@ -108,10 +142,13 @@ _MEMBERS: Final[dict[str, Any]] = {
         for name, each in vars(pl).items()
         if isinstance(each, type) and issubclass(each, pl.DataType)
     },
-    **dict.fromkeys(("DataFrame", "LazyFrame", "from_numpy", "from_dict"), _data_frame),
+    **dict.fromkeys(
+        ("DataFrame", "LazyFrame", "from_numpy", "from_dict", "from_dicts", "from_records"), _data_frame
+    ),
     **dict.fromkeys(("from_pandas", "from_arrow"), converted),
     "Series": _series,
     "concat": concat,
+    "collect_all": lambda frames: [lazy.collect() for lazy in frames],
     "selectors": selectors,
     "SQLContext": _SQLContext,
     "sql": lambda query, eager=False: _SQLContext().execute(query),

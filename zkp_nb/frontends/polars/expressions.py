@@ -244,6 +244,8 @@ def _separated(
 ) -> tuple[list[Any], Callable[..., Any]]:
     """The arguments that are stand-ins, and the function of the subject and of their columns."""
     given: dict[Any, Any] = {**dict(enumerate(args)), **options}
+    # The expression is evaluated later, and the code may change a list until then.
+    given |= {key: value.copy() for key, value in given.items() if isinstance(value, list | set | dict)}
     places = [key for key, each in given.items() if isinstance(each, Symbolic)]
 
     def call(subject: Any, *cols: Col) -> Any:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any, Self
@@ -16,6 +16,7 @@ from zkp_nb.frontends.polars.expressions import Expr, condition, flattened, oper
 from zkp_nb.frontends.polars.functions import FUNCTIONS
 from zkp_nb.frontends.polars.series import Series
 from zkp_nb.frontends.polars.table import Table
+from zkp_nb.frontends.polars.values import in_python
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Unknown, ignore
 
@@ -159,7 +160,7 @@ class DataFrame(Table):
 
     def drop_in_place(self, name: str) -> Series:
         found = self.get_column(name)
-        del self.cols[name]
+        self.cols = {label: col for label, col in self.cols.items() if label != name}
         return found
 
     def insert_column(self, index: int, column: Any) -> Self:
@@ -199,8 +200,20 @@ class DataFrame(Table):
     def item(self, row: int | None = None, column: int | str | None = None) -> Any:
         name = column if isinstance(column, str) else self.columns[column or 0]
         if self.is_one_row or not (self.rows.key or c.is_general()):
-            return Scalar(replace(self.cols[name], masked=False, dtype=None, is_python=True))
+            return Scalar(in_python(self.cols[name]))
         return self.get_column(name).item(row)
+
+    def row(self, index: int, *, named: bool = False) -> dict[str, Scalar] | tuple[Scalar, ...]:
+        cells = {name: self.item(index, name) for name in self.cols}
+        return cells if named else tuple(cells.values())
+
+    def to_dict(self, *, as_series: bool = True) -> dict[str, Any]:
+        return {series.name: series if as_series else series.to_list() for series in self.get_columns()}
+
+    def __iter__(self) -> Iterator[Series]:
+        return iter(self.get_columns())
+
+    iter_columns = get_columns
 
     def __getitem__(self, key: Any) -> Any:
         match key:

@@ -64,6 +64,12 @@ class GroupBy(Symbolic):
             rows = rows.filter((test.single or lists).expr)
         return self._frame.made(rows, keys | measures)
 
+    def group_of(self, key: Sequence[c.Col]) -> DataFrame:
+        """The rows whose keys equal these scalars."""
+        pairs = zip(self._keys, key, strict=True)
+        tests = (c.computed("not_distinct", "bool", own.in_rows(), wanted) for own, wanted in pairs)
+        return self._frame.with_rows(self._frame.rows.filter(c.logic("and", tests).expr))
+
     def having(self, *predicates: Any) -> GroupBy:
         return GroupBy(self._frame, self._keys, self._ordered, [*self._tests, *predicates])
 

@@ -203,6 +203,7 @@ def concat(items: Iterable[Any], *, how: str = "vertical", **options: Any) -> An
     """Frames or series one after another, or side by side."""
     ignore(options, "rechunk parallel strict")
     frames: list[Any] = [*map(table_of, flattened([items]))]
+    frames = [frame for frame in frames if frame.cols] or frames[:1]
     if len(frames) == 1:
         return frames[0]
     if how.startswith("horizontal"):

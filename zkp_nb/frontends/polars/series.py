@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -15,7 +14,7 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.polars import dtypes, elementwise
 from zkp_nb.frontends.polars.expressions import Expr
 from zkp_nb.frontends.polars.table import Table
-from zkp_nb.frontends.polars.values import Value
+from zkp_nb.frontends.polars.values import Value, in_python
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.signatures.counterparts import real_owners
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, ignore
@@ -75,7 +74,7 @@ class Series(Table):
         """The series or scalar that an expression gives."""
         (value,) = self.values(expr)
         if value.aggregated and value.single:
-            return Scalar(replace(value.single, masked=False, dtype=None, is_python=True))
+            return Scalar(in_python(value.single))
         return self.to_frame().select(expr).to_series()
 
     def to_frame(self, name: str | None = None) -> DataFrame:
@@ -87,7 +86,7 @@ class Series(Table):
         return super().to_pandas(**options)[self.name]
 
     def to_list(self) -> Any:
-        return self.to_pandas().tolist()
+        return self.as_pandas()[self.name].each(in_python).tolist()
 
     def rename(self, name: str) -> Series:
         return self.to_frame(name).to_series()
@@ -145,7 +144,8 @@ class Series(Table):
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         if builtin == "isinstance":
             return issubclass(pl.Series, *args)
-        return self.to_pandas().as_argument_of(builtin, *args, **options)
+        values = self.to_list() if CONTEXT.get().is_general else self.to_pandas()
+        return values.as_argument_of(builtin, *args, **options)
 
 
 def _operator(name: str) -> Callable[..., Any]:

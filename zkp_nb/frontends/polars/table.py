@@ -80,7 +80,7 @@ class Table(Symbolic):
 
     def as_pandas(self) -> Any:
         """The stand-in of pandas with the same columns."""
-        cols = (replace(each, dtype=None, masked=False) for each in self.cols.values())
+        cols = (replace(each, dtype=None, masked=False, null_is_none=False) for each in self.cols.values())
         return pandas_frame.DataFrame(self.rows, None, self.cols, cols)
 
     def forget(self, reason: str) -> None:

@@ -23,6 +23,11 @@ def masked(col: Col) -> Col:
     return col if col.masked else replace(col, masked=True)
 
 
+def in_python(col: Col) -> Col:
+    """The column as the Python values that polars gives for its cells."""
+    return replace(col, masked=False, dtype=None, is_python=True, null_is_none=c.is_general())
+
+
 def sort_keys(cols: Iterable[Col], descending: Any = False, nulls_last: Any = False) -> list[SortKey]:
     """An order as `sort` takes it."""
     listed = list(cols)

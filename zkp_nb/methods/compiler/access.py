@@ -19,7 +19,7 @@ from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import Values
 from zkp_nb.frontends.python import libraries
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
-from zkp_nb.methods.compiler import files, flow, writers
+from zkp_nb.methods.compiler import files, flow, polars_values, writers
 from zkp_nb.methods.compiler.categories import unknown_probe
 from zkp_nb.methods.compiler.containers import add_pairs, call_method, entries_of, item_of_list, value_for
 from zkp_nb.methods.compiler.environment import Environment, from_environment
@@ -27,6 +27,7 @@ from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import in_library, settle
 from zkp_nb.methods.compiler.modules import Module, display, set_member
 from zkp_nb.methods.compiler.operators import as_single_scalar
+from zkp_nb.methods.compiler.polars_lists import list_method
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.truth import is_in_row_function
 from zkp_nb.methods.compiler.unknown_code import derive, rebind, spoil_all
@@ -102,7 +103,9 @@ def attribute(owner: Value, name: str) -> Value:
 
 
 def _special_attribute(owner: Value, name: str) -> Value:
-    if writers.is_writer(name):
+    if method := list_method(owner, name):
+        return method
+    if writers.is_writer(name) and not (name == "to_string" and polars_values.is_polars(owner)):
         return Bound(owner, name, partial(writers.write, owner, name))
     if name == "zkp":
         return writers.Accessor(owner)

@@ -19,13 +19,14 @@ from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.python.evaluator import OPERATORS
 from zkp_nb.frontends.symbolic import Unknown
-from zkp_nb.methods.compiler import access, builtin_calls, flow
+from zkp_nb.methods.compiler import access, builtin_calls, flow, polars_values
 from zkp_nb.methods.compiler.categories import has_placeholder, unknown_probe
 from zkp_nb.methods.compiler.containers import call_method, collect, entries_of, pairs_of
 from zkp_nb.methods.compiler.environment import from_environment
 from zkp_nb.methods.compiler.functions import HAS_EFFECTS, with_few_paths
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import call_stand_in, in_library, settle
+from zkp_nb.methods.compiler.merging import without_none
 from zkp_nb.methods.compiler.operators import has_text, operate, unknown_text
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.unknown_code import (
@@ -120,7 +121,10 @@ def call(function: Value, /, *args: Value, **options: Value) -> Value:
             function, name, owner, values[: len(args)], dict(zip(options, values[len(args) :], strict=True))
         )
 
-    return flow.distribute(call_with, function, *args, *options.values())
+    given = [*args, *options.values()]
+    return flow.distribute(
+        call_with, function, *(map(without_none, given) if polars_values.is_polars(function) else given)
+    )
 
 
 def _is_own(function: Value) -> bool:

@@ -18,8 +18,10 @@ from zkp_nb.frontends.pandas.merging import concat
 from zkp_nb.frontends.pandas.reductions import Over
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.polars import joining
+from zkp_nb.frontends.polars import table as polars
 from zkp_nb.frontends.relations.rows import Rows, ascending
-from zkp_nb.methods.compiler import heap
+from zkp_nb.methods.compiler import heap, polars_values
 from zkp_nb.methods.compiler.accumulators import Update
 from zkp_nb.methods.compiler.cell_writes import written_column
 from zkp_nb.methods.compiler.dictionaries import EarlierPairs, key_cells, stored_key, stored_pairs
@@ -125,7 +127,7 @@ class _Slot(Carried):
             _, like = c.harmonised([cell(self._initial), cell(self._sample)])
             self._previous = self._placeholder(loop, like)
             self._set(Scalar(self._previous))
-        elif isinstance(self._initial, DataFrame | Blank | Growing):
+        elif isinstance(self._initial, DataFrame | Blank | Growing | polars.Table):
             self._set(Growing(self.unknown.reason, self))
         else:
             self.abandon(self.unknown)
@@ -156,6 +158,8 @@ def extend_frame(first: Value, others: Sequence[Value], renumbers: bool) -> Valu
     """`concat`, whose first frame may be growing in a loop."""
     if isinstance(first, Growing):
         return Growing(first.reason, first.slot, [*first.parts, *others], renumbers)
+    if isinstance(first, polars.Table):
+        return joining.concat([first, *(polars_values.like(first, other) for other in others)])
     return concat([first, *others], ignore_index=renumbers)
 
 

@@ -18,11 +18,13 @@ from zkp_nb.frontends.pandas.reductions import only
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table
+from zkp_nb.frontends.polars import grouping
+from zkp_nb.frontends.polars.values import in_python
 from zkp_nb.frontends.relations.rows import Rows, ascending
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler import heap, polars_values
 from zkp_nb.methods.compiler.guards import any_of, column_of, negate
-from zkp_nb.methods.compiler.merging import choice_of, is_scalar, merge
+from zkp_nb.methods.compiler.merging import choice_of, is_scalar, merge, with_none
 from zkp_nb.methods.compiler.records import (
     add_parameter,
     bind,
@@ -105,6 +107,8 @@ def _entries_of_stand_in(value: Value) -> list[Value]:
     value = polars_values.as_iterable(value)
     if isinstance(value, GroupBy):
         return [_loop_over_groups(value)]
+    if isinstance(value, grouping.GroupBy):
+        return [loop_over_polars_groups(value)]
     if isinstance(value, Turns):
         return [loop_over_rows(value._table, value._item)]
     if isinstance(value, Matrix):
@@ -115,7 +119,8 @@ def _entries_of_stand_in(value: Value) -> list[Value]:
         raise Unsupported("The order of a set is arbitrary.", todo="Loop over `sorted(...)`.")
     values = _as_groups(value.index if value.container is dict else value)
     scalars = tuple(map(Scalar, values.cols))
-    return [loop_over_rows(values, scalars if len(scalars) > 1 else scalars[0])]
+    many = loop_over_rows(values, scalars if len(scalars) > 1 else scalars[0])
+    return [Many(many.loop, [*map(with_none, many.entries)]) if value.container else many]
 
 
 def _as_groups(values: Series) -> Series:
@@ -164,6 +169,16 @@ def _loop_over_groups(groups: GroupBy) -> Many:
     group = table.kept(c.logic("and", [*tests, *filter(None, [groups.is_data])]))
     many.loop.owned[id(group)] = group
     return Many(many.loop, [(key if len(key) > 1 or isinstance(groups.by, KeyList) else key[0], group)])
+
+
+def loop_over_polars_groups(groups: grouping.GroupBy) -> Many:
+    """One iteration for each pair of a key and its rows."""
+    keys = groups.agg().as_pandas()
+    many = loop_over_rows(keys, tuple(Scalar(in_python(col)) for col in keys.cols))
+    (key,) = many.entries
+    group = groups.group_of([scalar.col for scalar in key])
+    many.loop.owned[id(group)] = group
+    return Many(many.loop, [(with_none(key), group)])
 
 
 def map_cells(item: Value, change: Callable[[Value], Col]) -> Value:

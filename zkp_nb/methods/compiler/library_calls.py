@@ -13,15 +13,16 @@ from zkp_nb.frontends.pandas.construction import Blank, Transposed
 from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns
+from zkp_nb.frontends.polars import expressions
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
-from zkp_nb.methods.compiler import flow, heap
+from zkp_nb.methods.compiler import flow, heap, polars_values
 from zkp_nb.methods.compiler.carried import Growing, extend_frame
 from zkp_nb.methods.compiler.dictionaries import distinct_pairs
 from zkp_nb.methods.compiler.guards import negate
 from zkp_nb.methods.compiler.iteration import KeyList
-from zkp_nb.methods.compiler.merging import is_scalar, note_change
+from zkp_nb.methods.compiler.merging import is_scalar, note_change, with_none
 from zkp_nb.methods.compiler.records import (
     cell,
     fields_of,
@@ -36,6 +37,7 @@ from zkp_nb.methods.compiler.records import (
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.unknown_code import derive, run_callbacks, spoil_all
 from zkp_nb.methods.compiler.values import (
+    ABSENT,
     Bound,
     Choice,
     Foreign,
@@ -106,7 +108,9 @@ def in_library(
     for reason in session.origins.note([result, changed], session.location()):
         if not is_text:
             flow.may_raise(Unknown(reason))
-    return result
+    owner = given[0] if given else None
+    gives_none = polars_values.is_polars(owner) or (isinstance(owner, Table) and owner.container)
+    return with_none(result) if gives_none else result
 
 
 def _is_blank(value: Value) -> bool:
@@ -233,8 +237,26 @@ def call_stand_in(
         [*argument] if isinstance(argument, Items | GeneratorType | ValuesView | ItemsView) else argument
         for argument in args
     ]
+    for place, entries in enumerate(args):
+        if _has_chosen_expressions(entries):
+
+            def call_with(*chosen: Value, place: int = place) -> Value:
+                listed = [entry for entry in chosen if entry is not ABSENT]
+                return call_stand_in(
+                    name, function, [*args[:place], listed, *args[place + 1 :]], options, changed
+                )
+
+            return flow.distribute(call_with, *entries)
     owners = [function.owner] if isinstance(function, Bound) else []
     return in_library(f"`{name}`", operation, changed, [*owners, *args, *options.values()])
+
+
+def _has_chosen_expressions(entries: Value) -> bool:
+    """Whether it is a list in which a branch on the data decides on an expression of polars."""
+    choices = (
+        [entry for entry in entries if isinstance(entry, Choice)] if isinstance(entries, list | tuple) else []
+    )
+    return any(isinstance(option, expressions.Expr) for choice in choices for _, option in choice.options)
 
 
 def _frame_of_dictionary(table: Value, orient: str = "columns", columns: Value = None) -> Value:
@@ -264,7 +286,14 @@ def _concat(concat: Value, tables: Value, args: Sequence[Value], options: Mappin
         )
     if not is_open(tables) and not isinstance(tables[0], Growing):
         return None
-    if args or is_columns(options.get("axis")) or options.keys() & {"keys", "join"} or options.get("sort"):
+    is_stacking = options.get("how", "vertical").startswith(("vertical", "diagonal"))
+    if (
+        args
+        or not is_stacking
+        or is_columns(options.get("axis"))
+        or options.keys() & {"keys", "join"}
+        or options.get("sort")
+    ):
         raise Unsupported(
             "The number of tables depends on the data, so they can only be stacked.",
             todo="Add the key as a column, call `concat` without options, and then `pivot`.",
@@ -277,4 +306,5 @@ def _concat(concat: Value, tables: Value, args: Sequence[Value], options: Mappin
         raise Unsupported(
             "The data decide which columns the table has.", todo="Give all parts the same columns."
         )
-    return concat(parts, **options)
+    first = next(items_in(tables))
+    return concat([polars_values.like(first, part) for part in parts], **options)

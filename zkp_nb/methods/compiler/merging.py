@@ -46,6 +46,26 @@ def merge(condition: Guard, then: Value, otherwise: Value) -> Value:
     return choice_of([(condition, then), (negate(condition), otherwise)])
 
 
+def with_none(value: Value) -> Value:
+    """A scalar or a row of polars, in which a null is None."""
+    if isinstance(value, Scalar) and value.col.null_is_none and c.is_known(value.col):
+        present = Scalar(replace(value.col, nullable=False, null_is_none=False, is_python=True))
+        return merge(current().guard_of(c.is_null(value.col)), None, present)
+    if type(value) is dict:
+        return {name: with_none(part) for name, part in value.items()}
+    return tuple(map(with_none, value)) if type(value) is tuple else value
+
+
+def without_none(value: Value) -> Value:
+    """Undoes `with_none` for a scalar, so that polars need not run once for None and once for the value."""
+    match options_of(value):
+        case [(guard, None), (_, Scalar() as present)] | [(_, Scalar() as present), (guard, None)]:
+            col = replace(present.col, nullable=True)
+            if both(both(guard, current().path), negate(current().guard_of(c.is_null(col)))) is False:
+                return Scalar(col)
+    return value
+
+
 def choice_of(alternatives: Iterable[tuple[Guard, Value]]) -> Value:
     """The value whose guard holds. Alternatives of one shape become one stand-in."""
     given = [*_flatten(alternatives)]

@@ -15,7 +15,7 @@ from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import Values
 from zkp_nb.frontends.python.evaluator import operated
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
-from zkp_nb.methods.compiler import dictionaries, flow, heap
+from zkp_nb.methods.compiler import dictionaries, flow, heap, polars_values
 from zkp_nb.methods.compiler.categories import unknown_probe
 from zkp_nb.methods.compiler.containers import add_pairs, collect, entries_of, pairs_of
 from zkp_nb.methods.compiler.control import logic, logical_not
@@ -42,7 +42,9 @@ _COMPARISONS: Final = ("eq", "ne", "lt", "le", "gt", "ge")
 
 def operate(name: str, *operands: Value) -> Value:
     """An operator, by the name of its special method."""
-    if name == "invert" or any(isinstance(operand, Table) for operand in operands):
+    if name == "invert" or any(
+        isinstance(operand, Table) or polars_values.is_polars(operand) for operand in operands
+    ):
         operands = tuple(map(as_single_scalar, operands))
     return flow.distribute(partial(_operate, name), *operands)
 
@@ -167,6 +169,7 @@ def _is_in(item: Value, container: Value) -> Value:
         return unknown
     if method := special_method(container, "__contains__"):
         return flag_of(truth_of(method(item)))
+    container = polars_values.as_iterable(container)
     if is_constant([item, container]):
         return item in container
     if isinstance(item, Symbolic) and (isinstance(container, Symbolic) or is_constant(container)):

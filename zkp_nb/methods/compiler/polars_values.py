@@ -2,9 +2,22 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from typing import Final
+
+from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.polars.series import Series
 from zkp_nb.frontends.polars.table import Table
-from zkp_nb.methods.compiler.values import Value
+from zkp_nb.methods.compiler.values import Bound, Value
+
+_PACKAGE: Final = Table.__module__.rpartition(".")[0]
+
+
+def is_polars(value: Value) -> bool:
+    """Whether it is a stand-in of polars, or one of its functions or methods."""
+    value = value.owner if isinstance(value, Bound) else value
+    binding = getattr(value, "__dict__", {}).get("binding")
+    return type(value).__module__.startswith(_PACKAGE) or getattr(binding, "owners", "") == "polars:"
 
 
 def as_pandas(value: Value) -> Value:
@@ -16,9 +29,21 @@ def like(original: Value, frame: Value) -> Value:
     """Undoes `as_pandas` for a frame that was computed from the original."""
     if not isinstance(original, Table):
         return frame
-    return original.made(frame.rows, zip(frame.columns, frame.cols, strict=True))
+    types = {(name, col.kind): col.dtype for name, col in original.cols.items()}
+    pairs = zip(frame.columns, frame.cols, strict=True)
+    return original.made(
+        frame.rows, {name: replace(col, dtype=types.get((name, col.kind))) for name, col in pairs}
+    )
 
 
 def as_iterable(value: Value) -> Value:
-    """A series of polars as one of pandas; anything else unchanged."""
-    return as_pandas(value)[value.name] if isinstance(value, Series) else value
+    """A series of polars as a list; anything else unchanged."""
+    return value.to_list() if isinstance(value, Series) else value
+
+
+def as_written(value: Value, float_precision: int | None) -> Value:
+    """As `as_pandas`, with the values that a file gets."""
+    if not isinstance(value, Table):
+        return value
+    frame = Table.to_pandas(value)
+    return frame if float_precision is None else frame.each(arithmetic.rounded, float_precision)

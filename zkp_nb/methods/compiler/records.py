@@ -18,9 +18,9 @@ from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.relations import combining, correlation
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT, Unknown
-from zkp_nb.methods.compiler import flow
+from zkp_nb.methods.compiler import flow, polars_values
 from zkp_nb.methods.compiler.guards import Guard, any_of, both, column_of, simplify
-from zkp_nb.methods.compiler.merging import choice_of, is_scalar
+from zkp_nb.methods.compiler.merging import choice_of, is_scalar, without_none
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import ABSENT, Choice, Gap, Loop, Many, Value, is_open, options_of
 
@@ -55,6 +55,7 @@ def live_options(value: Value) -> list[tuple[Guard, Value]]:
 
 def cell(value: Value) -> Col:
     """A single value as an expression."""
+    value = without_none(value)
     if isinstance(value, Choice):
         options = [(guard, cell(option)) for guard, option in live_options(value) if option is not ABSENT]
         if all(col.kind == "bool" and not col.nullable for _, col in options):
@@ -246,5 +247,7 @@ def tables_of_list(entries: Sequence[Value]) -> list[Table]:
                 table.but(rows=rows, levels=levels, cols=cols[len(levels) :]).kept(column_of(guard))
             )
         elif not isinstance(option, Many) and option is not None:
-            tables += [table_of(item).kept(column_of(guard)) for item in items_in([option])]
+            tables += [
+                table_of(polars_values.as_pandas(item)).kept(column_of(guard)) for item in items_in([option])
+            ]
     return tables

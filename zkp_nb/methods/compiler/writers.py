@@ -72,7 +72,11 @@ def _as_written(table: Value, options: Mapping[str, Value]) -> Value:
         return table
     if not isinstance(table, Symbolic) or not is_constant(options):
         raise Unsupported("The table is not computed from the values of a source.")
-    table = table.T.T if isinstance(table, Transposed) else polars_values.as_pandas(table)
+    table = (
+        table.T.T
+        if isinstance(table, Transposed)
+        else polars_values.as_written(table, options.get("float_precision"))
+    )
     table = table.to_series() if isinstance(table, Row) else heap.read(table).copy()
     frame = table.to_frame() if isinstance(table, Series) else table
     if not isinstance(frame, DataFrame):
