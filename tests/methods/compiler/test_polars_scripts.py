@@ -41,7 +41,10 @@ SCRIPTS = {
         out = pl.DataFrame([{"top": top, "a": -1 if top is None else top, "b": top or 7, "c": f"{top}"}])""",
     "scalar in expressions": """
         mean = df.filter(sex="F")["pay"].mean()
-        out = df.with_columns(a=mean - col("pay"), b=col("pay").fill_null(mean), c=pl.lit(mean), d=df.height * df["pay"])""",
+        out = df.with_columns(a=mean - col("pay"), c=pl.lit(mean))
+        out = out.with_columns(d=df.height * df["pay"], e=mean < col("pay"))""",
+    "fill with a scalar": """
+        out = df.select("sex", col("pay").fill_null(df.filter(sex="F")["pay"].mean()))""",
     "caught": """
         try:
             pay = df.filter(sex="M")["pay"].item()
@@ -111,6 +114,28 @@ SCRIPTS = {
         out = df.filter(test | (col("pay") > 80))""",
     "constants": """
         out = df.join(pl.DataFrame({"sex": ["F", "M"], "code": [1, 2]}), on="sex").sort("pay")""",
+    "dictionary": """
+        totals = {}
+        for team, pay in df.drop_nulls().select("team", "pay").iter_rows():
+            totals[team] = totals.get(team, 0) + pay
+        out = pl.DataFrame({"team": list(totals), "pay": list(totals.values())})""",
+    "null keys": """
+        sizes = {team: group.height for (team,), group in df.group_by("team", maintain_order=True)}
+        out = pl.DataFrame([{"team": team, "n": n, "is_missing": team is None} for team, n in sizes.items()])""",
+    "enumerate": """
+        out = pl.DataFrame([{"i": i, "has_pay": pay is not None} for i, pay in enumerate(df["pay"])])""",
+    "series": """
+        pay = df["pay"].fill_null(0) if df["pay"].has_nulls() else df["pay"]
+        print(pay.describe(), df.shape, df)
+        out = pl.DataFrame({"most": [max(pay)], "n": [len(df["pay"].to_list())], "teams": [len(set(df["team"]))]})""",
+    "suppression": """
+        counts = df.group_by("team").len().sort("team")
+        if (counts["len"] < 2).any():
+            counts = counts.with_columns(pl.when(col("len") >= 2).then("len"))
+        out = counts""",
+    "query": """
+        import duckdb
+        out = duckdb.sql("select team, max(pay) // 2 as half from df group by team order by team").pl()""",
     "lazy": """
         lazy = pl.scan_csv("staff.csv")
         if lazy.select(pl.len()).collect().item() > 2:
@@ -134,10 +159,10 @@ def test_the_method_gives_what_polars_gives(name, tmp_path, monkeypatch):
         table.write_csv("staff.csv")
         try:
             runpy.run_path("job.py")
-        except TypeError:  # The script computes with None.
+        except (TypeError, ValueError):  # The script computes with None.
             assert table is not OTHERS[0]
             with pytest.raises(ConditionFailed):
                 evaluate(output.template, {"staff": table})
         else:
             written = pl.read_csv("out.csv", schema_overrides={"c": pl.String} if name == "none" else None)
-            assert compare(output.template, {"staff": table}, written) is None
+            assert compare(output.template, dict.fromkeys(compilation.sources, table), written) is None

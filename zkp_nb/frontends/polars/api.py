@@ -58,7 +58,7 @@ def converted(data: Any, *, include_index: bool = False, **options: Any) -> Tabl
 
 def _data_frame(data: Any = None, schema: Any = None, *, orient: str | None = None) -> Any:
     if data is None or (isinstance(data, list) and not data):
-        data = of_cells(None, [*(schema or ())], [])
+        data = of_cells(None, [*(schema or ["none"])], [])[[*(schema or ())]]
     elif isinstance(data, list) and not any(isinstance(item, Table | pandas_table.Table) for item in data):
         data = _of_records(pandas.DataFrame(data), schema, orient, are_named=isinstance(data[0], Mapping))
     elif (

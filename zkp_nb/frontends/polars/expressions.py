@@ -69,6 +69,8 @@ class Expr(Symbolic):
         """A method that reads many rows."""
         operands, call = _separated(name, function, args, options)
         if name == "fill_null" and operands:
+            if isinstance(operands[0], Scalar):  # polars raises for None.
+                operands[0] = operands[0].each(c.require_present, ValueError)
             return self.applied(name, nans.fill_null, *operands)
         return self.each(
             name, lambda scope, own, *others: call(Series(scope, own), *(it.col for it in others)), *operands
@@ -122,6 +124,9 @@ class Expr(Symbolic):
             return sequences.sorted_by(Series(scope, own), keys, descending, nulls_last)
 
         return self.each("sort_by", ordered)
+
+    def has_nulls(self) -> Any:
+        return self.is_null().any()
 
     def max_by(self, by: Any) -> Any:
         return self.sort_by(by, descending=True, nulls_last=True).first()

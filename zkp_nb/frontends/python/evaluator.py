@@ -346,6 +346,14 @@ def operated(name: str, *operands: Any) -> Any:
         args = [] if named else [*given] if isinstance(given, tuple) else [given]
         if any(isinstance(each, Symbolic) for each in (*args, *named.values())):
             return _called(template.__mod__, args, named)
+    if hasattr(type(operands[0]), "as_scalar") and type(operands[-1]).__module__.startswith(
+        "zkp_nb.frontends.polars"
+    ):
+        # A number leaves the operation to an expression or a series, but its stand-in would not.
+        reflected = {"lt": "gt", "le": "ge", "gt": "lt", "ge": "le", "eq": "eq", "ne": "ne"}.get(
+            name, f"r{name}"
+        )
+        return getattr(operands[1], f"__{reflected}__")(operands[0])
     return getattr(operator, f"__{name}__")(*operands)
 
 

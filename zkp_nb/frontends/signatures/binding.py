@@ -172,7 +172,7 @@ def bound_method(value: Symbolic, name: str) -> Any:
     return _bind(value, name, getattr(value, name))
 
 
-def _bind(value: Symbolic, name: str, member: object) -> object:
+def _bind(value: Symbolic, name: str, member: Function) -> object:
     if is_stand_in(member) and not hasattr(member, "binding") and (owners := real_owners(value)):
         return Binding(member, owners, name, value).as_function()
     return member

@@ -67,9 +67,9 @@ def _chain(function: object) -> Iterator[tuple[FunctionType, int]]:
     bound: tuple[object, ...] = ()
     while isinstance(function, partial | MethodType):
         if isinstance(function, partial):
-            function, bound = function.func, (*function.args, *bound)
+            bound, function = (*function.args, *bound), function.func
         else:
-            function, bound = function.__func__, (function.__self__, *bound)
+            bound, function = (function.__self__, *bound), function.__func__
     if isinstance(function, FunctionType):
         yield function, len(bound)
         code = function.__code__

@@ -65,6 +65,10 @@ def _operate(name: str, *operands: Value) -> Value:
         return unknown
     if special_method(left, f"__{name}__") or special_method(right, f"__r{name}__") or is_constant(operands):
         return function(*operands)
+    if name not in ("eq", "ne") and any(
+        side is None and isinstance(other, Scalar) for side, other in ((left, right), (right, left))
+    ):
+        raise TypeError("unsupported operand type: 'NoneType'")
     kinds = [operand.container if isinstance(operand, Values) else type(operand) for operand in operands]
     if (
         name == "add"
