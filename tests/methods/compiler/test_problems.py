@@ -44,6 +44,16 @@ from zkp_nb.errors import MethodError
         ),
         ("out = df['wage'].sum()", 2, "wage"),
         ("out = pd.read_csv('other.csv')", 2, "other.csv does not exist"),
+        (
+            "from sklearn import metrics\nout = metrics.silhouette_score(df) if len(df) else 0",
+            3,
+            "silhouette_score",
+        ),
+        (
+            "try:\n    out = len(df) + np.sin.nin\nexcept AttributeError:\n    out = len(df)",
+            3,
+            "not supported",
+        ),
         ("out = undefined", 2, "NameError"),
         ("out = (", 2, "not valid Python"),
     ],

@@ -23,6 +23,7 @@ from zkp_nb.methods.compiler import files, flow, polars_values, writers
 from zkp_nb.methods.compiler.categories import unknown_probe
 from zkp_nb.methods.compiler.containers import add_pairs, call_method, entries_of, item_of_list, value_for
 from zkp_nb.methods.compiler.environment import Environment, from_environment
+from zkp_nb.methods.compiler.exceptions import explicit
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import in_library, settle
 from zkp_nb.methods.compiler.modules import Module, display, set_member
@@ -37,6 +38,7 @@ from zkp_nb.methods.compiler.values import (
     Foreign,
     Value,
     is_constant,
+    is_instance,
     is_open,
     is_script_function,
     is_stand_in,
@@ -99,7 +101,10 @@ def attribute(owner: Value, name: str) -> Value:
         return attribute(
             in_library("This array", partial(libraries.front_end("numpy").array, [*owner])), name
         )
-    return flow.present(getattr(owner, name), AttributeError)
+    try:
+        return flow.present(getattr(owner, name), AttributeError)
+    except AttributeError as error:
+        raise explicit(error) if is_instance(owner) else error from None
 
 
 def _special_attribute(owner: Value, name: str) -> Value:

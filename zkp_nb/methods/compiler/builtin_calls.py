@@ -5,9 +5,12 @@ from __future__ import annotations
 import copy
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from datetime import time
+from decimal import Decimal
 from functools import partial
 from typing import Final
 
+import numpy as np
 import pandas as pd
 import polars as pl
 
@@ -41,6 +44,17 @@ from zkp_nb.methods.compiler.values import (
     parts_of,
     special_method,
     unknowns_in,
+)
+
+_CELL_TYPES: Final = (
+    *np.ScalarType,
+    type(None),
+    Decimal,
+    time,
+    pd.Timestamp,
+    pd.Timedelta,
+    pd.Period,
+    pd.Interval,
 )
 
 
@@ -162,6 +176,8 @@ def _is_instance(value: Value, types: Value) -> Value:
     )
     if not isinstance(value, Symbolic):
         return isinstance(iter(()) if isinstance(value, Items) else value, classes)
+    if isinstance(value, Scalar) and not any(issubclass(kind, classes) for kind in _CELL_TYPES):
+        return False
     real = _real_type(value)
     return (
         issubclass(real, classes)

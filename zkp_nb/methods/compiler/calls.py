@@ -27,6 +27,7 @@ from zkp_nb.methods.compiler.functions import HAS_EFFECTS, with_few_paths
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import call_stand_in, in_library, settle
 from zkp_nb.methods.compiler.merging import without_none
+from zkp_nb.methods.compiler.modules import Module
 from zkp_nb.methods.compiler.operators import has_text, operate, unknown_text
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.unknown_code import (
@@ -93,6 +94,7 @@ def call(function: Value, /, *args: Value, **options: Value) -> Value:
     """Any call in the script."""
     if isinstance(function, Choice):
         return flow.for_option(function, lambda option: call(option, *args, **options), args, options)
+    function = function.as_function() if isinstance(function, Module) else function
     if isinstance(function, Unknown):
         return call_unknown(function, args, options)
     if is_open(args) or _UNKNOWN_KEYWORDS in options:

@@ -10,6 +10,7 @@ from zkp_nb.frontends.categories import Spreads
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
+from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.python.evaluator import Evaluator
 from zkp_nb.frontends.python.scopes import Scope
 from zkp_nb.frontends.symbolic import Context, Symbolic
@@ -17,7 +18,7 @@ from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.guards import both, column_of, negate, without
 from zkp_nb.methods.compiler.library_calls import LibraryError, settle, varies_by_row
 from zkp_nb.methods.compiler.session import current
-from zkp_nb.methods.compiler.truth import is_in_row_function, truth_of
+from zkp_nb.methods.compiler.truth import truth_of
 from zkp_nb.methods.compiler.values import Value
 
 
@@ -51,12 +52,15 @@ class CompilerContext(Context):
         if (
             error
             and flow.handler_of(error)
-            and (is_single or (is_in_row_function() and session.is_on_scalars))
+            and (is_single or (branches.in_a_row_function() and session.is_on_scalars))
         ):
             try:
                 flow.leave_if(negate(truth_of(Scalar(holds))), error())
             except error as raised:
                 raise LibraryError(raised) from None
+            return value
+        if error and session.merges_callbacks and session.is_on_scalars:
+            flow.assume(session.guard_of(holds))  # One check on the function's result, not one in each use.
             return value
         path = without(flow.current_guard(), lambda test: test.is_unknown)
         if is_single and both(session.path, negate(session.guard_of(holds))) is False:

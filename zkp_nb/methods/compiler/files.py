@@ -6,6 +6,7 @@ import glob
 import os
 from collections.abc import Callable
 from contextlib import suppress
+from fnmatch import fnmatch
 from functools import partial
 from io import BytesIO, TextIOWrapper
 from pathlib import Path, PurePath
@@ -112,6 +113,11 @@ def list_files(function: Callable[..., Value], *args: Value, **options: Value) -
     """`glob`, `listdir` and `iterdir`, in a fixed order."""
     if not is_constant([args, options]):
         return unknown_path(args[0])
+    pattern = os.path.abspath(os.path.join(".", *args, *["*"] * ("glob" not in function.__name__)))
+    if any(fnmatch(str(path), pattern) for path in current().written):
+        return current().unknown(
+            "The script lists files that it has written.", "Keep their tables in a list."
+        )
     current().assumptions.append(
         f"{current().location()} lists files. The method takes those that are there now."
     )

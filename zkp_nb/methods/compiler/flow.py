@@ -6,11 +6,12 @@ of the state, and the other paths go on without it.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Literal, NamedTuple, NoReturn, TypeAlias
+from typing import Final, Literal, NamedTuple, NoReturn, TypeAlias
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.symbolic import Unknown
@@ -24,6 +25,11 @@ from zkp_nb.methods.compiler.values import ABSENT, Choice, Loop, Thunk, Value
 Kind: TypeAlias = Literal[
     "script", "function", "loop", "iteration", "branch", "handler", "finally", "data loop", "callback"
 ]
+
+_PLAIN_TYPES: Final = re.compile(r"\b(NoneType|str|int|float|bool|list|tuple|dict|Namespace)\b")
+_OWN_TYPES: Final = re.compile(
+    r"\b(Bound|Choice|Constructor|Foreign|Gap|Items|Many|Module|Row|Scalar|function)\b"
+)
 
 
 class Parked(NamedTuple):
@@ -214,12 +220,24 @@ def _divert(signal: BaseException) -> None:
         raise Stop from signal
     elif isinstance(signal, Ended):
         return
+    elif _is_artifact(signal):
+        session.problems.append(
+            Problem(session.location_of(signal), f"This form is not supported ({signal}).")
+        )
+        raise Stop from signal
     elif handler := handler_of(type(signal)):
         park(handler, signal)
     elif isinstance(signal, SystemExit) and signal.code in (None, 0):
         park(session.stack[0], None)
     else:
         _fail(signal)
+
+
+def _is_artifact(error: BaseException) -> bool:
+    """Whether Python may have raised only because a value is a stand-in. The script would not take that path."""
+    if not isinstance(error, TypeError | AttributeError) or vars(error).get("is_explicit") or not error.args:
+        return False
+    return not _PLAIN_TYPES.search(str(error)) or bool(_OWN_TYPES.search(str(error)))
 
 
 def _fail(error: BaseException) -> None:

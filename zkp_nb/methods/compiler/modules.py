@@ -78,14 +78,17 @@ class Module(Library):
             return Module(path) if isinstance(member, Library) else member
         if _PURE.fullmatch(path) and not _IMPURE.fullmatch(path):
             return Module(path) if isinstance(member := self._real(name), ModuleType) else member
-        unknown = Foreign(
-            session.reason(f"`{path}` is not supported.", "Compute the value with pandas or polars."),
-            only_reads=bool(_READING.fullmatch(path)), name=name,
-        )  # fmt: skip
+        unknown = Module(path).as_function()
         session.changes_environment |= self.name == "dotenv" and _has_env_file()
         if self.name == "numpy.random":
             CONTEXT.get().generator = unknown
         return unknown
+
+    def as_function(self) -> Foreign:
+        """What stands for it if it is an unsupported function. Stand-ins take those of scikit-learn for modules."""
+        path = self.dotted_name
+        reason = current().reason(f"`{path}` is not supported.", "Compute the value with pandas or polars.")
+        return Foreign(reason, only_reads=bool(_READING.fullmatch(path)), name=path.rpartition(".")[2])
 
     def public_names(self) -> list[str]:
         """What `import *` binds."""
