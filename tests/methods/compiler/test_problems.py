@@ -64,7 +64,8 @@ def test_a_refusal_names_the_line_and_the_cause(job, code, line, cause):
 
 
 def test_one_run_reports_the_problems_of_every_output(job):
-    code = "df['a'] = np.sin(df.pay)\ndf['b'] = df.pay.other()\ndf.to_csv('both.csv')\ndf.b.to_csv('one.csv')\nout = len(df)"
+    code = "df['a'] = np.sin(df.pay)\ndf['b'] = df.pay.other()\ndf.to_csv('both.csv')\n"
+    code += "df.b.to_csv('one.csv')\nout = len(df)"
     with pytest.raises(
         MethodError, match=r"both.csv\n.*py:2: `sin`.*\n.*py:3: `other`.*\n✗ one.csv\n.*py:3: "
     ):

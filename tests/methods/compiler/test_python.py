@@ -4,9 +4,7 @@ import pytest
 
 from tests.methods.compiler.conftest import OTHERS, staff
 
-SCRIPTS = dict(
-    part.split("\n", 1)
-    for part in """
+CODE = """
 ## alias
 other = df
 other.loc[other.pay > 40, "pay"] = 40
@@ -192,7 +190,8 @@ out = pd.DataFrame(
 ## list from the data
 teams = df.team.unique().tolist()
 teams.sort()
-out = pd.DataFrame([{"team": team, "n": len(df) if team == "all" else (df.team == team).sum()} for team in ["all"] + teams])
+rows = [{"team": team, "n": len(df) if team == "all" else (df.team == team).sum()} for team in ["all"] + teams]
+out = pd.DataFrame(rows)
 ## counters
 from collections import Counter
 counts = {"F": 0, "M": 0, "X": 0}
@@ -219,8 +218,8 @@ out = pd.read_parquet("clean.parquet").pay.sum()
 ## printed pivot
 print(pd.crosstab(df.sex, df.team).iloc[:, 0])
 out = pd.crosstab(df.team, df.sex)
-""".split("\n## ")[1:]
-)
+"""
+SCRIPTS = dict(part.split("\n", 1) for part in CODE.split("\n## ")[1:])
 
 
 @pytest.mark.parametrize("name", SCRIPTS)

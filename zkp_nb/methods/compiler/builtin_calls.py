@@ -26,7 +26,7 @@ from zkp_nb.methods.compiler.containers import collect, entries_of, pairs_of
 from zkp_nb.methods.compiler.control import branch
 from zkp_nb.methods.compiler.library_calls import in_library
 from zkp_nb.methods.compiler.modules import Module
-from zkp_nb.methods.compiler.operators import format_field
+from zkp_nb.methods.compiler.operators import format_field, operate
 from zkp_nb.methods.compiler.records import length_of
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.truth import flag_of, truth_of
@@ -117,9 +117,7 @@ def _zip(*iterables: Value, strict: bool = False) -> Value:
         return Items(zip(*lists, strict=strict))
     complete = [*map(entries_of, lists)]
     for other in complete[1:] if strict else ():
-        flow.leave_if(
-            truth_of(in_library("`zip`", lambda: length_of(other) != length_of(complete[0]))), ValueError()
-        )  # noqa: B023
+        flow.leave_if(truth_of(operate("ne", _length(other), _length(complete[0]))), ValueError())
     return _open_items("`zip`", partial(containers.zipped, complete), complete)
 
 
@@ -167,7 +165,7 @@ def _is_instance(value: Value, types: Value) -> Value:
         return derive([value, types])
     names = current().library_names
     # The stand-ins for the classes of a library are functions.
-    classes = tuple(
+    classes: Value = tuple(
         getattr(pl if "polars" in part.__module__ else pd, names[id(part)][0], part)
         if id(part) in names and not isinstance(part, type)
         else part

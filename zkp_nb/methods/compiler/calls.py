@@ -206,7 +206,8 @@ def _call_library(
         values = tuple(read(args[0], part) for part in function.__reduce__()[1])
         return values if len(values) > 1 else values[0]
     if key in ("itertools_combinations", "itertools_permutations", "itertools_pairwise"):
-        if not is_open(items := entries_of(args[0])) and is_constant(args[1:]):
+        items = entries_of(args[0])
+        if not is_open(items) and is_constant(args[1:]):
             return Items(function(items, *args[1:]))
     if is_constant([owner, given]):
         return _call_natively(function, owner, args, options)

@@ -147,7 +147,7 @@ def _select(entries: Sequence[Value], key: Value) -> Value:
     table = Series(many.loop.rows, None, None, c.constant(None))
     if isinstance(key, Scalar):
         flow.assume(truth_of(key >= 0))
-        table = table[table.holding(table.places()) == key]
+        table = table[table.holding(table.places()).eq(key)]
     else:
         table = table.iloc[key if isinstance(key, slice) else slice(key, key + 1 or None)]
     many = Many(replace(many.loop, rows=table.rows), many.entries)

@@ -30,8 +30,8 @@ def branch(test: Value, then: Thunk, otherwise: Thunk, *lines: int) -> Value:
     """An `if`, whose sides start on these lines."""
     session, guard = current(), truth_of(test)
     if not isinstance(guard, bool) and not any(part.is_unknown for part in tests_in(guard)):
-        if text := session.texts.get(then.__code__.co_filename):
-            session.branches.update(map(text.location, lines))
+        text = session.texts.get(then.__code__.co_filename)
+        session.branches.update(map(text.location, lines) if text else ())
     return flow.fork([(guard, then), (negate(guard), otherwise)])
 
 
@@ -90,8 +90,8 @@ def while_loop(test: Thunk, body: Thunk, otherwise: Thunk) -> None:
     flow.region(Join("loop", [body]), run)
 
 
-def _iterate(body: Thunk) -> None:
-    flow.region(Join("iteration"), body)
+def _iterate(body: Thunk) -> Value:
+    return flow.region(Join("iteration"), body)
 
 
 def comprehend(

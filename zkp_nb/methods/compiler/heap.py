@@ -38,7 +38,7 @@ class StandInState(NamedTuple):
     def copy(self) -> Value:
         """A new stand-in in this state."""
         stand_in: Value = object.__new__(self.cls)
-        vars(stand_in).update(self.fields)
+        object.__setattr__(stand_in, "__dict__", dict(self.fields))
         return stand_in
 
 

@@ -1,4 +1,4 @@
-"""Calls into the stand-ins of libraries. What they refuse becomes an unknown value, never an exception of the script."""
+"""Calls into the stand-ins of libraries. What they refuse becomes an unknown value, never the script's exception."""
 
 from __future__ import annotations
 
@@ -140,7 +140,8 @@ def _refuse_captured_row(result: Value, given: Sequence[Value]) -> None:
         and not result.group_scope
         and any(join.kind == "callback" for join in current().stack)
     ):
-        if any(isinstance(part, Scalar) and varies_by_row(part.col.expr) for part in parts_of(given)):
+        exprs = (part.col.expr for part in parts_of(given) if isinstance(part, Scalar))
+        if any(map(varies_by_row, exprs)):
             raise Unsupported(
                 "The function that is applied here combines its row or group with a whole table.",
                 todo="Use a list comprehension or a `for` loop in place of `apply`, or use `merge`.",

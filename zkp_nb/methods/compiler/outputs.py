@@ -8,7 +8,7 @@ from pathlib import Path
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import TRUE, Literal, Opaque, Unsupported, call, columns_of, walk
+from zkp_nb.formats.plan.expressions import TRUE, Expr, Literal, Opaque, Unsupported, call, columns_of, walk
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compilation import Problem
 from zkp_nb.methods.compiler.guards import Guard, column_of, negate, simplify, without_failures
@@ -76,7 +76,7 @@ def _position(problem: Problem) -> tuple[str, int, int]:
 def _with_conditions(plan: op.Project, conditions: dict[Guard, Location]) -> op.Project:
     if not conditions:
         return plan
-    check = TRUE
+    check: Expr = TRUE
     for guard, location in reversed(conditions.items()):
         current().origins.add_condition(column_of(guard).expr, location)
         check = call("checked", column_of(guard).expr, check)

@@ -114,7 +114,8 @@ class _Passes:
     def _template(self, path: Path, plan: op.Project) -> tuple[_Run, op.Project, Template]:
         schemas, listing = self._files.schemas, Template(plan=self._canonical(plan))
         if self._first.spreads and (general := self._general.plan_of(path)):
-            if template := general_template(general, self._general.spreads, listing, schemas):
+            template = general_template(general, self._general.spreads, listing, schemas)
+            if template:
                 return self._general, general, template
 
         def matters(number: int) -> bool:

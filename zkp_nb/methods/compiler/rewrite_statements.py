@@ -193,7 +193,8 @@ class _StatementRewriter(ExpressionRewriter):
                 node.body, node.orelse = self.body(node.body, node.target), self.body(node.orelse)
                 node.target = ast.Name(_ARGUMENT, ast.Store())
             case ast.Try():
-                for clause in (node, *node.handlers):
+                node.body = self.body(node.body)
+                for clause in node.handlers:
                     clause.body = self.body(clause.body)
                 node.orelse, node.finalbody = (
                     node.orelse and self.body(node.orelse),

@@ -78,7 +78,7 @@ def _builtins_pow(base: Value, exp: Value) -> Value:
 
 
 def _functools_reduce(function: Value, items: Value, *initial: Value) -> Value:
-    result, *others = *initial, *items
+    result, *others = list(initial) + list(items)
     for item in others:
         result = function(result, item)
     return result
@@ -141,7 +141,7 @@ def _list_contains(items: Value, wanted: Value) -> bool:
 
 
 def _dict_fromkeys(keys: Value, value: Value = None) -> Value:
-    return {key: value for key in keys}  # noqa: C420
+    return {key: value for key in keys}
 
 
 def _str_join(separator: str, items: Value) -> str:
