@@ -63,3 +63,14 @@ def test_a_source_of_version_1_need_not_be_a_file(run):
 
 def test_an_unknown_magic_is_refused(run):
     assert "cell 2, line 1" in run(READ, "%run other.py", script="job.ipynb", code=1)
+
+
+def test_a_column_that_may_be_suppressed_is_text_although_nothing_is(tmp_path):
+    (tmp_path / "out").mkdir()
+    (tmp_path / "staff.csv").write_text("sex,pay\n" + "F,1\nM,2\n" * 7)
+    (tmp_path / "job.py").write_text(
+        READ + "staff.groupby('sex').pay.count().apply(lambda n: '<=5' if n <= 5 else n).to_csv('out/n.csv')"
+    )
+    zkp_in(tmp_path, "method", "make", "job.py")
+    zkp_in(tmp_path, "run", "--method", "job.method", "job.py")
+    assert zkp.audit(tmp_path / "out", LENIENT, method=tmp_path / "job.method").ok

@@ -26,12 +26,13 @@ from zkp_nb.methods.checking.evaluation import (
     instantiate,
 )
 from zkp_nb.methods.checking.float_ties import nudged_plans
+from zkp_nb.methods.checking.variants import column_names
 from zkp_nb.methods.published import cell_texts
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project.committed_tables import inherited_types
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.table import Table, from_frame
-from zkp_nb.table.frames import is_pandas
+from zkp_nb.table.frames import as_frame, is_pandas
 
 _TOLERANCE: Final = 1e-9
 _MAX_CANDIDATES: Final = 200
@@ -81,6 +82,8 @@ def first_mismatch(template: Template, tables: Tables, frame: object) -> Mismatc
         return Mismatch("the columns", f"no table that can be committed ({error.what})", "values")
     plan = instantiate(template, tables, written.names)
     result = evaluate_plan(plan, tables)
+    if (retyped := with_text_like(result, frame)) is not frame:
+        written = from_frame(retyped)
     mismatches = [*find_mismatches(result, written)]
     if not mismatches or result.columns != written.names:
         return next(iter(mismatches), None)
@@ -99,9 +102,28 @@ def first_mismatch(template: Template, tables: Tables, frame: object) -> Mismatc
     return mismatches[0]
 
 
-def mismatch_place(plan: op.Project, tables: Tables, written: Table) -> str:
-    """The first `Mismatch.place`, or "". Raises as `evaluate`."""
-    return next((mismatch.place for mismatch in find_mismatches(evaluate_plan(plan, tables), written)), "")
+def with_text_like(result: Result, frame: object) -> object:
+    """The frame with text, as in a CSV file, in place of numbers where the result has text. Otherwise `frame` itself.
+
+    A column of counts and "<=5" is text in a method, but pandas holds numbers in it if no count is that small.
+    """
+    if not isinstance(table := as_frame(frame), pd.DataFrame):
+        return frame
+    texts = {
+        name
+        for row in result.rows
+        for name, cell in zip(result.columns, row, strict=True)
+        if isinstance(cell, str)
+    }
+    numbers = [
+        number
+        for number, name in enumerate(column_names(table))
+        if name in texts and not all(isinstance(cell, str) for cell in table.iloc[:, number].dropna())
+    ]
+    table = table.copy()
+    for number in numbers:
+        table.isetitem(number, table.iloc[:, number].astype(object).map(str, na_action="ignore").array)
+    return table if numbers else frame
 
 
 def find_mismatches(result: Result, written: Table) -> Iterator[Mismatch]:

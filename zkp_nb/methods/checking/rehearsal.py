@@ -7,21 +7,22 @@ from pathlib import Path
 from zkp_nb.formats.methods.document import output_name
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.operators import tables_of
-from zkp_nb.methods.checking.comparison import typed_like_sources
-from zkp_nb.methods.checking.evaluation import Tables, instantiate
+from zkp_nb.methods.checking.comparison import typed_like_sources, with_text_like
+from zkp_nb.methods.checking.evaluation import Tables, evaluate_plan, instantiate
 from zkp_nb.methods.published import check_published_file, published_rows
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.project.outputs import fit_plan
-from zkp_nb.table import Table
+from zkp_nb.table import from_frame
 
 
-def rehearse(template: Template, tables: Tables, written: Table, file: Path) -> None:
+def rehearse(template: Template, tables: Tables, frame: object, file: Path) -> None:
     """Lowers the template with its witness, and checks the file as an audit would.
 
     Raises:
         ZkpError: the table that was written to the file cannot be proven or published.
     """
-    plan, name = instantiate(template, tables, written.names), output_name(file)
+    plan, name = instantiate(template, tables, from_frame(frame).names), output_name(file)
+    written = from_frame(with_text_like(evaluate_plan(plan, tables), frame))
     sources = {source: tables[source] for source in tables_of(plan)}
     output = typed_like_sources(written, sources)
     fit_plan(plan, sources, output)

@@ -33,7 +33,6 @@ from zkp_nb.methods.running.capture import Captured, ReadCall
 from zkp_nb.methods.running.runs import Failure, Request, Run, Worker
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Script
-from zkp_nb.table import from_frame
 from zkp_nb.table.files import read_file
 from zkp_nb.table.index import index_columns
 
@@ -183,7 +182,7 @@ class Trials:
             return verdict.cause
         try:
             for path in paths:
-                rehearse(template, tables, from_frame(run.frames.written[path]), run.files[path])
+                rehearse(template, tables, run.frames.written[path], run.files[path])
         except StatementFalse as error:
             where = f" in column {quoted(error.column)}" if error.column else ""
             return (

@@ -40,12 +40,11 @@ class Captured:
     """Copies of the frames of a run.
 
     Attributes:
-        read_back: from files that the run had written itself.
+        read: without the files that the run had written itself.
         write_counts: how often each file was written.
     """
 
     read: dict[ReadCall, Frame] = field(default_factory=dict)
-    read_back: dict[ReadCall, Frame] = field(default_factory=dict)
     written: dict[Path, Frame] = field(default_factory=dict)
     write_counts: Counter[Path] = field(default_factory=Counter)
 
@@ -126,10 +125,10 @@ class Capture:
             copy = _copy(self._replacements[key])
             return copy.lazy() if isinstance(copy, pl.DataFrame) and reader.startswith("scan") else copy
         result = call()
-        if isinstance(result, pd.DataFrame | pl.DataFrame | pl.LazyFrame):
+        if not is_own and isinstance(result, pd.DataFrame | pl.DataFrame | pl.LazyFrame):
             # A scan may fail only in a column that the script never collects.
             with suppress(pl.exceptions.PolarsError, OSError):
-                (self.frames.read_back if is_own else self.frames.read)[key] = _copy(result)
+                self.frames.read[key] = _copy(result)
         return result
 
     def _write(self, writer: str, arguments: dict[str, object], call: Function) -> object:

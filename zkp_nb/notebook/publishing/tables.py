@@ -11,20 +11,21 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import MethodError
+from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule, OutputRuleError
 from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.methods.checking.comparison import mismatch_place
+from zkp_nb.methods.checking.comparison import find_mismatches, with_text_like
+from zkp_nb.methods.checking.evaluation import evaluate_plan
 from zkp_nb.methods.published import check_published_file, published_rows
 from zkp_nb.notebook import session
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
-from zkp_nb.proving.project.outputs import Computation, OutputStep
+from zkp_nb.proving.project.outputs import Computation, OutputDiffers, OutputStep
 from zkp_nb.proving.statements.plans.settings import withholding_choices
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.table import Table
+from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame
 from zkp_nb.table.index import index_columns
 
@@ -98,7 +99,26 @@ class WrittenTable:
                 todo=f"Name the file after {listed(map(fence, method.outputs), 'or')}.",
             )
         with self.step(method, progress) as step:
-            return step.prove(check, self.rule, mismatch_place)
+            try:
+                return step.prove(check, self.rule)
+            except OutputDiffers as error:
+                if method is None:
+                    raise
+                step.replace_output(self._retyped(step, method, error))
+            return step.prove(check, self.rule)
+
+    def _retyped(self, step: OutputStep, method: Method, error: OutputDiffers) -> object:
+        """The frame `with_text_like` the method's result. If that is the same frame, it raises where they differ."""
+        try:
+            result = evaluate_plan(*step.instance(method.outputs[self.name]))
+            frame = with_text_like(result, self.frame)
+            mismatch = next(find_mismatches(result, from_frame(frame)), None)
+        except ZkpError:
+            raise error from None
+        if frame is not self.frame:
+            return frame
+        place = f" They differ in {mismatch.place}." if mismatch else ""
+        raise OutputDiffers(error.what, why=error.why + place, todo=error.todo) from None
 
     @contextmanager
     def step(self, method: Method | None, progress: Progress | None) -> Iterator[OutputStep]:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.conditions import UnmetCondition
@@ -35,8 +35,9 @@ from zkp_nb.receipt import Receipt
 from zkp_nb.table import ColumnType, Table, from_frame
 from zkp_nb.verification.auditing.versions import split_version
 
-Locate: TypeAlias = Callable[[op.Project, Mapping[str, BoundTable], Table], str]
-"""Names a place at which a table is not the result of a plan, without its cells."""
+
+class OutputDiffers(MethodError):
+    """An output cannot be proven as the result of its method, although no condition is known to fail."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -138,17 +139,13 @@ class OutputStep:
         )
 
     def prove(
-        self,
-        check: Callable[[DatasetRecord, Table], None] | None = None,
-        rule: OutputRule | None = None,
-        locate: Locate | None = None,
+        self, check: Callable[[DatasetRecord, Table], None] | None = None, rule: OutputRule | None = None
     ) -> Receipt:
         """Proves the method's plan, or else the computation's own, and logs it with the output and its sources.
 
         Args:
             check: gets the output before anything is proven or logged, and may refuse it.
             rule: is proven as well, or else `OutputRuleError` is raised.
-            locate: for the error, if the output is not the result.
 
         Raises:
             MethodError: the output is not its result, or it would disclose a private value.
@@ -159,8 +156,6 @@ class OutputStep:
         try:
             planned = self._fit_template(template)
         except (StatementError, MethodError) as error:
-            if locate and type(error) is StatementFalse and (place := self._mismatch_place(template, locate)):
-                error = MethodError(f"They differ in {place}.")
             raise self._method_mismatch_error(template, error) from None
         self._refuse_private_categories(template, planned)
         if rule:
@@ -179,6 +174,15 @@ class OutputStep:
             receipt = workspace.recorder.prove(statement, self._progress)
         self._warn_of_unsigned(receipt, planned.tables)
         return receipt
+
+    def instance(self, template: Template) -> tuple[op.Project, Mapping[str, BoundTable]]:
+        """The plan of a template for these sources, and their tables."""
+        plan = template.instance(self._category_values(template), self.columns)
+        return plan, self._commit_sources(plan)
+
+    def replace_output(self, frame: object) -> None:
+        """Goes on with a frame that has the same columns. The sources stay committed."""
+        self._frame, self._contents = frame, {}
 
     def _warn_of_unsigned(self, receipt: Receipt, sources: Mapping[str, BoundTable]) -> None:
         """It is no error: the custodian can sign later, and a policy can name another."""
@@ -211,14 +215,6 @@ class OutputStep:
                         f"it as {type_family(kinds[column])}.",
                         todo="Ask the custodian to run `zkp handover FILE --method METHOD`, and adopt it again.",
                     )
-
-    def _mismatch_place(self, template: Template, locate: Locate) -> str:
-        try:
-            plan = template.instance(self._category_values(template), self.columns)
-            sources = self._commit_sources(plan)
-            return locate(plan, sources, self._output_content(sources).table)
-        except ZkpError:
-            return ""
 
     def _commit_sources(self, plan: op.Plan) -> dict[str, BoundTable]:
         for name in sorted({*op.tables_of(plan)} - self._committed.keys()):
@@ -281,7 +277,7 @@ class OutputStep:
                 if any(steps)
                 else why
             )
-        return MethodError(
+        return OutputDiffers(
             f"{fence(self._name)} is not what the method gives on these data.",
             why=why,
             todo="Run the agreed code, or agree on a new method.",
