@@ -77,6 +77,8 @@ def _regular(name: str, pattern: Any, *args: Any, flags: int = 0) -> Any:
         return Parts(
             Scalar, strings.replaced(col, pattern, "\x1f", flags=flags, regex=True), "\x1f", -1, reverse=False
         )
+    if name not in ("search", "match", "fullmatch"):
+        raise Unsupported(f"`re.{name}` is not supported. Use `search`, `sub` or `split`.")
     start, end = {"search": ("", ""), "match": ("^(?:", ")"), "fullmatch": ("^(?:", ")$")}[name]
     pattern = re.compile(pattern, flags)
     return Match(col, strings.pattern_of(f"{start}{pattern.pattern}{end}", flags=pattern.flags & ~re.UNICODE))

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from zkp_nb.formats.plan.expressions import Call, Literal, Unsupported
@@ -131,10 +132,27 @@ def to_dict(self: Series) -> Any:
     return self[~self.index.duplicated(keep="last")].as_container(dict)
 
 
+class _Record(Row):
+    """A row as a dictionary."""
+
+    def attribute(self, name: str) -> Any:
+        return getattr(
+            self.to_dict() if name in ("get", "keys", "values", "items", "copy") else Symbolic(), name
+        )
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(self.columns)
+
+    def __setitem__(self, label: Any, value: Any) -> None:
+        raise Unsupported("A record of `to_dict` cannot be changed. Change its `copy()`.")
+
+
 @method(DataFrame, names="to_dict")
-def frame_to_dict(self: DataFrame, orient: str = "dict") -> dict[Any, Any]:
+def frame_to_dict(self: DataFrame, orient: str = "dict") -> dict[Any, Any] | Turns:
+    if orient == "records":
+        return Turns(self, _Record(self.columns, (replace(col, is_python=True) for col in self.cols)))
     if orient not in ("dict", "list", "series"):
-        raise Unsupported("`to_dict` is supported only by columns. For rows, use `iterrows`.")
+        raise Unsupported("`to_dict` is supported only by columns or as records. Use `iterrows`.")
     convert = {"dict": "to_dict", "list": "tolist", "series": "copy"}[orient]
     return {label: getattr(series, convert)() for label, series in self.items()}
 

@@ -53,7 +53,9 @@ def _count(over: Over, col: Col) -> Col:
 
 def _sum(over: Over, col: Col, min_count: int = 0) -> Col:
     if col.kind == "string":
-        raise Unsupported("The sum of strings is not supported.")
+        raise Unsupported(
+            "The sum of strings is not supported. Select the numbers, or pass `numeric_only=True`."
+        )
     total = over.of("sum", number(col), number(col).kind)
     if min_count > 1:
         return c.case([(a.compare(">=", _count(over, col), constant(min_count)), total)], constant(None))

@@ -13,6 +13,7 @@ from typing import Final
 
 import pandas as pd
 import polars as pl
+from pandas._libs.parsers import STR_NA_VALUES
 
 from zkp_nb.formats.methods.document import type_family
 from zkp_nb.formats.plan import operators as op
@@ -137,13 +138,24 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
     return in_library(f"`{reader}`", partial(_stand_in_for, reader, path, options))
 
 
+def _is_default(name: str, options: Mapping[str, Value]) -> bool:
+    value = options[name]
+    if (
+        name == "na_values"
+        and isinstance(value, str | list | tuple | set)
+        and options.get("keep_default_na", True)
+    ):
+        return bool(STR_NA_VALUES.issuperset([value] if isinstance(value, str) else value))
+    return value is None
+
+
 def _stand_in_for(reader: str, path: Path, options: Mapping[str, Value]) -> Value:
     if not is_constant(options):
         unknowns = unknowns_in(options)
         raise Unsupported(
             current().joint_reason(unknowns) if unknowns else "The data decide how this file is read."
         )
-    if changing := sorted(name for name in options.keys() & _CHANGE_VALUES if options[name] is not None):
+    if changing := sorted(name for name in options.keys() & _CHANGE_VALUES if not _is_default(name, options)):
         raise Unsupported(
             f"`{changing[0]}` changes the values that are read, which a method cannot state.",
             todo="Read the file without it, and then use `replace`, `head` or a filter.",

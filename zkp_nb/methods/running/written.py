@@ -40,6 +40,10 @@ def frame_as_written(writer: str, path: Path, arguments: Mapping[str, object]) -
     if writer == "to_csv":
         for number in range(frame.shape[1]):
             frame.isetitem(number, _column_in_csv(frame.iloc[:, number], arguments.get("float_format")).array)
+        if frame.index.dtype == object:  # Such as numbers above "Total".
+            keys = map(frame.index.get_level_values, range(frame.index.nlevels))
+            levels = [_column_in_csv(level.to_series(), None) for level in keys]
+            frame = frame.set_index(levels).rename_axis(frame.index.names)
     return frame
 
 
