@@ -11,6 +11,7 @@ import pytest
         "out = pd.crosstab(df.hours, df.sex, margins=True)",
         "out = sum(row['pay'] for row in df.to_dict('records') if row.get('sex') == 'F')",
         "out = pd.DataFrame([{'F': df.groupby('sex').pay.mean().get('F', 0)}])",
+        "from sklearn.metrics import roc_auc_score\nout = roc_auc_score(df.sex == 'F', df.hours)",
         "assert df.pay.is_unique\nout = 1 + len(df) if 'X' in df.sex.values else 0",
     ],
 )

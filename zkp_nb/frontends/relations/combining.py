@@ -124,7 +124,7 @@ def one_row(scalars: Sequence[Expr]) -> Rows:
     if opaque := next((part for part in walk(*scalars) if isinstance(part, Opaque)), None):
         raise Unsupported(opaque.reason)
     # Under tracking, a table of constants is no step from the tables that happen to have been read.
-    if CONTEXT.get().is_general and not columns_of(*scalars):
+    if CONTEXT.get().is_general and all(map(deferred.is_deferred, columns_of(*scalars))):
         name = CONTEXT.get().fresh("row")
         scan = Base(op.Scan(table=ANY_TABLE, position=name), (name,), (Column(name=name),))
         return Rows(deferred.row_set(scan, ANY_TABLE)).group(())

@@ -110,9 +110,18 @@ def f1_score(y_true: Any, y_pred: Any) -> Any:
     return _rate(2 * both, actual + predicted)
 
 
+def roc_auc_score(y_true: Any, y_score: Any) -> Any:
+    """Of the label 1: the fraction of pairs that the scores put in order. A tie counts half."""
+    actual = _is_positive(y_true)
+    ranks = _vector(y_score).each(c.require_present, ValueError).rank()
+    positives, negatives = actual.sum(), (~actual).sum()
+    in_order = (ranks * actual).sum() - positives * (positives + 1) / 2
+    return Scalar(a.divide(in_order.col, (positives * negatives).col))
+
+
 METRICS: Final[tuple[Callable[..., Any], ...]] = (
     accuracy_score, f1_score, mean_absolute_error, mean_squared_error, precision_score, r2_score, recall_score,
-    root_mean_squared_error,
+    roc_auc_score, root_mean_squared_error,
 )  # fmt: skip
 
 
