@@ -74,7 +74,7 @@ def test_a_dictionary_is_a_container_of_its_keys(notebook):
         "ids = a.id.tolist()\nids.extend(b.id)\nout = pd.DataFrame({'n': [min(ids)]})",
         "out = pd.DataFrame({'n': [max(a[['x', 'id']].sum(), key=abs)]})",
         "out = pd.DataFrame({'n': a[['x', 'id']].prod(axis=1, min_count=1)})",
-        "out = pd.DataFrame({'n': a.x.add(a.id, level=0) * a.x})",
+        "out = pd.DataFrame({'n': a.x.add(2, level=0) * a.id})",
         "out = pd.DataFrame(RobustScaler(unit_variance=True).fit_transform(a[['one']]), columns=['n'])",
         "out = pd.DataFrame({'n': [pl.from_pandas(a, schema_overrides={'x': pl.Int8})['x'].sum()]})",
         "con = duckdb.connect()\ncon.execute('CREATE TABLE t AS SELECT id FROM a')\n"
