@@ -112,6 +112,8 @@ def attribute(value: Any, name: str) -> Any:
         return getattr(value, name)
     module = (value if isinstance(value, type) else type(value)).__module__
     is_pure = module.partition(".")[0] in _PURE_TYPES and not _WRITES.match(name)
-    if name.startswith("_") or not (is_pure or module.startswith("zkp_nb.frontends.")):
+    if name.startswith("_") or not (
+        is_pure or isinstance(value, Symbolic) or module.startswith("zkp_nb.frontends.")
+    ):
         raise Unsupported(f"`{name}` is not supported.")
     return bound_attribute(value, name) if isinstance(value, Symbolic) else getattr(value, name)

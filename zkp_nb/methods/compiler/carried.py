@@ -6,10 +6,10 @@ Each piece is replaced by a placeholder while the body runs, and gets its final 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from functools import partial
 from typing import Final
 
-from zkp_nb.formats.plan.expressions import Opaque, Unsupported
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.construction import Blank
@@ -21,15 +21,30 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.polars import joining
 from zkp_nb.frontends.polars import table as polars
 from zkp_nb.frontends.relations.rows import Rows, ascending
-from zkp_nb.methods.compiler import heap, polars_values
-from zkp_nb.methods.compiler.accumulators import Update
+from zkp_nb.methods.compiler import flow, heap, polars_values
+from zkp_nb.methods.compiler.accumulators import Accumulator, ScalarType, placeholder
 from zkp_nb.methods.compiler.cell_writes import written_column
-from zkp_nb.methods.compiler.dictionaries import EarlierPairs, key_cells, stored_key, stored_pairs
+from zkp_nb.methods.compiler.dictionaries import (
+    EarlierPairs,
+    distinct_pairs,
+    has_distinct_keys,
+    is_ambiguous_key,
+    key_cells,
+    stored_pairs,
+)
+from zkp_nb.methods.compiler.guards import any_of, both, column_of, negate
 from zkp_nb.methods.compiler.heap import Snapshot, StandInState
-from zkp_nb.methods.compiler.iteration import as_single_loop, loop_over_rows
-from zkp_nb.methods.compiler.merging import changed_labels, is_scalar, merge, store
-from zkp_nb.methods.compiler.records import bind, cell, new_parameter, tables_of_list
+from zkp_nb.methods.compiler.iteration import loop_over_rows
+from zkp_nb.methods.compiler.key_order import Moved, presence_of
+from zkp_nb.methods.compiler.merging import changed_labels, is_scalar, merge, spoil, store
+from zkp_nb.methods.compiler.records import (
+    bind,
+    holds_in_some_iteration,
+    tables_of_list,
+)
+from zkp_nb.methods.compiler.row_writes import Filling
 from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.twins import stale_reason
 from zkp_nb.methods.compiler.values import (
     ABSENT,
     HOOKS,
@@ -46,18 +61,6 @@ from zkp_nb.methods.compiler.values import (
 
 _END: Final = object()
 _WHOLE: Final = object()
-
-
-def spoil(target: Value, unknown: Foreign) -> None:
-    """Makes the contents of an object unknown."""
-    contents = heap.read(target)
-    if isinstance(contents, StandInState):
-        if not isinstance(target, Scalar | Foreign):
-            heap.write(target, heap.read(Foreign(unknown.reason)))
-    elif isinstance(target, dict) and "__builtins__" not in target:
-        heap.write(target, {Gap(unknown): None})
-    elif contents is not None:
-        store(target, dict.fromkeys(contents, unknown) if isinstance(contents, dict) else [Gap(unknown)])
 
 
 class Growing(Foreign):
@@ -88,6 +91,14 @@ class Carried:
         """Puts the placeholder in."""
         self.abandon(self.unknown)
 
+    def widen(self) -> bool:
+        """Whether the body gave it a wider type than its placeholder had, so that the body must run again."""
+        return False
+
+    def solve(self, loop: Loop) -> bool:
+        """Tries to give the placeholder its value in each iteration. Says whether this call did so."""
+        return False
+
     def finish(self, loop: Loop) -> None:
         """Gives it its value after the loop. Raises `Unsupported` if that is unknown."""
         raise Unsupported(self.unknown.reason)
@@ -96,11 +107,6 @@ class Carried:
         """Makes it unknown."""
         spoil(self.target, unknown)
 
-    def _placeholder(self, loop: Loop, like: Col) -> Col:
-        parameter = new_parameter("previous")
-        loop.values[parameter.name] = Opaque(reason=self.unknown.reason)
-        return replace(like, expr=parameter, values=lambda: None, exact=False)
-
 
 class _Slot(Carried):
     """A variable, an attribute, or an item with a constant key."""
@@ -108,7 +114,8 @@ class _Slot(Carried):
     def __init__(self, target: Value, key: object, unknown: Foreign, initial: Value) -> None:
         super().__init__(target, key, unknown)
         self._initial, self._sample = initial, self._get()
-        self._previous: Col | None = None
+        self._type = ScalarType.of([initial, self._sample])
+        self._accumulator: Accumulator | None = None
 
     def _get(self) -> Value:
         try:
@@ -123,21 +130,27 @@ class _Slot(Carried):
             store(self.target, contents)
 
     def start(self, loop: Loop) -> None:
-        if _is_value(self._initial) and _is_value(self._sample):
-            _, like = c.harmonised([cell(self._initial), cell(self._sample)])
-            self._previous = self._placeholder(loop, like)
-            self._set(Scalar(self._previous))
+        self._accumulator = self._type and Accumulator(loop, self._type, self._initial, self.unknown.reason)
+        if self._accumulator:
+            self._set(self._accumulator.previous)
         elif isinstance(self._initial, DataFrame | Blank | Growing | polars.Table):
             self._set(Growing(self.unknown.reason, self))
         else:
             self.abandon(self.unknown)
 
+    def widen(self) -> bool:
+        old = self._type
+        if self._accumulator:
+            self._type = ScalarType.of([self._accumulator.previous, self._get()])
+        return self._type != old
+
+    def solve(self, loop: Loop) -> bool:
+        return bool(self._accumulator and self._accumulator.solve(self._get()))
+
     def finish(self, loop: Loop) -> None:
+        if self._accumulator and self._accumulator.is_solved:
+            return self._set(self._accumulator.value_after(loop.rows))
         updated = self._get()
-        if self._previous and _is_value(updated):
-            over = Series(loop.rows, None, None, self._previous).over()
-            if final := Update(loop, self._previous, cell(updated)).final_value(over, cell(self._initial)):
-                return self._set(Scalar(final))
         options = options_of(updated)
         if not all(isinstance(option, Growing) and option.slot is self for _, option in options):
             raise Unsupported(updated.reason if isinstance(updated, Foreign) else self.unknown.reason)
@@ -163,10 +176,6 @@ def extend_frame(first: Value, others: Sequence[Value], renumbers: bool) -> Valu
     return concat([first, *others], ignore_index=renumbers)
 
 
-def _is_value(value: Value) -> bool:
-    return all(is_scalar(option) and option is not None for _, option in options_of(value))
-
-
 class _ListEnd(Carried):
     """The items that are appended to a list."""
 
@@ -182,38 +191,104 @@ class _ListEnd(Carried):
 
 
 class _DictionaryEnd(Carried):
-    """The keys from the data that are added to a dictionary."""
+    """The keys from the data that are added to a dictionary. `counts[key] += 1` is a group-by."""
+
+    def __init__(self, target: Value, unknown: Foreign, sample: Value) -> None:
+        super().__init__(target, _END, unknown)
+        self._type = ScalarType.of([ABSENT, sample], ABSENT)
+        self._tallies: dict[DataKey, Accumulator] = {}
 
     def start(self, loop: Loop) -> None:
-        self._gap = EarlierPairs(self.unknown)
+        self._gap, self._tallies = EarlierPairs(self.unknown, partial(self._earlier_value, loop)), {}
         self.target[self._gap] = None
+
+    def _earlier_value(self, loop: Loop, key: DataKey) -> Value:
+        if self._type and key not in self._tallies:
+            self._tallies[key] = Accumulator(loop, self._type, ABSENT, self.unknown.reason)
+        return self._tallies[key].previous if self._type else self.unknown
+
+    def widen(self) -> bool:
+        old = self._type
+        if values := [value for key, value in self.target.items() if isinstance(key, DataKey)]:
+            self._type = old and ScalarType.of([ABSENT, Scalar(old.like), *values], ABSENT)
+        return self._type != old
+
+    def solve(self, loop: Loop) -> bool:
+        match [*self.target]:
+            case [gap, DataKey() as key] if gap is self._gap and self._type:
+                value, cols = self.target[key], [c.guarded(bind, loop, col) for col in key_cells(key.value)]
+                may_repeat = not has_distinct_keys([Many(loop, [(key.value, value)])], set())
+                if (may_repeat or key in self._tallies) and all(map(c.is_known, cols)):
+                    updated = merge(presence_of(value), value, self._earlier_value(loop, key))
+                    return self._tallies[key].solve(updated, [col.expr for col in cols])
+        return False
 
     def finish(self, loop: Loop) -> None:
         if self._gap not in self.target:
             raise Unsupported(self.unknown.reason)
         keys = [*self.target]
-        added = {key: self.target.pop(key) for key in keys[keys.index(self._gap) :] if is_open([key])}
+        added = {
+            key: self.target.pop(key)
+            for key in keys[keys.index(self._gap) :]
+            if is_open([key.key if isinstance(key, Moved) else key])
+        }
         del added[self._gap]
-        many = Many(loop, stored_pairs(added))
-        for previous, _ in self._gap.tallies.values():
-            loop.values[getattr(previous.expr, "name", "")] = Opaque(reason=self.unknown.reason)
-        if self._gap.tallies and (self.target or [*added] != [*self._gap.tallies][:1]):
-            raise Unsupported(self.unknown.reason)
-        self.target[self._tally(as_single_loop([many])) if self._gap.tallies else many] = None
+        solved = [self._totals(loop, key, tally) for key, tally in self._tallies.items() if tally.is_solved]
+        self.target[solved[0] if solved else Many(loop, stored_pairs(added))] = None
+        if self._gap.is_bypassed:
+            distinct_pairs(self.target)
 
-    def _tally(self, many: Many) -> Many:
-        """`counts[key] = counts.get(key, 0) + 1` is a group-by."""
-        loop, ((key, updated),) = many.loop, many.entries
-        previous, initial = self._gap.tallies[stored_key(key)]
-        cols = [bind(loop, col) for col in key_cells(key)]
-        groups = loop.rows.group([col.expr for col in cols])
-        over = Over(groups.measure, loop.rows.order, cols[0], may_be_empty=False)
-        if not (total := Update(loop, previous, cell(updated)).final_value(over, cell(initial))):
-            raise Unsupported(self.unknown.reason)
-        keys = tuple(Scalar(col.moved(expr)) for col, expr in zip(cols, groups.key, strict=True))
-        rows = Rows(groups.members, ascending([groups.measure("min", loop.rows.sequence())]))
-        pair = keys if isinstance(key, tuple) else keys[0], Scalar(total)
+    @staticmethod
+    def _totals(loop: Loop, key: DataKey, tally: Accumulator) -> Many:
+        cells = key_cells(key.value)
+        flow.assume(
+            negate(
+                holds_in_some_iteration(loop, both(tally.is_started, any_of(map(is_ambiguous_key, cells))))
+            )
+        )
+        groups = loop.rows.group([bind(loop, col).expr for col in cells])
+        _, total = tally.columns_after(Over(groups.measure, loop.rows.order, cells[0], may_be_empty=False))
+        starts = c.case(
+            [(bind(loop, column_of(tally.is_started)), Col(loop.rows.sequence(), "int", False))],
+            c.constant(None),
+        )
+        first = starts.moved(groups.measure("min", starts.expr))
+        rows = Rows(groups.members, ascending([first.expr])).filter(c.not_null(first).expr)
+        keys = tuple(Scalar(col.moved(expr)) for col, expr in zip(cells, groups.key, strict=True))
+        pair = keys if isinstance(key.value, tuple) else keys[0], Scalar(total)
         return loop_over_rows(Series(rows, None, None, total), pair)
+
+
+class _KeyOrder(Carried):
+    """The order in which the iterations add constant keys to a dictionary."""
+
+    def __init__(self, target: Value, unknown: Foreign, initial: dict[Value, Value]) -> None:
+        super().__init__(target, Moved, unknown)
+        self._initial = initial
+
+    def abandon(self, unknown: Foreign) -> None:
+        for key in [*self.target]:
+            if isinstance(key, Moved) and key not in self._initial and not is_open([key.key]):
+                self.target[key] = merge(current().unknown_guard(unknown), None, ABSENT)
+
+
+class _EmptyFrame(Carried):
+    """A frame that gets its rows in the loop."""
+
+    def start(self, loop: Loop) -> None:
+        filling = Filling([*self.target.columns])
+        heap.write(self.target, heap.read(filling))
+        appended, labelled = filling.added.values()
+        self._parts = _ListEnd(appended, _END, self.unknown), _DictionaryEnd(labelled, self.unknown, None)
+        for part in self._parts:
+            part.start(loop)
+
+    def finish(self, loop: Loop) -> None:
+        if not isinstance(self.target, Filling):
+            raise Unsupported((self.target if isinstance(self.target, Foreign) else self.unknown).reason)
+        for part in self._parts:
+            part.finish(loop) if len(part.target) > 1 else part.target.clear()
+        heap.write(self.target, heap.read(self.target.as_frame()))
 
 
 class _Column(Carried):
@@ -222,7 +297,7 @@ class _Column(Carried):
     def start(self, loop: Loop) -> None:
         if isinstance(self.target, DataFrame):
             self._initial = self.target[self.key].col if self.key in self.target else c.constant(None)
-            self._previous = self._placeholder(loop, self._initial)
+            self._previous = placeholder(loop, self._initial, self.unknown.reason)
             self.target.put(self.key, self._previous)
 
     def finish(self, loop: Loop) -> None:
@@ -250,9 +325,16 @@ def changes_since(before: Snapshot, unknown: Foreign) -> Iterator[Carried]:
                 if isinstance(key, Gap):
                     yield Carried(target, _WHOLE, Foreign(key.unknown.reason))
                 elif isinstance(key, DataKey | Many) and key not in old:
-                    yield _DictionaryEnd(target, _END, unknown)
+                    yield _DictionaryEnd(target, unknown, new[key])
+                elif isinstance(key, Moved):
+                    yield _KeyOrder(target, unknown, old)
                 elif not (isinstance(key, str) and key.startswith(HOOKS)):
-                    yield _Slot(target, key, unknown, old.get(key, ABSENT))
+                    yield _Slot(
+                        target,
+                        key,
+                        Foreign(stale_reason(new.get(key)) or unknown.reason),
+                        old.get(key, ABSENT),
+                    )
         elif isinstance(old, list) and len(new) >= len(old):
             for place, entry in enumerate(old):
                 if not heap.is_same(entry, new[place]):
@@ -262,6 +344,8 @@ def changes_since(before: Snapshot, unknown: Foreign) -> Iterator[Carried]:
                     )
             if len(new) > len(old):
                 yield _ListEnd(target, _END, unknown)
+        elif isinstance(old, StandInState) and old.cls is Blank and old.copy().empty:
+            yield _EmptyFrame(target, _WHOLE, unknown)
         elif isinstance(old, StandInState) and (labels := changed_labels(old.copy(), target)) is not None:
             yield from (_Column(target, label, unknown) for label in labels)
         else:

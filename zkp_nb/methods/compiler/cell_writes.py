@@ -10,7 +10,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.relations import correlation
 from zkp_nb.frontends.relations.rows import FALSE, Rows
-from zkp_nb.methods.compiler.accumulators import inline
+from zkp_nb.methods.compiler.cases import inline
 from zkp_nb.methods.compiler.values import Loop
 
 

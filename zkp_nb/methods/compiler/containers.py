@@ -14,11 +14,10 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import sort_keys
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import dictionaries, flow
-from zkp_nb.methods.compiler.carried import spoil
 from zkp_nb.methods.compiler.guards import any_of, both, negate
 from zkp_nb.methods.compiler.iteration import as_single_loop, bounded, iterate, map_cells, only_item
 from zkp_nb.methods.compiler.library_calls import in_library
-from zkp_nb.methods.compiler.merging import is_scalar, merge
+from zkp_nb.methods.compiler.merging import is_scalar, merge, spoil
 from zkp_nb.methods.compiler.records import (
     add_parameter,
     bind,
@@ -32,6 +31,7 @@ from zkp_nb.methods.compiler.records import (
 from zkp_nb.methods.compiler.rewrite_expressions import Pattern
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.truth import is_in_row_function, truth_of
+from zkp_nb.methods.compiler.twins import link_twins
 from zkp_nb.methods.compiler.unknown_code import MUTATORS, derive
 from zkp_nb.methods.compiler.values import (
     ABSENT,
@@ -42,6 +42,7 @@ from zkp_nb.methods.compiler.values import (
     Value,
     is_constant,
     is_open,
+    parts_of,
     special_method,
     unknowns_in,
 )
@@ -150,7 +151,7 @@ def _select(entries: Sequence[Value], key: Value) -> Value:
         table = table[table.holding(table.places()).eq(key)]
     else:
         table = table.iloc[key if isinstance(key, slice) else slice(key, key + 1 or None)]
-    many = Many(replace(many.loop, rows=table.rows), many.entries)
+    many = Many(many.loop.over(table.rows), many.entries)
     return [many] if isinstance(key, slice) else only_item(many)
 
 
@@ -214,6 +215,8 @@ def zipped(lists: Sequence[Sequence[Value]]) -> list[Value]:
 
     for other in others:
         items.append(map_cells(other.entries[0], lambda scalar: add_parameter(loop, align(other, scalar))))  # noqa: B023
+        link_twins(items[-1], other.entries)
+        loop.own(parts_of(items[-1]))
         loop.rows = loop.rows.filter(align(other, True).expr)
     return [Many(loop, [tuple(items)])]
 
@@ -232,7 +235,7 @@ def sorted_by_keys(pairs: Sequence[Value], reverse: bool) -> Value:
         if all(map(c.is_known, cols)):
             flow.assume(negate(holds_in_some_iteration(loop, has_null)))
         keys = sort_keys([replace(bind(loop, col), categories=None) for col in cols], not reverse)
-        return [Many(replace(loop, rows=loop.rows.sort(keys)), [item])]
+        return [Many(loop.over(loop.rows.sort(keys)), [item])]
 
     result = in_library("Sorting this list", sort)
     return derive([pairs, result], is_part=True) if isinstance(result, Unknown) else result

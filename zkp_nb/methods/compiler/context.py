@@ -16,7 +16,8 @@ from zkp_nb.frontends.python.scopes import Scope
 from zkp_nb.frontends.symbolic import Context, Symbolic
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.guards import both, column_of, negate, without
-from zkp_nb.methods.compiler.library_calls import LibraryError, settle, varies_by_row
+from zkp_nb.methods.compiler.library_calls import LibraryError, settle
+from zkp_nb.methods.compiler.records import varies_by_row
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.truth import truth_of
 from zkp_nb.methods.compiler.values import Value

@@ -3,24 +3,26 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 
-from zkp_nb.formats.plan.expressions import Expr, Unsupported
+from zkp_nb.formats.plan.expressions import Expr, Unsupported, call
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
+from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import flow
-from zkp_nb.methods.compiler.guards import Guard, any_of, both, negate
+from zkp_nb.methods.compiler.guards import Guard, any_of, both, negate, simplify
 from zkp_nb.methods.compiler.iteration import as_single_loop, only_item
+from zkp_nb.methods.compiler.key_order import move_to_end, placed_keys, presence_of
 from zkp_nb.methods.compiler.merging import choice_of, merge
 from zkp_nb.methods.compiler.records import (
     cell,
     has_items,
     items_in,
+    live_options,
     map_entries,
-    new_parameter,
     stack_records,
 )
 from zkp_nb.methods.compiler.session import current
@@ -32,10 +34,12 @@ class EarlierPairs(Gap):
     """What earlier iterations of a loop have added to a dictionary.
 
     Attributes:
-        tallies: for each key that was read with a number as its default, the parameter for its value, and that number.
+        value_for: gives what they have left under a key from the data.
+        is_bypassed: another key was read, which they might have set too.
     """
 
-    tallies: dict[DataKey, tuple[Col, Value]] = field(default_factory=dict)
+    value_for: Callable[[DataKey], Value]
+    is_bypassed: bool = False
 
 
 def key_cells(key: Value) -> list[Col]:
@@ -59,15 +63,19 @@ def stored_pairs(dictionary: dict[Value, Value]) -> list[Value]:
         return key.value if isinstance(key, DataKey) else key, value
 
     return [
-        choice_of((guard, pair(key, option)) for guard, option in options_of(value))
-        for key, value in dictionary.items()
+        merge(
+            place,
+            choice_of((guard, pair(key, option)) for guard, option in options_of(dictionary[key])),
+            ABSENT,
+        )
+        for key, place in placed_keys(dictionary)
     ]
 
 
 def distinct_pairs(dictionary: dict[Value, Value]) -> list[Value]:
     """Its entries. Unless the code shows it, a condition of the method says that no key was set twice."""
     pairs = stored_pairs(dictionary)
-    if is_open([*dictionary]) and not _has_distinct_keys(pairs, set()):
+    if is_open([*dictionary]) and not has_distinct_keys(pairs, set()):
         try:
             widths = {len(key_cells(key)) for key, _ in items_in(pairs)}
             if len(widths) != 1:
@@ -86,12 +94,10 @@ def distinct_pairs(dictionary: dict[Value, Value]) -> list[Value]:
     return pairs
 
 
-def _has_distinct_keys(pairs: Sequence[Value], loop_keys: set[Expr]) -> bool:
+def has_distinct_keys(pairs: Sequence[Value], loop_keys: set[Expr]) -> bool:
     def is_distinct(option: Value) -> bool:
         if isinstance(option, Many):
-            return bool(option.loop.key) and _has_distinct_keys(
-                option.entries, {*loop_keys, *option.loop.key}
-            )
+            return bool(option.loop.key) and has_distinct_keys(option.entries, {*loop_keys, *option.loop.key})
         return not isinstance(option, tuple) or loop_keys <= {col.expr for col in key_cells(option[0])}
 
     return len(pairs) == 1 and all(is_distinct(option) for _, option in options_of(pairs[0]))
@@ -102,8 +108,24 @@ def is_same_key(left: Value, right: Value) -> Guard:
     if is_constant([left, right]):
         return bool(left == right)
     ours, theirs = key_cells(left), key_cells(right)
-    tests = (arithmetic.compare("=", *pair) for pair in zip(ours, theirs, strict=True))
-    return len(ours) == len(theirs) and current().guard_of(c.logic("and", tests))
+    return len(ours) == len(theirs) and current().guard_of(c.logic("and", map(_is_same_cell, ours, theirs)))
+
+
+def _is_same_cell(ours: Col, theirs: Col) -> Col:
+    is_equal = arithmetic.compare("=", ours, theirs)
+    if not (ours.nullable and theirs.nullable):
+        return is_equal
+    flow.assume(negate(is_ambiguous_key(ours)))
+    return (
+        is_equal
+        if ours.kind in c.NUMERIC
+        else Col(call("not_distinct", ours.expr, theirs.expr), "bool", False)
+    )
+
+
+def is_ambiguous_key(col: Col) -> Guard:
+    """Python finds NaN by identity. Missing strings are one object, but missing numbers need not be."""
+    return col.kind in c.NUMERIC and c.is_known(col) and current().guard_of(c.is_null(col))
 
 
 def _matches(dictionary: dict[Value, Value], key: Value) -> list[Value]:
@@ -116,19 +138,38 @@ def has_key(dictionary: dict[Value, Value], key: Value) -> Guard:
     """`key in dictionary`."""
     if is_constant(key) and not is_open([*dictionary]):
         return has_items([dictionary.get(key, ABSENT)])
+    for value in _value_in_loop(dictionary, stored_key(key)):
+        return current().unknown_guard(value) if isinstance(value, Unknown) else presence_of(value)
     return has_items(_matches(dictionary, key))
+
+
+def _value_in_loop(dictionary: dict[Value, Value], stored: Value) -> list[Value]:
+    """The value for a key, if the running loop fills the dictionary or has come to that key."""
+    value, gaps = dictionary.get(stored, ABSENT), [gap for gap in dictionary if isinstance(gap, Gap)]
+    match [key for key in dictionary if key != stored]:
+        case _ if gaps and simplify(presence_of(value), current().path) is True:
+            for gap in gaps:
+                if isinstance(gap, EarlierPairs) and not isinstance(stored, DataKey):
+                    gap.is_bypassed = True
+            return [value]
+        case [EarlierPairs() as gap] if isinstance(stored, DataKey):
+            earlier = gap.value_for(stored)
+            return [earlier if isinstance(earlier, Unknown) else merge(presence_of(value), value, earlier)]
+        case [Many(running=[entry]) as many] if value is ABSENT and dictionary[many] is None:
+            match live_options(entry):
+                case [(_, tuple((key, own)))] if stored_key(key) == stored:
+                    distinct_pairs(dictionary)
+                    return [own]
+    return [gap.unknown for gap in gaps[:1]]
 
 
 def look_up(dictionary: dict[Value, Value], key: Value, default: Value = ABSENT) -> Value:
     """The value for a key, or the default."""
-    stored, gaps = stored_key(key), [gap for gap in dictionary if isinstance(gap, Gap)]
+    stored = stored_key(key)
     value = dictionary.get(stored, ABSENT)
-    if gaps and is_open([value]):
-        if value is not ABSENT or not isinstance(gaps[0], EarlierPairs) or type(default) not in (int, float):
-            return gaps[0].unknown
-        tally = Col(new_parameter("tally"), c.constant(default).kind, False), default
-        return Scalar(gaps[0].tallies.setdefault(stored, tally)[0])
-    if not gaps and is_open([stored, *dictionary]) and [*dictionary] != [stored]:
+    if known := _value_in_loop(dictionary, stored):
+        (value,) = known
+    elif is_open([stored, *dictionary]) and [*dictionary] != [stored]:
         options = [
             (guard, only_item(as_single_loop([option])) if isinstance(option, Many | Gap) else option)
             for entry in _matches(dictionary, key)
@@ -158,5 +199,12 @@ def add_pairs(dictionary: dict[Value, Value], pairs: Sequence[Value]) -> None:
             dictionary[option] = merge(guard, None, ABSENT)
         elif option is not ABSENT:
             for key_guard, key in options_of(option[0]):
-                stored = stored_key(key)
-                dictionary[stored] = merge(both(guard, key_guard), option[1], dictionary.get(stored, ABSENT))
+                _set_key(dictionary, stored_key(key), option[1], both(guard, key_guard))
+
+
+def _set_key(dictionary: dict[Value, Value], stored: Value, value: Value, guard: Guard) -> None:
+    old, path = dictionary.get(stored, ABSENT), current().path
+    if stored in dictionary and (is_new := both(guard, negate(presence_of(old)))):
+        later = [*dictionary.values()][[*dictionary].index(stored) + 1 :]
+        move_to_end(dictionary, stored, simplify(both(is_new, any_of(map(presence_of, later))), path))
+    dictionary[stored] = merge(guard, value, old)

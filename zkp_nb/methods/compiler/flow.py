@@ -20,6 +20,7 @@ from zkp_nb.methods.compiler.guards import Guard, any_of, both, negate, simplify
 from zkp_nb.methods.compiler.heap import Snapshot
 from zkp_nb.methods.compiler.merging import choice_of, merge, merge_states
 from zkp_nb.methods.compiler.session import Failure, Stop, current
+from zkp_nb.methods.compiler.twins import spoil_twins
 from zkp_nb.methods.compiler.values import ABSENT, Choice, Loop, Thunk, Value
 
 Kind: TypeAlias = Literal[
@@ -48,7 +49,7 @@ class Join:
         kind: the body of a `data loop` or `callback` stands for many runs, so no path can be parked beyond it.
         roots: lead to the state that the code inside can change.
         catches: the exceptions of a handler.
-        escapes: the targets of the jumps that tried to leave a data loop.
+        escapes: the jumps that leave a data loop, with their paths.
     """
 
     kind: Kind
@@ -57,7 +58,7 @@ class Join:
     cleanup: Thunk | None = None
     loop: Loop | None = None
     parked: list[Parked] = field(default_factory=list)
-    escapes: list[Join] = field(default_factory=list)
+    escapes: list[tuple[Guard, Jump]] = field(default_factory=list)
 
     @property
     def is_barrier(self) -> bool:
@@ -169,7 +170,7 @@ def park(target: Join, value: Value) -> None:
     try:
         for depth in range(len(stack) - 1, stack.index(target), -1):
             if stack[depth].is_barrier:
-                stack[depth].escapes.append(target)
+                stack[depth].escapes.append((session.path, Jump(target, value)))
                 target, value = stack[depth], None
                 break
             if cleanup := stack[depth].cleanup:
@@ -306,6 +307,7 @@ def may_raise(unknown: Unknown) -> None:
 
 def present(value: Value, error: Callable[[], Exception]) -> Value:
     """The options of a choice that the current path allows. It raises on the paths where there is no value."""
+    spoil_twins()  # Each read of a variable comes here, so no change can be read before this has seen it.
     if not isinstance(value, Choice):
         return value
     leave_if(any_of(guard for guard, option in value.options if option is ABSENT), error())

@@ -19,6 +19,7 @@ from zkp_nb.methods.compiler.values import (
     Bound,
     Choice,
     Foreign,
+    Many,
     Value,
     attributes_of,
     is_instance,
@@ -142,7 +143,8 @@ class Snapshot:
     def changes(self) -> Iterator[tuple[Value, Value]]:
         """The objects that have changed since, with their former contents."""
         for target, contents in self.objects.values():
-            if contents is not None and not has_same_contents(contents, read(target)):
+            is_reordered = isinstance(target, dict) and [*contents] != [*dict.keys(target)]
+            if is_reordered or (contents is not None and not has_same_contents(contents, read(target))):
                 yield target, contents
 
     def restore(self) -> None:
@@ -155,6 +157,8 @@ def _references(target: Value, contents: Value) -> Iterable[Value]:
     match target:
         case Foreign():
             return target.aliases
+        case Many():
+            return *target.entries, *target.running
         case Choice() | Unknown():
             return members_of(target)
         case Symbolic():

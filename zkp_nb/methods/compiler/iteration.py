@@ -23,18 +23,20 @@ from zkp_nb.frontends.polars.values import in_python
 from zkp_nb.frontends.relations.rows import Rows, ascending
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler import heap, polars_values
-from zkp_nb.methods.compiler.guards import any_of, column_of, negate
+from zkp_nb.methods.compiler.guards import Guard, any_of, column_of, negate
 from zkp_nb.methods.compiler.merging import choice_of, is_scalar, merge, with_none
 from zkp_nb.methods.compiler.records import (
     add_parameter,
     bind,
     cell,
+    fields_of,
     holds_in_some_iteration,
     items_in,
     live_options,
     stack_records,
 )
 from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.twins import link_twins
 from zkp_nb.methods.compiler.values import (
     ABSENT,
     Choice,
@@ -148,11 +150,16 @@ def loop_over_rows(table: Table, item: Value) -> Many:
         )
     loop = Loop(table.rows)
     item = map_cells(item, lambda scalar: add_parameter(loop, cell(scalar)))
+    return _loop_with(loop, item)
+
+
+def _loop_with(loop: Loop, item: Value) -> Many:
+    """Finds the loop's key among the parameters of its item."""
     names = {expr: Column(name=name) for name, expr in loop.values.items()}
-    positions = (replace(table.rows, members=members).position() for members in table.rows.members.lineage)
-    keys: list[tuple[Expr, ...]] = [table.rows.key, *((position,) for position in positions)]
+    positions = (replace(loop.rows, members=members).position() for members in loop.rows.members.lineage)
+    keys: list[tuple[Expr, ...]] = [loop.rows.key, *((position,) for position in positions)]
     loop.key = next((tuple(names[expr] for expr in key) for key in keys if {*key} <= names.keys()), ())
-    loop.owned = {id(part): part for part in parts_of(item)}
+    loop.own(parts_of(item))
     return Many(loop, [item])
 
 
@@ -167,7 +174,7 @@ def _loop_over_groups(groups: GroupBy) -> Many:
     ]
     table = groups.whole if vars(groups.table).get("unselected") is groups.table.cols else groups.table
     group = table.kept(c.logic("and", [*tests, *filter(None, [groups.is_data])]))
-    many.loop.owned[id(group)] = group
+    many.loop.own([group])
     return Many(many.loop, [(key if len(key) > 1 or isinstance(groups.by, KeyList) else key[0], group)])
 
 
@@ -177,21 +184,31 @@ def loop_over_polars_groups(groups: grouping.GroupBy) -> Many:
     many = loop_over_rows(keys, tuple(Scalar(in_python(col)) for col in keys.cols))
     (key,) = many.entries
     group = groups.group_of([scalar.col for scalar in key])
-    many.loop.owned[id(group)] = group
+    many.loop.own([group])
     return Many(many.loop, [(with_none(key), group)])
 
 
 def map_cells(item: Value, change: Callable[[Value], Col]) -> Value:
     """A copy of a scalar or a nested record, with other scalars."""
+
+    def change_scalar(scalar: Value) -> Value:
+        is_none = _is_none(scalar)
+        is_none = is_none and current().guard_of(change(Scalar(column_of(is_none))))
+        return merge(is_none, None, Scalar(change(scalar)))
+
+    return _map_scalars(item, change_scalar)
+
+
+def _map_scalars(item: Value, change: Callable[[Value], Value]) -> Value:
     if isinstance(item, Row):
-        name = None if item.name is None else map_cells(item.name, change)
-        return item.but(cols=[change(Scalar(col)) for col in item.cols], name=name)
+        name = None if item.name is None else _map_scalars(item.name, change)
+        return item.but(cols=[cell(change(Scalar(col))) for col in item.cols], name=name)
     if isinstance(item, tuple | list) and not is_open(item):
-        return getattr(item, "_make", type(item))([map_cells(part, change) for part in item])
+        return getattr(item, "_make", type(item))([_map_scalars(part, change) for part in item])
     if isinstance(item, dict) and not is_open(item):
-        return {key: map_cells(part, change) for key, part in item.items()}
+        return {key: _map_scalars(part, change) for key, part in item.items()}
     if is_instance(item):
-        heap.write(twin := copy(item), map_cells(attributes_of(item), change))
+        heap.write(twin := copy(item), _map_scalars(attributes_of(item), change))
         return twin
     options = options_of(item)
     if isinstance(item, Choice) and all(isinstance(option, dict) for _, option in options):
@@ -199,44 +216,68 @@ def map_cells(item: Value, change: Callable[[Value], Col]) -> Value:
         fields = {
             key: choice_of((guard, option.get(key, ABSENT)) for guard, option in options) for key in keys
         }
-        return map_cells(fields, change)
+        return _map_scalars(fields, change)
     if not all(is_scalar(option) or isinstance(option, Unknown) for _, option in options):
         raise Unsupported(
             "The data decide which of several tables or lists is meant.", todo="Use it inside its loop."
         )
-    is_none = any_of(guard for guard, option in options if option is None)
-    scalar = Scalar(change(item))
-    return merge(current().guard_of(change(Scalar(column_of(is_none)))), None, scalar) if is_none else scalar
+    return change(item)
+
+
+def _is_none(scalar: Value) -> Guard:
+    return any_of(guard for guard, option in options_of(scalar) if option is None)
+
+
+def _scalars_in(item: Value) -> list[Value]:
+    scalars: list[Value] = []
+    _map_scalars(item, scalars.append)
+    return scalars
+
+
+def _shape_of(item: Value) -> tuple[object, ...]:
+    parts = parts_of(_map_scalars(item, lambda _: None))
+    return len(_scalars_in(item)), *((type(part), *(fields_of(part) or ())) for part in parts)
 
 
 def as_single_loop(entries: Sequence[Value]) -> Many:
     """The same items as one loop that has exactly one in each iteration, so that they have positions."""
-    items = [*items_in(entries)]
     match entries:
-        case [Many(loop, [entry])] if not any(isinstance(option, Many) for _, option in options_of(entry)):
+        case [Many(loop, [entry])] if not any(
+            isinstance(option, Many | Gap) for _, option in options_of(entry)
+        ):
             options = [option for option in options_of(entry) if option[1] is not ABSENT]
             is_present = bind(loop, column_of(any_of(guard for guard, _ in options)))
-            kept = replace(loop, rows=loop.rows.filter(is_present.expr), values=dict(loop.values))
-            return Many(kept, [choice_of(options)])
+            return Many(loop.over(loop.rows.filter(is_present.expr)), [choice_of(options)])
+    return as_new_loop(entries)
 
-    def flatten(item: Value) -> list[Value]:
-        scalars: list[Value] = []
 
-        def note(scalar: Value) -> Col:
-            scalars.append(scalar)
-            return cell(scalar)
+def as_new_loop(entries: Sequence[Value]) -> Many:
+    """As `as_single_loop`, with copies of the items on parameters of their own."""
+    items = [*items_in(entries)]
 
-        map_cells(item, note)
-        return scalars
-
-    shapes = {
-        (len(flatten(item)), *(tuple(it) for it in parts_of(item) if isinstance(it, dict))) for item in items
-    }
-    if len(shapes) != 1:
+    # One item stands for all, so a field that is None in any of them gets a flag in each.
+    nones = [[_is_none(scalar) for scalar in _scalars_in(item)] for item in items]
+    if len({*map(_shape_of, items)}) != 1:
         raise Unsupported("The items of a list have different fields.", todo="Make a DataFrame of it first.")
-    rows, cols = stack_records(entries, flatten, ["value"] * len(flatten(items[0])))
-    loop, remaining = Loop(rows), iter(cols)
-    return Many(loop, [map_cells(items[0], lambda _: add_parameter(loop, next(remaining)))])
+    may_be_none = [*map(any, zip(*nones, strict=True))]
+
+    def cells(item: Value) -> list[Value]:
+        pairs = zip(_scalars_in(item), may_be_none, strict=True)
+        return [
+            it
+            for scalar, is_flagged in pairs
+            for it in (scalar, Scalar(column_of(_is_none(scalar))))[: 1 + is_flagged]
+        ]
+
+    def new_scalar(_: Value) -> Value:
+        scalar = Scalar(add_parameter(loop, next(remaining)))
+        return merge(next(flagged) and current().guard_of(add_parameter(loop, next(remaining))), None, scalar)
+
+    rows, cols = stack_records(entries, cells, ["value"] * len(cells(items[0])))
+    loop, remaining, flagged = Loop(rows), iter(cols), iter(may_be_none)
+    item = _map_scalars(items[0], new_scalar)
+    link_twins(item, items)
+    return _loop_with(loop, item)
 
 
 def only_item(many: Many) -> Value:
@@ -244,4 +285,5 @@ def only_item(many: Many) -> Value:
     loop = many.loop
     over = Series(loop.rows, None, None, c.constant(None)).over()
     item = map_cells(many.entries[0], lambda scalar: only(over, bind(loop, cell(scalar))))
+    link_twins(item, many.entries)
     return merge(negate(holds_in_some_iteration(loop, True)), ABSENT, item)

@@ -8,14 +8,12 @@ from types import GeneratorType
 from typing import Final
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.formats.plan.expressions import Expr, Unsupported, columns_of
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.construction import Blank, Transposed
 from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns
 from zkp_nb.frontends.polars import expressions
-from zkp_nb.frontends.relations import deferred
-from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler import flow, heap, polars_values
 from zkp_nb.methods.compiler.carried import Growing, extend_frame
@@ -33,6 +31,7 @@ from zkp_nb.methods.compiler.records import (
     map_entries,
     table_of_list,
     tables_of_list,
+    varies_by_row,
 )
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.unknown_code import derive, run_callbacks, spoil_all
@@ -115,22 +114,6 @@ def in_library(
 
 def _is_blank(value: Value) -> bool:
     return isinstance(value, Blank) or (isinstance(value, Table) and not value.cols)
-
-
-def varies_by_row(expr: Expr) -> bool:
-    """Whether an expression reads the current row or group of a table, rather than only scalars."""
-    exprs = [expr]
-    for definition in deferred.row_wise_definitions([expr]):
-        match definition:
-            case deferred.Computed():
-                exprs.append(definition.expr)
-            case deferred.LookedUp():
-                exprs += definition.ours
-            case deferred.Measured() if not Rows(definition.groups).key:
-                pass
-            case _:
-                return True
-    return not all(map(deferred.is_deferred, columns_of(*exprs) - current().parameters))
 
 
 def _refuse_captured_row(result: Value, given: Sequence[Value]) -> None:

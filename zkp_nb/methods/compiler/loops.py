@@ -2,33 +2,44 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, suppress
 from functools import partial
+from typing import Final
 
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import TRUE, Opaque, Unsupported, walk
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.reductions import reduced
 from zkp_nb.frontends.symbolic import Unknown
-from zkp_nb.methods.compiler import flow
+from zkp_nb.methods.compiler import flow, heap
+from zkp_nb.methods.compiler.accumulators import earlier_rows
 from zkp_nb.methods.compiler.carried import Carried, changes_since
 from zkp_nb.methods.compiler.flow import Ended, Join, Jump
-from zkp_nb.methods.compiler.guards import any_of, both, negate
+from zkp_nb.methods.compiler.guards import Guard, any_of, both, column_of, negate, simplify
 from zkp_nb.methods.compiler.heap import Snapshot
-from zkp_nb.methods.compiler.iteration import MAX_ITERATIONS, bounded
-from zkp_nb.methods.compiler.merging import choice_of
-from zkp_nb.methods.compiler.records import holds_in_some_iteration
+from zkp_nb.methods.compiler.iteration import MAX_ITERATIONS, as_new_loop, bounded, only_item
+from zkp_nb.methods.compiler.merging import choice_of, is_scalar, merge_contents, spoil
+from zkp_nb.methods.compiler.records import add_parameter, bind, holds_in_some_iteration, map_entries
 from zkp_nb.methods.compiler.session import Failure, current
+from zkp_nb.methods.compiler.twins import spoil_twins
 from zkp_nb.methods.compiler.values import (
     ABSENT,
+    Choice,
     Foreign,
     Gap,
     Loop,
     Many,
     Thunk,
     Value,
+    is_constant,
     is_open_entry,
     options_of,
     parts_of,
 )
+
+_MAX_RUNS: Final = 20
+"""Of one body, to find the state that it carries."""
 
 
 def visit(entries: Iterable[Value], body: Callable[[Value], object], *roots: Value) -> None:
@@ -40,11 +51,9 @@ def visit(entries: Iterable[Value], body: Callable[[Value], object], *roots: Val
 
     def visit_option(option: Value) -> None:
         if isinstance(option, Many):
-            if any(join.loop is option.loop for join in current().stack):
-                cause = "Two nested loops run over one list that was made from the data."
-                visit_option(Gap(current().unknown(cause, "Use `merge(how='cross')`.")))
-            else:
-                repeat(partial(visit, option.entries, body, *roots), option.loop, option, *roots)
+            loop, own = option.loop, option.entries
+            with _detached(loop, body, *roots):
+                repeat(partial(visit, own, body, *roots), loop, *own, *roots)
         elif isinstance(option, Gap):
             repeat(partial(body, option.unknown), option.unknown, *roots)
         elif option is not ABSENT:
@@ -62,6 +71,38 @@ def visit(entries: Iterable[Value], body: Callable[[Value], object], *roots: Val
         flow.fork([(guard, partial(visit_option, option)) for guard, option in options], *roots)
 
 
+@contextmanager
+def _detached(loop: Loop, *roots: Value) -> Iterator[None]:
+    """Gives other parameters to the lists that share a loop's, so that its body can read all their items."""
+    lists = (target for target in flow.snapshot(*roots).targets if isinstance(target, Many))
+    saved = {many: dict(vars(many)) for many in lists if many.loop.owned is loop.owned}
+    for many in saved:
+        try:
+            twin = as_new_loop([many])
+        except Unsupported as error:  # The number of items is still known.
+            twin = _with_unknown_items(many, current().unknown(error.what, error.todo))
+        many.loop, many.entries, many.running = (
+            twin.loop,
+            twin.entries,
+            many.entries if loop.rows.is_within(many.loop.rows) else (),
+        )
+    try:
+        yield
+    finally:
+        for many, fields in saved.items():
+            vars(many).update(fields)
+
+
+def _with_unknown_items(many: Many, unknown: Foreign) -> Many:
+    def scalars_of(item: Value) -> Value:
+        return tuple(map(scalars_of, item)) if type(item) is tuple else item if is_scalar(item) else unknown
+
+    unknown.aliases = many.entries
+    with suppress(Unsupported):
+        return as_new_loop(map_entries([many], scalars_of))
+    return Many(Loop(many.loop.rows), [Gap(unknown)])
+
+
 def repeat(body: Thunk, iterations: Loop | Unknown, *roots: Value) -> None:
     """Gives the state that running a body for all iterations would.
 
@@ -73,12 +114,13 @@ def repeat(body: Thunk, iterations: Loop | Unknown, *roots: Value) -> None:
         if isinstance(iterations, Unknown)
         else session.unknown(
             "A value is carried from one iteration of this loop over the data to the next, or out of it.",
-            "In the loop, only append to lists, add to counters, or set the current row; or use `cumsum` or `shift`.",
+            "Give it a value before the loop, and there only assign it, add to it or keep its extreme. "
+            "Or append to a list, or use `cumsum` or `shift`.",
         )
     )
     before, path, known_failures = flow.snapshot(body, *roots), session.path, len(session.failures)
     carried: dict[object, Carried] = {}
-    while True:
+    for _ in range(_MAX_RUNS):
         before.restore()
         session.path = path
         del session.failures[known_failures:]
@@ -86,7 +128,7 @@ def repeat(body: Thunk, iterations: Loop | Unknown, *roots: Value) -> None:
             state.start(loop) if loop else state.abandon(state.unknown)
         start = Snapshot(before.targets)
         with flow.entered(join := Join("data loop", start.targets, loop=loop)):
-            flow.run_path(join, body)
+            flow.run_path(join, lambda: (body(), spoil_twins())[0])
         with suppress(Ended):
             flow.resume(join)
         changes = {
@@ -94,21 +136,75 @@ def repeat(body: Thunk, iterations: Loop | Unknown, *roots: Value) -> None:
             for state in changes_since(start, unknown)
             if id(state.target) in before.objects and not (loop and id(state.target) in loop.owned)
         }
-        if changes.keys() <= carried.keys():
+        widened = [state for state in carried.values() if state.widen()]
+        if changes.keys() <= carried.keys() and not widened:
             break
         carried = changes | carried
+    else:
+        session.stop(unknown.reason)
     failures, session.path = session.failures[known_failures:], path
     del session.failures[known_failures:]
-    if loop and join.escapes:
-        unknown = session.unknown(
-            "`break` or `return` ends this loop over the data early.",
-            "Select the rows before the loop, or use `.any()`.",
-        )
-    _finish(carried.values(), None if join.escapes else loop, before, unknown)
+    while loop and any(state.solve(loop) for state in carried.values()):
+        pass  # One value may need another's, as the best group needs the best score so far.
+    escapes = [(simplify(guard, path), jump) for guard, jump in join.escapes]
+    visited = loop
+    if loop and escapes:
+        try:
+            visited = _until(loop, any_of(guard for guard, _ in escapes))
+        except Unsupported as error:
+            visited, unknown = None, session.unknown(error.what, error.todo)
     for failure in failures:
-        _fail_outside(failure, loop, unknown)
-    for target in dict.fromkeys(join.escapes):
-        flow.leave_if(session.unknown_guard(unknown), Jump(target, unknown))
+        _fail_outside(failure, visited or loop, unknown)
+    for target, old in [*before.changes()] if loop else ():
+        if loop and id(target) in loop.owned:
+            loop.own(part for part in parts_of(target) if id(part) not in before.objects)
+            _keep_change(target, old, visited) if visited else spoil(target, unknown)
+    _finish(carried.values(), visited, before, unknown)
+    for guard, jump in escapes:
+        if visited:
+            last = visited.over(visited.rows.filter(bind(visited, column_of(guard)).expr))
+            flow.leave_if(
+                holds_in_some_iteration(last, True), Jump(jump.target, _value_in(last, jump.value, before))
+            )
+        else:
+            flow.leave_if(session.unknown_guard(unknown), Jump(jump.target, unknown))
+
+
+def _until(loop: Loop, leaves: Guard) -> Loop:
+    """The iterations up to the first that leaves the loop."""
+    col = bind(loop, column_of(leaves))
+    for part in walk(col.expr):
+        if isinstance(part, Opaque):
+            raise Unsupported(part.reason)
+    return loop.over(loop.rows.filter(c.negated(reduced("any", earlier_rows(loop.rows), col)).expr))
+
+
+def _value_in(iteration: Loop, value: Value, before: Snapshot) -> Value:
+    """What `return` gives in a loop's only iteration."""
+    if type(value) is tuple:
+        return tuple(_value_in(iteration, part, before) for part in value)
+    is_older = (
+        id(value) in before.objects and id(value) not in iteration.owned and not isinstance(value, Choice)
+    )
+    if is_older or is_constant(value):
+        return value
+    try:
+        return choice_of(
+            option for option in options_of(only_item(Many(iteration, [value]))) if option[1] is not ABSENT
+        )
+    except Unsupported as error:
+        return Foreign(current().reason(error.what, error.todo), aliases=[value])
+
+
+def _keep_change(record: Value, old: Value, loop: Loop) -> None:
+    """Makes the change of an item hold in the loop that made the item, of whose iterations this one may have few."""
+    _, home = loop.owned[id(record)]
+    for name, value in loop.values.items():
+        if name not in home.values:
+            home.values[name] = value if isinstance(value, Opaque) else home.rows.aligned(value, loop.rows)
+    if not home.rows.is_within(loop.rows):
+        is_visited = current().guard_of(add_parameter(home, Col(home.rows.aligned(TRUE, loop.rows), "bool")))
+        heap.write(record, merge_contents(is_visited, heap.read(record), old))
 
 
 def _finish(carried: Iterable[Carried], loop: Loop | None, before: Snapshot, unknown: Foreign) -> None:
@@ -116,7 +212,7 @@ def _finish(carried: Iterable[Carried], loop: Loop | None, before: Snapshot, unk
         if loop is None:
             state.abandon(unknown)
             continue
-        loop.owned |= {id(part): part for part in parts_of(state.target) if id(part) not in before.objects}
+        loop.own(part for part in parts_of(state.target) if id(part) not in before.objects)
         try:
             state.finish(loop)
         except Unsupported as error:

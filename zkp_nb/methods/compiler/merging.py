@@ -24,6 +24,7 @@ from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler import heap, polars_values
 from zkp_nb.methods.compiler.guards import Guard, any_of, both, column_of, negate, simplify
 from zkp_nb.methods.compiler.heap import Snapshot, StandInState
+from zkp_nb.methods.compiler.key_order import keep_order
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import ABSENT, Choice, Foreign, Gap, Value, options_of
 
@@ -202,10 +203,22 @@ def merge_states(condition: Guard, then: Snapshot, otherwise: Snapshot) -> None:
     otherwise.restore()
     # Stand-ins come first, since merging a variable reads them.
     for target, contents in sorted(then.changes(), key=lambda change: not isinstance(change[0], Symbolic)):
-        store(target, _merge_contents(condition, contents, heap.read(target)))
+        other = heap.read(target)
+        store(target, merge_contents(condition, contents, other))
+        if _is_script_dictionary(target, then):
+            keep_order(target, other, negate(condition))
 
 
-def _merge_contents(condition: Guard, then: Value, otherwise: Value) -> Value:
+def _is_script_dictionary(target: Value, state: Snapshot) -> bool:
+    """Unlike those of modules, stand-ins and the compiler, its order matters."""
+    if not isinstance(target, dict) or "__builtins__" in target or target is current().written:
+        return False
+    stand_ins = (value for value in state.targets if isinstance(value, Symbolic))
+    return not any(field is target for stand_in in stand_ins for field in vars(stand_in).values())
+
+
+def merge_contents(condition: Guard, then: Value, otherwise: Value) -> Value:
+    """`merge` for two results of `heap.read`."""
     if isinstance(then, StandInState):
         return heap.read(merge(condition, then.copy(), otherwise.copy()))
     if isinstance(then, dict):
@@ -221,6 +234,18 @@ def store(target: Value, contents: Value) -> None:
     if isinstance(target, np.ndarray) and target.dtype != object:
         current().stop("An array of numbers is changed in a way that depends on the data.", "Use a list.")
     heap.write(target, contents)
+
+
+def spoil(target: Value, unknown: Foreign) -> None:
+    """Makes the contents of an object unknown."""
+    contents = heap.read(target)
+    if isinstance(contents, StandInState):
+        if not isinstance(target, Scalar | Foreign):
+            heap.write(target, heap.read(Foreign(unknown.reason)))
+    elif isinstance(target, dict) and "__builtins__" not in target:
+        heap.write(target, {Gap(unknown): None})
+    elif contents is not None:
+        store(target, dict.fromkeys(contents, unknown) if isinstance(contents, dict) else [Gap(unknown)])
 
 
 @dataclass(frozen=True, eq=False)

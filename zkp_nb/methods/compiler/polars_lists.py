@@ -27,7 +27,7 @@ def _rows(frame: DataFrame, *, named: bool = False) -> list[Many]:
     cells = {name: Scalar(in_python(col)) for name, col in frame.cols.items()}
     many = loop_over_rows(frame.as_pandas(), cells if named else tuple(cells.values()))
     row = with_none(many.entries[0])
-    many.loop.owned[id(row)] = row
+    many.loop.own([row])
     return [Many(many.loop, [row])]
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import fields, is_dataclass, replace
 from typing import TypeAlias
 
-from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported
+from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, columns_of
 from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
@@ -15,11 +15,12 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.merging import concat, stacked, table_of
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Level, Table
-from zkp_nb.frontends.relations import combining, correlation
+from zkp_nb.frontends.relations import combining, correlation, deferred
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT, Unknown
 from zkp_nb.methods.compiler import flow, polars_values
 from zkp_nb.methods.compiler.guards import Guard, any_of, both, column_of, simplify
+from zkp_nb.methods.compiler.key_order import Moved
 from zkp_nb.methods.compiler.merging import choice_of, is_scalar, without_none
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import ABSENT, Choice, Gap, Loop, Many, Value, is_open, options_of
@@ -39,12 +40,12 @@ def add_parameter(loop: Loop, col: Col) -> Col:
     name = next((name for name, expr in loop.values.items() if expr is col.expr), None)
     parameter = Column(name=name) if name else new_parameter("item")
     loop.values[parameter.name] = col.expr
-    return col.moved(parameter) if c.is_known(col) else col
+    return replace(col, expr=parameter, exact=False) if c.is_known(col) else col
 
 
 def bind(loop: Loop, col: Col) -> Col:
     """A scalar of a loop's body, as a column over its rows."""
-    return col.moved(correlation.bind(col.expr, loop.rows, loop.values))
+    return replace(col, expr=correlation.bind(col.expr, loop.rows, loop.values), exact=False)
 
 
 def live_options(value: Value) -> list[tuple[Guard, Value]]:
@@ -80,7 +81,9 @@ def fields_of(record: Value) -> dict[Value, Value] | None:
         raise Unsupported(
             "The names of columns come from the data.", todo="Give each value a row, or use `pivot`."
         )
-    return record if isinstance(record, dict) else None
+    if isinstance(record, dict):
+        return {label: value for label, value in record.items() if not isinstance(label, Moved)}
+    return None
 
 
 def items_in(entries: Sequence[Value]) -> Iterator[Value]:
@@ -107,8 +110,29 @@ def map_entries(entries: Sequence[Value], change: Callable[[Value], Value]) -> l
     ]
 
 
+def varies_by_row(expr: Expr) -> bool:
+    """Whether an expression reads the current row or group of a table, rather than only scalars."""
+    exprs = [expr]
+    for definition in deferred.row_wise_definitions([expr]):
+        match definition:
+            case deferred.Computed():
+                exprs.append(definition.expr)
+            case deferred.LookedUp():
+                exprs += definition.ours
+            case deferred.Measured() if not Rows(definition.groups).key:
+                pass
+            case _:
+                return True
+    return not all(map(deferred.is_deferred, columns_of(*exprs) - current().parameters))
+
+
 def one_row(exprs: Sequence[Expr]) -> Rows:
     """A row over which scalars and constants can be read."""
+    if any(map(varies_by_row, exprs)):
+        raise Unsupported(
+            "The function that is applied here makes a list or set whose length depends on its row.",
+            todo="Use a list comprehension or a `for` loop over the rows in place of `apply`.",
+        )
     try:
         return combining.one_row(exprs)
     except Unsupported:
@@ -146,7 +170,7 @@ def _stack_iterations(many: Many, cells: Cells, labels: Sequence[Value]) -> Reco
     if any(isinstance(option, Many) for entry in many.entries for _, option in options_of(entry)):
         return _join_laterally(loop, *stack_records(many.entries, cells, labels))
     records = filter(None, (_guarded_record(entry, cells) for entry in many.entries))
-    parts = [(loop.rows, [bind(loop, col) for col in record]) for record in records]
+    parts = [(loop.rows, [col.moved(bind(loop, col).expr) for col in record]) for record in records]
     if not parts:
         return stack_records([], cells, labels)
     rows, (is_present, *cols) = parts[0] if len(parts) == 1 else stacked(parts, ["is_added", *labels])

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from zkp_nb.methods.compiler.flow import Join
     from zkp_nb.methods.compiler.merging import Alias
     from zkp_nb.methods.compiler.sources import DummyFiles
+    from zkp_nb.methods.compiler.twins import Watch
 
 
 class Stop(BaseException):
@@ -80,6 +81,7 @@ class Session:
     write_locations: dict[Path, Location] = field(default_factory=dict)
     tested_files: dict[Path, Location] = field(default_factory=dict)
     aliases: list[Alias] = field(default_factory=list)
+    watches: list[Watch] = field(default_factory=list)
     parameters: set[str] = field(default_factory=set)
     is_in_library: bool = False
     is_on_scalars: bool = False
@@ -183,6 +185,10 @@ class Session:
         if not c.is_known(col):  # Opaque values compare equal, though they may differ.
             return Test(next(self._numbers), col, is_unknown=True).decide()
         return self._tests.setdefault(col.expr, Test(next(self._numbers), col)).decide()
+
+    def is_test(self, expr: Expr) -> bool:
+        """Whether it has been made a guard, and so is never null."""
+        return expr in self._tests
 
     def unknown_guard(self, unknown: Unknown, *, is_failure: bool = False) -> Guard:
         """A new guard that may or may not hold."""

@@ -11,9 +11,8 @@ from typing import Final
 
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import flow, heap
-from zkp_nb.methods.compiler.carried import spoil
 from zkp_nb.methods.compiler.loops import repeat
-from zkp_nb.methods.compiler.merging import is_scalar, note_change
+from zkp_nb.methods.compiler.merging import is_scalar, note_change, spoil
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import (
     ABSENT,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from argparse import Namespace
-from collections import deque
+from collections import ChainMap, deque
 from collections.abc import Callable, Iterable, Iterator, MappingView, Sequence
 from dataclasses import dataclass, field
 from functools import partial
@@ -83,21 +83,34 @@ class Loop:
     Attributes:
         values: of each parameter, over `rows`.
         key: parameters that together differ in any two iterations, if that is known.
-        owned: by their ids, the objects that exist once for each iteration.
+        owned: by their ids, the objects that exist once for each iteration, each with the loop that made it.
     """
 
     rows: Rows
-    values: dict[str, Expr] = field(default_factory=dict)
+    values: ChainMap[str, Expr] = field(default_factory=ChainMap)
     key: tuple[Column, ...] = ()
-    owned: dict[int, Value] = field(default_factory=dict)
+    owned: dict[int, tuple[Value, Loop]] = field(default_factory=dict)
+
+    def over(self, rows: Rows) -> Loop:
+        """The loop over some of the same iterations, in any order."""
+        return Loop(rows, self.values.new_child(), self.key, self.owned)
+
+    def own(self, objects: Iterable[Value]) -> None:
+        """Notes objects that each iteration makes."""
+        self.owned |= {id(part): (part, self) for part in objects}
 
 
 @dataclass(eq=False)
 class Many:
-    """In a list: the entries that each iteration of a loop added. As a key of a dictionary: the same for its pairs."""
+    """In a list: the entries that each iteration of a loop added. As a key of a dictionary: the same for its pairs.
+
+    Attributes:
+        running: while a loop runs over the same iterations, the entries of the current one.
+    """
 
     loop: Loop
     entries: list[Value]
+    running: Sequence[Value] = ()
 
 
 @dataclass(eq=False)
