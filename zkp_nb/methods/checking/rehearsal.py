@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.methods.document import output_name
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.operators import tables_of
@@ -21,9 +22,15 @@ def rehearse(template: Template, tables: Tables, frame: object, file: Path) -> N
     Raises:
         ZkpError: the table that was written to the file cannot be proven or published.
     """
-    plan, name = instantiate(template, tables, from_frame(frame).names), output_name(file)
-    written = from_frame(with_text_like(evaluate_plan(plan, tables), frame))
+    written = from_frame(frame)
+    plan, name = instantiate(template, tables, written.names), output_name(file)
     sources = {source: tables[source] for source in tables_of(plan)}
     output = typed_like_sources(written, sources)
-    fit_plan(plan, sources, output)
+    try:
+        fit_plan(plan, sources, output)
+    except StatementError:
+        if (retyped := with_text_like(evaluate_plan(plan, tables), frame)) is frame:
+            raise
+        output = typed_like_sources(from_frame(retyped), sources)
+        fit_plan(plan, sources, output)
     check_published_file(file, uncommitted(output, name).record, published_rows(output, name))
