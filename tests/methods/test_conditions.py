@@ -46,6 +46,9 @@ def test_only_version_1_accepts_further_conditions(prove_plan):
     receipt = prove_plan(CHECKED, FRAME[["k"]], t=FRAME)
     assert audit(receipt, CHECKED) == audit(receipt, select(T, K), version=1) == ""
     assert "differs" in audit(receipt, select(T, K))
+    sources, outputs = {"t": MethodSource(columns={})}, {"out": Template(plan=select(T, K))}
+    method = zkp.Method(name="m", version=1, sources=sources, outputs=outputs)
+    assert "Require that m > 0" in str(zkp.audit(receipt, LENIENT, method=method))
 
 
 @pytest.mark.parametrize(

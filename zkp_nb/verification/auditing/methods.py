@@ -15,10 +15,10 @@ from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, quoted
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.refinement import only_adds_conditions
-from zkp_nb.formats.methods.steps import first_difference
+from zkp_nb.formats.methods.steps import condition_sentences, first_difference
 from zkp_nb.formats.methods.template import Template, stated_categories
 from zkp_nb.formats.plan.conditions import has_checks
-from zkp_nb.formats.plan.operators import Plan, tables_of, with_renamed_tables
+from zkp_nb.formats.plan.operators import Plan, Project, tables_of, with_renamed_tables
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.verification.auditing.endorsements import Endorsement, time_text
 from zkp_nb.verification.auditing.findings import Finding
@@ -157,13 +157,30 @@ class MethodCheck:
             return failure(f"{edge.weakness} To accept that, set allow.weak.")
         origin = listed(map(fence, template.sources))
         detail = f"{fence(table.name)} is what the method {fence(self._method.name)} gives on {origin}."
-        return Finding("method", True, f"{detail} {edge.weakness}".strip(), waived=bool(edge.weakness))
+        # The sender chose these, and each is a further statement about the data.
+        added = (
+            condition_sentences(Template(plan=actual))
+            if actual != agreed and isinstance(actual, Project)
+            else []
+        )
+        detail += " Its proof also discloses that these conditions hold:" if added else ""
+        return Finding(
+            "method",
+            True,
+            f"{detail} {edge.weakness}".strip(),
+            waived=bool(edge.weakness),
+            steps=tuple(added),
+        )
 
     def _is_refinement(
         self, statement: PlanStatement, actual: Plan, agreed: Plan, sources: Mapping[str, Table]
     ) -> bool:
         """Whether the method has version 1, and the proof only has further conditions."""
-        if self._method.version > 1 or statement.version < _CONDITIONS_VERSION:
+        if (
+            self._method.version > 1
+            or statement.version < _CONDITIONS_VERSION
+            or not isinstance(actual, Project)
+        ):
             return False
         schemas = {name: [it.name for it in table.record.data_columns] for name, table in sources.items()}
         try:
