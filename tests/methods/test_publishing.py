@@ -247,3 +247,18 @@ def test_honest_values_and_files_pass(analyst, name):
     for text in texts:
         file.write_bytes(text.encode())
         check_rows(file, dataset.record, rows)
+
+
+@pytest.mark.parametrize(("hours", "meets_conditions"), [(2.5, True), (0, False)])
+def test_publishing_proves_the_plan_of_the_method_or_else_one_that_fits(tmp_path, hours, meets_conditions):
+    (tmp_path / "sent").mkdir()
+    (tmp_path / "job.py").write_text(
+        "import pandas as pd\nstaff = pd.read_csv('staff.csv')\n"
+        "rates = (staff.pay / staff.hours.round()).to_frame('rate')\nrates.to_csv('sent/rates.csv', index=False)\n"
+    )
+    (tmp_path / "staff.csv").write_text("pay,hours\n10,5\n20,4\n")
+    zkp_in(tmp_path, "method", "make", "--no-check", "job.py")
+    (tmp_path / "staff.csv").write_text(f"pay,hours\n10,5\n20,{hours}\n")
+    zkp_in(tmp_path, "run", "--publish", "sent", "job.py")
+    assert not failures(path=tmp_path / "sent")
+    assert bool(failures(tmp_path / "job.method", tmp_path / "sent")) != meets_conditions

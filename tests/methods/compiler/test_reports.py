@@ -12,6 +12,7 @@ import pytest
         "out = sum(row['pay'] for row in df.to_dict('records') if row.get('sex') == 'F')",
         "out = pd.DataFrame([{'F': df.groupby('sex').pay.mean().get('F', 0)}])",
         "from sklearn.metrics import roc_auc_score\nout = roc_auc_score(df.sex == 'F', df.hours)",
+        "out = pd.DataFrame(columns=['a', 'b'])\nout.loc[len(out)] = ['pay', df.pay.sum()]",
         "assert df.pay.is_unique\nout = 1 + len(df) if 'X' in df.sex.values else 0",
     ],
 )

@@ -136,6 +136,9 @@ class Blank(Symbolic):
     def __len__(self) -> int:
         return max((len(it) for it in self.pending.values() if isinstance(it, pd.Index)), default=0)
 
+    def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        return len(self) if builtin == "len" else super().as_argument_of(builtin)
+
     def assign(self, **columns: Any) -> Any:
         frame = self.copy()
         for label, value in columns.items():

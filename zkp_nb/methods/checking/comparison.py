@@ -28,7 +28,6 @@ from zkp_nb.methods.checking.evaluation import (
 from zkp_nb.methods.checking.float_ties import nudged_plans
 from zkp_nb.methods.checking.variants import column_names
 from zkp_nb.methods.published import cell_texts
-from zkp_nb.methods.text_columns import with_text_columns
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project.committed_tables import inherited_types
 from zkp_nb.proving.project.string_types import with_default_encodings
@@ -76,7 +75,7 @@ def compare_table(template: Template, tables: Tables, frame: object) -> Mismatch
 def first_mismatch(template: Template, tables: Tables, frame: object) -> Mismatch | None:
     """As `compare`, but it also gives a tie that floats decide and that has no proof."""
     try:
-        written = from_frame(with_text_columns(frame, template))
+        written = from_frame(frame)
     except TableError as error:
         if not evaluate_plan(instantiate(template, tables), tables).rows:
             raise

@@ -19,7 +19,6 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.methods.checking.comparison import find_mismatches, with_text_like
 from zkp_nb.methods.checking.evaluation import evaluate_plan
 from zkp_nb.methods.published import check_published_file, published_rows
-from zkp_nb.methods.text_columns import with_text_columns
 from zkp_nb.notebook import session
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
@@ -133,5 +132,4 @@ class WrittenTable:
                 or any(adopted.record.is_padded for adopted in workspace.tables.adopted())
             )
             with workspace.tables.step_scope(), withholding_choices() if withholds else nullcontext():
-                frame = with_text_columns(self.frame, method.outputs[self.name]) if method else self.frame
-                yield OutputStep(workspace, frame, self.name, self.computation, method, progress)
+                yield OutputStep(workspace, self.frame, self.name, self.computation, method, progress)
