@@ -13,7 +13,7 @@ from typing import Final
 
 import pandas as pd
 import polars as pl
-from pandas._libs.parsers import STR_NA_VALUES
+from pandas._libs.parsers import STR_NA_VALUES  # type: ignore[import-not-found]
 
 from zkp_nb.formats.methods.document import type_family
 from zkp_nb.formats.plan import operators as op
