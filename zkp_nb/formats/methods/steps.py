@@ -86,7 +86,7 @@ def _sentences_by_condition(template: Template, writer: _Writer) -> dict[Conditi
     sentences = {}
     for condition in conditions_of(*template.plans):
         step = writer.numbers[condition.operator]
-        own = notes.get((step, condition.holds)) or notes.get((step, None), ())
+        own = notes.get((step, condition.holds)) or notes.get((step, None), [])
         sentences[condition] = writer.describe_condition(condition) + _notes_text(own)
     return sentences
 
@@ -127,11 +127,14 @@ def _notes_by_step(template: Template) -> dict[int, list[Note]]:
 
 def _notes_text(notes: Iterable[Note]) -> str:
     """Names and places. Unusual ones are quoted, so that a note cannot pass for a part of its step."""
-    texts = []
+    texts, named_places = [], set()
     for note in notes:
         file = note.file if re.fullmatch("[A-Za-z0-9_./-]+", note.file) else identifier(note.file)
         place = f"{file}, cell {note.cell}, line {note.line}" if note.cell else f"{file}:{note.line}"
         texts.append(f"{identifier(note.name)} at {place}" if note.name else place)
+        if note.name:
+            named_places.add(place)
+    texts = [text for text in texts if text not in named_places]
     return f" [{'; '.join(dict.fromkeys(texts))}]" if texts else ""
 
 

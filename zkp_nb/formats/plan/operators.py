@@ -374,7 +374,8 @@ def names_of(plan: Plan, schemas: Schemas, free: set[str] | None = None) -> tupl
     Raises:
         StatementError: an operator reads a column that its inputs lack, or two columns have one name.
     """
-    return fold(plan, partial(_output_names, schemas, free))[plan]
+    names: dict[Plan, tuple[str, ...]] = fold(plan, partial(_output_names, schemas, free))
+    return names[plan]
 
 
 def names_by_operator(plan: Plan, schemas: Schemas) -> dict[Plan, tuple[str, ...]]:
