@@ -50,8 +50,8 @@ def test_an_interrupted_frame_is_not_logged_as_a_source(notebook, loans, monkeyp
     assert logged(project) == ["committed"] * (1 + records) + ["proven"]
 
 
-def long_strings():
-    return [f"{number:04}" + "x" * 200 for number in range(400)]
+def long_strings(count=400):
+    return [f"{number:04}" + "x" * 200 for number in range(count)]
 
 
 def test_a_claim_too_large_is_refused_before_proving(project, no_proofs):
@@ -67,14 +67,14 @@ def test_a_derivation_too_large_is_asserted(notebook, no_proofs):
     notebook.set(labels=pd.DataFrame({"label": long_strings()[:5] * 2}))
     notebook.run("%zkp_track on")
     try:
-        mapping = {text: f"{text}!" for text in long_strings()[:200]}
+        mapping = {text: f"{text}!" for text in long_strings(2200)}
         notebook.run(f"out = labels.groupby(labels.label.map({mapping})).size().reset_index(name='n')")
         notebook.run("%zkp_track wait")
         *_, version = current().versions()
     finally:
         notebook.run("%zkp_track off")
     assert version.state == "asserted"
-    assert "65,535 bytes" in version.receipt.file.entry.reason
+    assert "at most 1,048,576" in version.receipt.file.entry.reason
     assert version.receipt.verify().ok
 
 

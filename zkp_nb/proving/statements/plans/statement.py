@@ -30,7 +30,7 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.operators import Plan, Regress, operators_of, tables_of
-from zkp_nb.formats.plan.sharing import check_extent
+from zkp_nb.formats.plan.sharing import check_extent, check_limits
 from zkp_nb.proving.bound_table import BoundTable, records_of
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.witness_tables import WitnessTables, witness_tables_of
@@ -50,6 +50,8 @@ def version_for(plan: Plan) -> Version:
         and size <= _MAX_TREE_BYTES
         and len(plan.model_dump_json().encode()) <= _MAX_TREE_BYTES
     )
+    if not is_small:
+        check_limits(plan)
     return USUAL if is_small and not has_checks(plan) else LATEST
 
 
