@@ -17,13 +17,13 @@ from zkp_nb.methods.compiler.guards import Guard, any_of, both, column_of, negat
 from zkp_nb.methods.compiler.merging import choice_of, is_scalar, merge
 from zkp_nb.methods.compiler.records import cell, new_parameter
 from zkp_nb.methods.compiler.session import current
-from zkp_nb.methods.compiler.updates import ZERO, Fold, NoSuchForm, Update
+from zkp_nb.methods.compiler.updates import PREVIOUS, ZERO, Fold, NoSuchForm, Update
 from zkp_nb.methods.compiler.values import Loop, Value, options_of
 
 
 def placeholder(loop: Loop, like: Col, reason: str) -> Col:
     """A parameter for what earlier iterations have left. It is opaque until it gets its values."""
-    parameter = new_parameter("previous")
+    parameter = new_parameter(PREVIOUS)
     loop.values[parameter.name] = Opaque(reason=reason)
     return replace(like, expr=parameter, values=lambda: None, exact=False)
 

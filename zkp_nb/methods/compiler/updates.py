@@ -24,6 +24,9 @@ from zkp_nb.methods.compiler.values import Loop
 
 ZERO: Final = literal(0)
 
+PREVIOUS: Final = "previous"
+"""The stem of the parameters for carried values."""
+
 Fold: TypeAlias = Callable[[Over, Col], Col]
 """The value after some iterations, given the one before them."""
 
@@ -43,7 +46,9 @@ class Update:
         assert isinstance(previous.expr, Column)
         self._loop, self._like, self._previous = loop, previous, previous.expr
         self._unsolved = {name for name, value in loop.values.items() if isinstance(value, Opaque)}
-        self._updated = on_path(updated, True, self._unsolved - {previous.expr.name})
+        # `counts[key] += 1` reads every counter, though on each path only the one that it writes.
+        others = {name for name in loop.values if name.startswith(PREVIOUS)} - {previous.expr.name}
+        self._updated = on_path(updated, True, others)
         if previous.kind == "bool" and not previous.nullable:
             was_true, is_true = current().guard_of(previous), guard_where(self._updated)
             is_cleared, is_set = negate(simplify(is_true, was_true)), simplify(is_true, negate(was_true))
