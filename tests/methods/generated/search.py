@@ -126,6 +126,8 @@ class Report:
         for table in tables_for(seed):
             outcome, cause = bench.compare(code, template, table, compilation.fallible)
             outcomes[outcome] += 1
+            if cause:
+                print(f"Seed {seed}, table {table}: {outcome}: {cause}", flush=True)
             if outcome is Outcome.DIFFERENT:
                 self.faults.append(f"Seed {seed}, table {table}: {cause}")
         self.outcomes += outcomes

@@ -106,8 +106,9 @@ def require_divisor(divisor: Col, value: Col, error: c.Error = None) -> Col:
 
 def divide_scalars(name: str, a: Col, b: Col) -> Col:
     """One of `DIVISIONS`. Unlike numpy, Python raises for a divisor of zero."""
-    if c.is_general() and a.is_python and b.is_python:
-        return require_divisor(b, _arithmetic(DIVISIONS[name], a, b), ZeroDivisionError)
+    if c.is_general() and False not in (a.is_python, b.is_python):
+        error = ZeroDivisionError if a.is_python and b.is_python else None
+        return require_divisor(b, _arithmetic(DIVISIONS[name], a, b), error)
     return BINARY[name](a, b)
 
 

@@ -56,6 +56,7 @@ class Col:
         dtype: the real one, if it is known.
         unit: of a period or an offset, or the zone of a time.
         is_python: a scalar of it is a number of Python and not of numpy, so dividing it by zero raises.
+            None if it may be either.
         null_is_none: as a scalar or in a list, its null is None and not NaN.
         whole_if: an `int` is a float on other data unless these scalars are true, since readers infer that type.
         int_if: an `int` is whole, but has become a float unless these scalars are true.
@@ -75,7 +76,7 @@ class Col:
     first: Callable[[], Any] = lambda: None
     dtype: Any = None
     unit: str = ""
-    is_python: bool = False
+    is_python: bool | None = False
     null_is_none: bool = False
     is_recoded: bool = False
     whole_if: tuple[Expr, ...] = ()
@@ -136,11 +137,17 @@ def may_be_float(col: Col) -> bool:
     return col.kind == "float" or (col.kind == "int" and bool(col.whole_if))
 
 
+def common_python_type(cols: Iterable[Col]) -> bool | None:
+    """The `is_python` of a scalar that may be any of these."""
+    answers = {col.is_python for col in cols}
+    return answers.pop() if len(answers) == 1 else None
+
+
 def _with_number_type(result: Col, operands: Sequence[Col]) -> Col:
     integers = [col for col in operands if col.kind == result.kind == "int"]
     return replace(
         result,
-        is_python=all(col.is_python for col in operands),
+        is_python=all(col.is_python is not False for col in operands) and common_python_type(operands),
         whole_if=(*dict.fromkeys(test for col in integers for test in col.whole_if),),
         int_if=(*dict.fromkeys(test for col in integers for test in col.int_if),),
     )

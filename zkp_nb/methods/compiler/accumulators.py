@@ -62,7 +62,7 @@ class ScalarType:
         kinds = {col.kind for col in cols} - {"null"}
         if len(kinds) != 1 and kinds != {"int", "float"}:
             return None
-        like = replace(c.harmonised(cols)[1], categories=None, is_python=all(col.is_python for col in cols))
+        like = replace(c.harmonised(cols)[1], categories=None, is_python=c.common_python_type(cols))
         traits = like.kind, like.nullable, like.masked, like.is_python, frozenset(like.whole_if)
         return ScalarType(like, traits, blank, len(scalars) < len(options))
 

@@ -200,7 +200,7 @@ def existing_key(owner: Value, key: Value) -> Value:
 def enumerated(entries: Sequence[Value], start: Value) -> list[Value]:
     """`enumerate` of an open list."""
     many = as_single_loop(entries)
-    place = add_parameter(many.loop, Col(many.loop.rows.position(), "int", False))
+    place = add_parameter(many.loop, Col(many.loop.rows.position(), "int", False, is_python=True))
     return [Many(many.loop, [(Scalar(place) if start is None else Scalar(place) + start, many.entries[0])])]
 
 

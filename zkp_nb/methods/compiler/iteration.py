@@ -149,8 +149,13 @@ def loop_over_rows(table: Table, item: Value) -> Many:
             "A loop inside `groupby.apply` is not supported.", todo="Loop over the group-by instead."
         )
     loop = Loop(table.rows)
-    item = map_cells(item, lambda scalar: add_parameter(loop, cell(scalar)))
+    item = map_cells(item, lambda scalar: add_parameter(loop, _as_item(cell(scalar))))
     return _loop_with(loop, item)
+
+
+def _as_item(col: Col) -> Col:
+    """Whether a loop gets numbers of Python or of numpy depends on its container, and on a row's other cells."""
+    return replace(col, is_python=col.is_python or None)
 
 
 def _loop_with(loop: Loop, item: Value) -> Many:
@@ -270,11 +275,14 @@ def as_new_loop(entries: Sequence[Value]) -> Many:
         ]
 
     def new_scalar(_: Value) -> Value:
-        scalar = Scalar(add_parameter(loop, next(remaining)))
+        scalar = Scalar(add_parameter(loop, replace(next(remaining), is_python=next(python_types))))
         return merge(next(flagged) and current().guard_of(add_parameter(loop, next(remaining))), None, scalar)
 
     rows, cols = stack_records(entries, cells, ["value"] * len(cells(items[0])))
     loop, remaining, flagged = Loop(rows), iter(cols), iter(may_be_none)
+    python_types = (
+        c.common_python_type(map(cell, column)) for column in zip(*map(_scalars_in, items), strict=True)
+    )
     item = _map_scalars(items[0], new_scalar)
     link_twins(item, items)
     return _loop_with(loop, item)
@@ -284,6 +292,9 @@ def only_item(many: Many) -> Value:
     """The item of a single loop with at most one iteration, or else `ABSENT`."""
     loop = many.loop
     over = Series(loop.rows, None, None, c.constant(None)).over()
-    item = map_cells(many.entries[0], lambda scalar: only(over, bind(loop, cell(scalar))))
+    item = map_cells(
+        many.entries[0],
+        lambda scalar: replace(only(over, bind(loop, cell(scalar))), is_python=cell(scalar).is_python),
+    )
     link_twins(item, many.entries)
     return merge(negate(holds_in_some_iteration(loop, True)), ABSENT, item)

@@ -110,7 +110,8 @@ def _combine(condition: Guard, then: Value, otherwise: Value, joins_strings: boo
             )
         ]
     if (kind := _kind_of(then, joins_strings)) and kind == _kind_of(otherwise, joins_strings):
-        return [Scalar(merge_columns(condition, c.constant(then), c.constant(otherwise)))]
+        cols = c.constant(then), c.constant(otherwise)
+        return [Scalar(replace(merge_columns(condition, *cols), is_python=c.common_python_type(cols)))]
     if type(then) is not type(otherwise):
         return []
     if type(then) is tuple and len(then) == len(otherwise):

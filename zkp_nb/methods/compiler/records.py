@@ -61,7 +61,8 @@ def cell(value: Value) -> Col:
         options = [(guard, cell(option)) for guard, option in live_options(value) if option is not ABSENT]
         if all(col.kind == "bool" and not col.nullable for _, col in options):
             return column_of(any_of(both(guard, current().guard_of(col)) for guard, col in options))
-        return c.once(c.case([(column_of(guard), col) for guard, col in options[:-1]], options[-1][1]))
+        merged = c.case([(column_of(guard), col) for guard, col in options[:-1]], options[-1][1])
+        return c.once(replace(merged, is_python=c.common_python_type(col for _, col in options)))
     if is_scalar(value) or isinstance(value, Unknown | Col):
         return c.constant(value)
     return c.opaque(
@@ -186,8 +187,8 @@ def _join_laterally(loop: Loop, rows: Rows, cols: Sequence[Col]) -> Records:
 
 def length_of(entries: Sequence[Value]) -> Scalar:
     """The number of items."""
-    rows, _ = stack_records(entries, lambda _: [], [])
-    return Scalar(Col(rows.scalar("count"), "int", False))
+    rows, _ = stack_records(entries, lambda _: [1], ["item"])
+    return Scalar(Col(rows.scalar("count"), "int", False, is_python=True))
 
 
 def has_items(entries: Sequence[Value]) -> Guard:
