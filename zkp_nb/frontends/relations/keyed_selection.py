@@ -127,8 +127,8 @@ class KeyedSelection:
             for term in (conjuncts(step.predicate) if isinstance(step, Where) else [NULL])
         ]
 
-    def _conditional_measure(self, measure: Measure) -> Measure:
-        measure = map_expressions(measure, partial(self._move, rows=self._rows))
+    def _conditional_measure(self, original: Measure) -> Measure:
+        measure: Measure = map_expressions(original, partial(self._move, rows=self._rows))
         if (mask := all_of(self._terms())) == TRUE:
             return measure
         if isinstance(measure.arg, Call) and measure.arg.function == "pair":

@@ -130,7 +130,9 @@ class _Slot(Carried):
             store(self.target, contents)
 
     def start(self, loop: Loop) -> None:
-        self._accumulator = self._type and Accumulator(loop, self._type, self._initial, self.unknown.reason)
+        self._accumulator = (
+            Accumulator(loop, self._type, self._initial, self.unknown.reason) if self._type else None
+        )
         if self._accumulator:
             self._set(self._accumulator.previous)
         elif isinstance(self._initial, DataFrame | Blank | Growing | polars.Table):

@@ -128,9 +128,10 @@ def repeat(body: Thunk, iterations: Loop | Unknown, *roots: Value) -> None:
             state.start(loop) if loop else state.abandon(state.unknown)
         start = Snapshot(before.targets)
         with flow.entered(join := Join("data loop", start.targets, loop=loop)):
-            flow.run_path(join, lambda: (body(), spoil_twins())[0])
+            flow.run_path(join, body)
         with suppress(Ended):
             flow.resume(join)
+        spoil_twins()
         changes = {
             (id(state.target), state.key): state
             for state in changes_since(start, unknown)
