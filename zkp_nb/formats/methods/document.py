@@ -24,6 +24,7 @@ from pydantic import (
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import Document, Frozen, first_error_text, is_printable
+from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.steps import check_notes, condition_sentences, step_sentences
 from zkp_nb.formats.methods.template import Template, as_method_error
 from zkp_nb.formats.note import Signer, VerifierKey, decode_base64
@@ -93,6 +94,9 @@ class Method(Document):
     sources: Mapping[_Name, MethodSource]
     approvals: Annotated[tuple[Approval, ...], Field(max_length=64)] = ()
     timestamps: Annotated[tuple[str, ...], Field(max_length=16)] = ()
+    files: tuple[OutputFile, ...] = Field(
+        default=(), max_length=1024, fail_fast=True, exclude_if=lambda files: not files
+    )
     outputs: Annotated[Mapping[_Name, Template], Field(min_length=1)]
 
     @field_validator("outputs", mode="before")
@@ -105,6 +109,11 @@ class Method(Document):
             name: form if isinstance(form, Template) else read(form, Template)
             for name, form in outputs.items()
         }
+
+    @field_serializer("files")
+    def _write_files(self, files: tuple[OutputFile, ...]) -> list[dict[str, object]]:
+        # Without defaults, a new option changes no id.
+        return [file.model_dump(mode="json", exclude_defaults=True) for file in files]
 
     @field_serializer("outputs", mode="wrap")
     def _write_outputs(self, outputs: Mapping[str, Template], as_trees: SerializerFunctionWrapHandler) -> Any:
@@ -130,6 +139,12 @@ class Method(Document):
         read = {table for template in templates for table in template.sources}
         if read != self.sources.keys() or read & self.outputs.keys():
             raise MethodError("The sources of the method are not the tables that its outputs read.")
+        if self.files and self.version == 1:
+            raise MethodError("A method of version 1 records no files.")
+        if any(table.output not in self.outputs for file in self.files for table in file.tables):
+            raise MethodError("A file of the method holds a table that is not one of its outputs.")
+        if len({file.path.lower() for file in self.files}) < len(self.files):
+            raise MethodError("Two files of the method have the same path.", todo="Rename one.")
         for template in templates:
             template.check(self.version)
             if template.notes and self.version == 1:
@@ -202,6 +217,8 @@ class Method(Document):
                 yield f"  It must be signed by {' or '.join(source.signed_by)}"
         for name, steps in self.steps.items():
             yield from ("", f"Output {identifier(name)}:", *(f"  {step}" for step in steps))
+        for file in self.files:
+            yield from ("", *file.lines())
 
     def __str__(self) -> str:
         return "\n".join(map(printable, self.lines()))
