@@ -52,8 +52,9 @@ def commit(
 ) -> None:
     """Commit the table in FILE and list its column types.
 
-    FILE can be CSV, Excel, JSON lines, Parquet, Arrow, or a Delta or Iceberg table, on disk or at an address such
-    as s3://bucket/sales. The table's name, columns and row count are logged, and its version if it has one.
+    FILE can be CSV, fixed-width text, Excel, JSON lines, Stata, SPSS, SAS, SQLite, Parquet, Arrow, or a Delta or
+    Iceberg table, on disk or at an address such as s3://bucket/sales. A quoted pattern such as "pay_*.csv" is one
+    table. The table's name, columns and row count are logged, and its version if it has one.
     """
     from zkp_nb.notebook.code.claimtext import read_scales, read_widths
     from zkp_nb.progress import progress_bar

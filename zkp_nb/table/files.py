@@ -1,4 +1,4 @@
-"""Data files to Arrow tables: CSV, workbooks, JSON lines, Parquet, Arrow, Delta and Iceberg (docs/files.md)."""
+"""Data files to Arrow tables: chooses the reader for a path (docs/files.md)."""
 
 from __future__ import annotations
 
@@ -19,11 +19,14 @@ from zkp_nb.table.exports import is_of, is_stored
 from zkp_nb.table.readers.options import DataFile, Expected, Reading
 from zkp_nb.table.sources.folders import check_parents, folder_format
 from zkp_nb.table.sources.listings import Listing
+from zkp_nb.table.sources.patterns import is_pattern, matching_files
 from zkp_nb.table.sources.stores import Store, access_error
 from zkp_nb.util.addresses import CATALOG, is_iceberg_metadata, scheme_of
 from zkp_nb.util.suggestions import column_advice
 
 _DELIMITED: Final = {"csv": ",", "txt": ",", "tsv": "\t", "tab": "\t", "psv": "|"}
+_FIXED_WIDTH: Final = ("fwf", "dat", "prn", "asc")
+_DATABASES: Final = ("sqlite", "sqlite3", "db", "db3")
 _RECORDS: Final = ("jsonl", "ndjson", "json")
 _WORKBOOKS: Final = ("xlsx", "xlsm", "xlsb", "xls", "ods")
 _DAMAGED: Final = (OSError, EOFError, ValueError, NotImplementedError)
@@ -34,7 +37,7 @@ def read_file(path: str | os.PathLike[str], texts: Collection[str] = ()) -> pa.T
     """The Arrow table in a file, a folder of Parquet files, or a Delta or Iceberg table, on disk or at an address.
 
     Args:
-        path: a `DataFile` if the file needs options.
+        path: a `DataFile` if the file needs options. A pattern such as `pay_*.csv` gives the rows of all its files.
         texts: columns of a file without types that are text, whatever they look like.
 
     Raises:
@@ -68,7 +71,7 @@ def with_options(
 
 def has_types(file: DataFile) -> bool:
     """Whether the format stores the types of columns."""
-    return os.path.isdir(file) or _suffix(file) not in (*_DELIMITED, *_RECORDS, *_WORKBOOKS)
+    return os.path.isdir(file) or _suffix(file) not in (*_DELIMITED, *_FIXED_WIDTH, *_RECORDS, *_WORKBOOKS)
 
 
 @reporting_memory("read the file")
@@ -78,17 +81,16 @@ def read(reading: Reading, listing: Listing | None = None) -> pa.Table:
     Args:
         listing: its files, if they have been listed.
     """
-    from zkp_nb.table.readers.columnar import check_row_count, read_listing
+    from zkp_nb.table.readers.columnar import check_row_count
 
     file = reading.file
-    listing = listing or list_files(reading)
-    with reading_errors(file):
-        if listing:
-            table = read_listing(reading, listing)
-            check_unchanged(file, listing)
-        else:
-            with Store(file, file.storage_options).on_disk() as path:
-                table = _by_format(replace(reading, file=replace(file, path=path)))
+    if is_pattern(file):
+        from zkp_nb.table.readers.stacking import read_stacked
+
+        parts = {name: replace(file, path=path) for name, path in matching_files(file).items()}
+        table = read_stacked(reading, "file", parts, _read_one)
+    else:
+        table = _read_one(reading, listing)
     check_row_count(file.name, table.num_rows)
     for name in file.types:
         if name not in table.column_names:
@@ -101,8 +103,23 @@ def read(reading: Reading, listing: Listing | None = None) -> pa.Table:
     return table
 
 
+def _read_one(reading: Reading, listing: Listing | None = None) -> pa.Table:
+    from zkp_nb.table.readers.columnar import read_listing
+
+    file = reading.file
+    listing = listing or list_files(reading)
+    with reading_errors(file):
+        if listing:
+            table = read_listing(reading, listing)
+            check_unchanged(file, listing)
+        else:
+            with Store(file, file.storage_options).on_disk() as path:
+                table = _by_format(replace(reading, file=replace(file, path=path)))
+    return table
+
+
 def list_files(reading: Reading) -> Listing | None:
-    """The Parquet files that hold a table; None if it is one file of another format.
+    """The Parquet files that hold a table; None if it is a pattern, or one file of another format.
 
     Raises:
         TableError: it cannot be reached or read.
@@ -110,6 +127,8 @@ def list_files(reading: Reading) -> Listing | None:
     from zkp_nb.table.readers.columnar import list_parquet
 
     file = reading.file
+    if is_pattern(file):
+        return None
     with reading_errors(file):
         store = Store(file, file.storage_options)
         table_format = _table_format(file, store)
@@ -204,9 +223,19 @@ def _suffix(file: DataFile) -> str:
 
 
 def _by_format(reading: Reading) -> pa.Table:
-    from zkp_nb.table.readers import columnar, delimited, records
+    from zkp_nb.table.readers import columnar, delimited, fixed_width, readstat, records
 
-    suffix = _suffix(reading.file)
+    file, suffix = reading.file, _suffix(reading.file)
+    if suffix in _FIXED_WIDTH and file.delimiter and not file.fixed_width:
+        return delimited.read_delimited(reading, file.delimiter)
+    if suffix in _FIXED_WIDTH or (suffix in _DELIMITED and file.fixed_width):
+        return fixed_width.read_fixed_width(reading)
+    if suffix in readstat.FORMATS:
+        return readstat.read_statistical(reading, suffix)
+    if suffix in _DATABASES:
+        from zkp_nb.table.readers.sqlite import read_sqlite
+
+        return read_sqlite(reading)
     if suffix in _DELIMITED:
         return delimited.read_delimited(reading, _DELIMITED[suffix])
     if suffix in _RECORDS:
@@ -219,5 +248,6 @@ def _by_format(reading: Reading) -> pa.Table:
         return columnar.read_arrow(reading)
     raise TableError(
         f"The format of {reading.file.name!r} is not known.",
-        todo="Use a name that ends in .csv, .tsv, .xlsx, .xls, .ods, .jsonl, .parquet, .arrow or .feather.",
+        todo="Use a name that ends in .csv, .tsv, .xlsx, .xls, .ods, .jsonl, .parquet, .arrow, .feather, "
+        ".dta, .sav, .sas7bdat, .xpt, .sqlite or, for fixed-width text, .fwf.",
     )

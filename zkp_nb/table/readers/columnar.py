@@ -48,7 +48,7 @@ def check_row_count(name: str, rows: int) -> None:
 
 def read_arrow(reading: Reading) -> pa.Table:
     """The table in an Arrow IPC or Feather file."""
-    return _declared(reading, _indexed(reading, ipc_rows(Path(reading.file))))
+    return with_declared_types(reading, _indexed(reading, ipc_rows(Path(reading.file))))
 
 
 def ipc_rows(path: Path) -> pa.Table:
@@ -71,7 +71,7 @@ def read_listing(reading: Reading, listing: Listing) -> pa.Table:
     """
     check_row_count(reading.file.name, listing.n_rows)
     if not listing.files:
-        return _declared(reading, listing.schema.empty_table())
+        return with_declared_types(reading, listing.schema.empty_table())
     return read_ranges(reading, [RowRange(file, range(file.n_rows)) for file in listing.files])
 
 
@@ -154,7 +154,7 @@ def read_ranges(reading: Reading, ranges: Sequence[RowRange]) -> pa.Table:
     Raises:
         TableError: their files do not fit together.
     """
-    parts = [_declared(reading, _range_rows(reading, rows)) for rows in ranges]
+    parts = [with_declared_types(reading, _range_rows(reading, rows)) for rows in ranges]
     keys = ranges[0].file.keys.column_names
     names = dict.fromkeys([*(name for part in parts for name in part.column_names), *keys])
     for at, rows in enumerate(ranges):
@@ -264,7 +264,7 @@ def _indexed(reading: Reading, table: pa.Table) -> pa.Table:
     return table
 
 
-def _declared(reading: Reading, table: pa.Table) -> pa.Table:
+def with_declared_types(reading: Reading, table: pa.Table) -> pa.Table:
     """With declared types, to which columns are converted by way of their text."""
     for at, field in enumerate(table.schema):
         if field.name in reading.file.types:

@@ -32,6 +32,7 @@ from zkp_nb.table.readers.layout import (
     to_table,
 )
 from zkp_nb.table.readers.options import WORDS, Reading
+from zkp_nb.table.readers.positions import aligned_spans, format_spans
 
 _DELIMITERS: Final = (",", ";", "\t", "|")
 _LINE: Final = re.compile(rb"[^\r\n]*(?:\r\n|\r|\n|$)")
@@ -156,6 +157,13 @@ def _check_single_column(
             why="Its lines can be split at spaces only.",
             todo=f"Add {file.option('delimiter', 'space')}, or {file.option('delimiter', WORDS[usual])} "
             "if the file has one column.",
+        )
+    lines = [row[0] for row in heads[usual] if extent(row)]
+    if len(lines) > 2 and any("  " in line for line in lines) and len(aligned_spans(lines)) > 1:
+        positions = format_spans(aligned_spans(data.decode().splitlines()))
+        reading.notes.append(
+            "The file was read as one column. "
+            f"If it has fixed-width fields, add {file.option('fixed_width', positions)}."
         )
     for delimiter, rows in heads.items():
         lengths = [len(row) for row in rows if extent(row)]

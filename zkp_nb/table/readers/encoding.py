@@ -49,7 +49,7 @@ def utf8_content(reading: Reading) -> bytes:
         TableError: its encoding is not the declared one, or cannot be told.
     """
     file = reading.file
-    data = _decompressed(reading)
+    data = decompressed_content(reading)
     for magic, suffix in _BINARY.items():
         if data.startswith(magic):
             raise TableError(
@@ -92,7 +92,8 @@ def _unicode_form(data: bytes) -> str | None:
     return None
 
 
-def _decompressed(reading: Reading) -> bytes:
+def decompressed_content(reading: Reading) -> bytes:
+    """The bytes of the file, unpacked if its suffix names a compression."""
     path = Path(reading.file)
     suffix = path.suffix.lower()[1:]
     if suffix in _ARROW_CODECS:

@@ -1,4 +1,4 @@
-"""One table from the Parquet files of a folder, whose columns may differ in type."""
+"""One table from several files or sheets, whose columns may differ in type."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from zkp_nb.table.readers.options import DataFile
 from zkp_nb.table.zones import zone_rules
 
 
-def merged(file: DataFile, parts: Sequence[pa.Table]) -> pa.Table:
+def merged(file: DataFile, parts: Sequence[pa.Table], subject: str = "The files in the folder") -> pa.Table:
     """The rows of all parts, with every value unchanged. A column that a part lacks is null there.
 
     Raises:
@@ -26,14 +26,17 @@ def merged(file: DataFile, parts: Sequence[pa.Table]) -> pa.Table:
         return pa.concat_tables(parts)
     columns = {
         name: _merged_column(
-            file, name, [part[name] if name in part.column_names else pa.nulls(len(part)) for part in parts]
+            file,
+            name,
+            [part[name] if name in part.column_names else pa.nulls(len(part)) for part in parts],
+            subject,
         )
         for name in dict.fromkeys(name for part in parts for name in part.column_names)
     }
     return pa.table(columns).replace_schema_metadata(parts[0].schema.metadata)
 
 
-def _merged_column(file: DataFile, name: str, pieces: list[Any]) -> Any:
+def _merged_column(file: DataFile, name: str, pieces: list[Any], subject: str) -> Any:
     if any(piece.null_count < len(piece) for piece in pieces):
         # Writers give any type to a column without values.
         pieces = [piece if piece.null_count < len(piece) else pa.nulls(len(piece)) for piece in pieces]
@@ -59,7 +62,7 @@ def _merged_column(file: DataFile, name: str, pieces: list[Any]) -> Any:
             return found
         kind = "float"
     raise TableError(
-        f"The files in the folder {file.name!r} are not parts of one table.",
+        f"{subject} {file.name!r} are not parts of one table.",
         why=f"Column {name!r} is {types[0]} in some and {types[1]} in others, and no type holds all its values.",
         todo=f"Convert it to one type in all files, or add {file.type_option(name, kind)}.",
     )

@@ -15,6 +15,7 @@ from urllib.parse import unquote
 from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.table.exports import is_of, is_table_object
+from zkp_nb.table.readers.positions import parse_spans
 from zkp_nb.util.addresses import CATALOG, base_name, literal_path, redacted
 from zkp_nb.util.flags import flag_of
 
@@ -33,6 +34,8 @@ CHARACTERS: Final = {
 
 WORDS: Final = {character: word for word, character in CHARACTERS.items()}
 TYPES: Final = ("text", "int", "decimal", "float", "bool", "date", "timestamp", "duration")
+# The repr identifies committed partitions, so an added option must not change it.
+_SHOWN_IF_SET: Final = ("db_table", "fixed_width", "labels", "missing_codes", "source_column")
 
 
 @dataclass(frozen=True, repr=False)
@@ -46,7 +49,8 @@ class DataFile:
     ','
 
     Attributes:
-        path: also a table object of deltalake or pyiceberg, which is moved to `table`.
+        path: also a pattern such as `pay_*.csv`, or a table object of deltalake or pyiceberg,
+            which is moved to `table`.
         types: by column: text, int, decimal, float, bool, date, timestamp or duration. A date or timestamp may have a
             `strptime` format: `date:%d/%m/%Y`.
         delimiter: the character between fields.
@@ -54,7 +58,12 @@ class DataFile:
         thousands: the thousands separator.
         encoding: a Python codec name.
         quote: the character that encloses fields.
-        sheet: name of a worksheet, or its number from 1.
+        sheet: name of a worksheet, its number from 1, or a pattern such as `*` for the rows of several.
+        source_column: the name of an added column that says which file or sheet of a pattern a row is from.
+        db_table: the table of a SQLite database.
+        fixed_width: the fields of fixed-width text: widths (`5,3`) or ranges (`1-5,6-8`), or with names (`id=1-5`).
+        labels: read the `text` of the value labels of Stata, SPSS and SAS, or the `codes`.
+        missing_codes: read the missing codes of these programs as `null`, or `keep` them.
         skip_rows: rows above the header.
         header_rows: 0 if there is no header; more than 1 if rows such as units follow the names.
         skip_footer: rows below the data.
@@ -79,6 +88,11 @@ class DataFile:
     encoding: str | None = None
     quote: str | None = None
     sheet: str | int | None = None
+    source_column: str | None = None
+    db_table: str | None = None
+    fixed_width: str | None = None
+    labels: str | None = None
+    missing_codes: str | None = None
     skip_rows: int | None = None
     header_rows: int | None = None
     skip_footer: int | None = None
@@ -110,11 +124,21 @@ class DataFile:
             ("quote", "[\"']?", "double, apostrophe or none"),
             ("blank_rows", "skip|keep", "skip or keep"),
             ("short_rows", "refuse|pad", "refuse or pad"),
+            ("labels", "text|codes", "text or codes"),
+            ("missing_codes", "null|keep", "null or keep"),
         ):
             if (given := getattr(self, name)) is not None:
                 value = "\t" if given == r"\t" else CHARACTERS.get(given, given)
                 self._require(isinstance(value, str) and re.fullmatch(pattern, value), name, allowed)
                 object.__setattr__(self, name, value)
+        for name in ("source_column", "db_table"):
+            given = getattr(self, name)
+            self._require(given is None or (isinstance(given, str) and given), name, "a name")
+        self._require(
+            self.fixed_width is None or (isinstance(self.fixed_width, str) and parse_spans(self.fixed_width)),
+            "fixed_width",
+            "widths such as '5,1', or ranges such as '1-5,6-6', with a name for each or for none: 'id=1-5,sex=6-6'",
+        )
         for name in ("skip_rows", "header_rows", "skip_footer"):
             count = getattr(self, name)
             self._require(count is None or (type(count) is int and count >= 0), name, "a number from 0 up")
@@ -140,7 +164,9 @@ class DataFile:
 
     def __repr__(self) -> str:
         options = (
-            f"{option.name}={getattr(self, option.name)!r}" for option in fields(self)[1:] if option.repr
+            f"{option.name}={getattr(self, option.name)!r}"
+            for option in fields(self)[1:]
+            if option.repr and (option.name not in _SHOWN_IF_SET or getattr(self, option.name))
         )
         return f"DataFile(path={redacted(self.path)!r}, {', '.join(options)})"
 
@@ -211,6 +237,11 @@ class Reading:
 def rows_words(count: int) -> str:
     """`1 row`, `1,200 rows`."""
     return f"{count:,} row{'' if count == 1 else 's'}"
+
+
+def name_list(names: Collection[str]) -> str:
+    """The first 24 names in quotes, and the number of the others."""
+    return ", ".join(map(repr, [*names][:24])) + (f" and {len(names) - 24:,} more" if len(names) > 24 else "")
 
 
 def _address_of(table: Any) -> str:

@@ -7,6 +7,8 @@ import posixpath
 import re
 import zipfile
 from collections.abc import Iterator
+from dataclasses import replace
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any, Final
 from xml.etree import ElementTree
@@ -16,7 +18,9 @@ from python_calamine import CalamineError, CalamineSheet, CalamineWorkbook, Shee
 
 from zkp_nb.errors import TableError
 from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, skip_to_header, to_table
-from zkp_nb.table.readers.options import Reading
+from zkp_nb.table.readers.options import Reading, name_list
+from zkp_nb.table.readers.stacking import read_stacked
+from zkp_nb.table.sources.patterns import has_wildcards
 
 _MAX_CELLS: Final = 200_000_000
 _TO_CHECK: Final = re.compile(rb"""t=["']e["']|<(?:\w+:)?f[ >/]|v>-""")
@@ -24,7 +28,7 @@ _TO_CHECK: Final = re.compile(rb"""t=["']e["']|<(?:\w+:)?f[ >/]|v>-""")
 
 
 def read_workbook(reading: Reading) -> pa.Table:
-    """The table in one sheet of a workbook.
+    """The table in one sheet of a workbook, or in those that a pattern names.
 
     Raises:
         TableError: the workbook is damaged, or its sheet or layout is ambiguous.
@@ -32,20 +36,47 @@ def read_workbook(reading: Reading) -> pa.Table:
     file = reading.file
     try:
         with Path(file).open("rb") as stream:  # by content: suffixes are often wrong or in upper case
-            sheet = _sheet(reading, CalamineWorkbook.from_filelike(stream))
-        if sheet.end and (sheet.end[0] + 1) * (sheet.end[1] + 1) > _MAX_CELLS:
-            raise TableError(
-                f"The sheet {sheet.name!r} spans more than {_MAX_CELLS:,} cells.",
-                todo="Delete stray cells far from the table, or export it as CSV.",
+            book = CalamineWorkbook.from_filelike(stream)
+        if sheets := _matching_sheets(reading, book):
+            parts = {name: replace(file, sheet=name) for name in sheets}
+            return read_stacked(
+                reading, "sheet", parts, lambda part: _read_sheet(part, sheets[str(part.file.sheet)])
             )
-        values: list[list[Any]] = sheet.to_python(skip_empty_area=False)
-        shows_errors = _restore_errors(reading, sheet.name, values)
+        return _read_sheet(reading, _sheet(reading, book))
     except (CalamineError, ElementTree.ParseError, LookupError, StopIteration):
         raise TableError(
             f"The file {file.name!r} cannot be read as a workbook.",
             why="It is damaged, protected by a password, or of another format than its suffix says.",
             todo="Open it in a spreadsheet program and save it as .xlsx without a password.",
         ) from None
+
+
+def _matching_sheets(reading: Reading, book: CalamineWorkbook) -> dict[str, CalamineSheet]:
+    """The visible sheets with content whose names match, if the option is a pattern."""
+    pattern = reading.file.sheet
+    if not isinstance(pattern, str) or pattern in book.sheet_names or not has_wildcards(pattern):
+        return {}
+    visible = (
+        entry.name
+        for entry in book.sheets_metadata
+        if entry.typ == SheetTypeEnum.WorkSheet and entry.visible == SheetVisibleEnum.Visible
+    )
+    matching = (book.get_sheet_by_name(name) for name in visible if fnmatchcase(name, pattern))
+    sheets = {sheet.name: sheet for sheet in matching if sheet.height}
+    if others := [name for name in book.sheet_names if name not in sheets]:
+        reading.omitted.append(f"Left out, as hidden, empty or not matching: the sheets {name_list(others)}.")
+    return sheets
+
+
+def _read_sheet(reading: Reading, sheet: CalamineSheet) -> pa.Table:
+    file = reading.file
+    if sheet.end and (sheet.end[0] + 1) * (sheet.end[1] + 1) > _MAX_CELLS:
+        raise TableError(
+            f"The sheet {sheet.name!r} spans more than {_MAX_CELLS:,} cells.",
+            todo="Delete stray cells far from the table, or export it as CSV.",
+        )
+    values: list[list[Any]] = sheet.to_python(skip_empty_area=False)
+    shows_errors = _restore_errors(reading, sheet.name, values)
     skipped = file.skip_rows or 0
     skipped += next((at for at, row in enumerate(values[skipped:]) if any(each != "" for each in row)), 0)
     rows = [[_spelled(value) for value in row] for row in values[skipped:]]
@@ -110,7 +141,8 @@ def _sheet(reading: Reading, book: CalamineWorkbook) -> CalamineSheet:
         if len(tables) > 1:
             raise TableError(
                 f"The workbook {file.name!r} has tables in {len(tables)} sheets.",
-                todo=f"Add {' or '.join(file.option('sheet', sheet.name) for sheet in tables[:10])}.",
+                todo=f"Add {' or '.join(file.option('sheet', sheet.name) for sheet in tables[:10])}. "
+                f"For the rows of all, add {file.option('sheet', '*')}.",
             )
         chosen = tables[0]
         others = [sheet.name for sheet in filled if sheet is not chosen]
