@@ -214,6 +214,15 @@ def test_fixed_width_positions_are_not_guessed():
     assert "--fixed-width 1-6,8-12,14-20" in told(saved(ALIGNED.replace("bolts", "a nut"), "a.txt"))[1]
 
 
+def test_a_footer_outside_the_fields_costs_no_row():
+    name = saved("a   1\nb   2\nend\n", "a.dat")
+    assert told(name, "--fixed-width x=5-5 --skip-footer 1")[0] == {"x": [1, 2]}
+
+
+def test_a_code_among_codes_is_no_header():
+    assert told(saved("a1\n22\nb3\n", "a.dat"), "--fixed-width x=2")[0] == {"x": ["a1", "22", "b3"]}
+
+
 @pytest.mark.parametrize("layout", ["", "0", "0-3", "5-2", "1-5,6", "a=1,2", "a=1,a=2", [1, 2]])
 def test_invalid_positions(layout):
     with pytest.raises(TableError, match="fixed_width is not valid"):

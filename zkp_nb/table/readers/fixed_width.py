@@ -37,7 +37,11 @@ def read_fixed_width(reading: Reading) -> pa.Table:
             f"If it is delimited, add {file.option('delimiter', 'CHAR')}.",
         )
     spans = parse_spans(file.fixed_width)
-    if lines and not lines[-1]:
+    if file.skip_footer:  # by line, since a footer may have no text within the fields
+        lines = lines[: max(body, default=skipped) - skipped]
+        reading.omitted.append(f"Left out: the last {rows_words(file.skip_footer)}.")
+        reading = replace(reading, file=(file := replace(file, skip_footer=0)))
+    elif lines and not lines[-1]:
         lines.pop()
     else:
         _check_last_line(file, [*body.values()])
@@ -144,7 +148,10 @@ def _count_header_rows(reading: Reading, names: Row, rows: Sequence[Row]) -> int
         reading.omitted.append(f"Left out: the header of {rows_words(file.header_rows)}.")
     if file.header_rows is not None:
         return file.header_rows
-    has_values_below = any(is_value(cell) for row in rows[1:HEAD_ROWS] for cell in row)
+    has_values_below = any(
+        any(cells) and all(map(is_value, filter(None, cells)))
+        for cells in zip(*rows[1:HEAD_ROWS], strict=True)
+    )
     has_names = [*map(str.lower, rows[0])] == [*map(str.lower, names)]
     if has_names or (has_values_below and not any(map(is_value, rows[0]))):
         raise TableError(
