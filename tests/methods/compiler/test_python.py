@@ -307,3 +307,10 @@ def test_plots_need_no_library(job):
         out = df.pay.sum()
     """
     assert job.template(plot).plan == job.template("out = df.pay.sum()").plan
+
+
+def test_inverted_flags_must_have_no_null(job):
+    dummy = DUMMY.assign(left=DUMMY.hours > 4)
+    assert "Require that" in str(
+        job.make("df = df[df.pay > 25]\nout = len(df[~df.left])", dummy, check=True).method
+    )

@@ -135,7 +135,9 @@ def negative(col: Col) -> Col:
 
 
 def invert(col: Col) -> Col:
-    """`~`."""
+    """`~`. One null makes objects of a column of flags, and `~` then gives -1 and -2."""
+    if col.kind == "bool" and col.whole_if and not col.masked:
+        col = c.present(c.require(c.logic("and", (Col(test, "bool", False) for test in col.whole_if)), col))
     return subtract(constant(-1), col) if col.kind == "int" else c.negated(col)
 
 

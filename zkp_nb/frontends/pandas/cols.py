@@ -59,6 +59,7 @@ class Col:
             None if it may be either.
         null_is_none: as a scalar or in a list, its null is None and not NaN.
         whole_if: an `int` is a float on other data unless these scalars are true, since readers infer that type.
+            Likewise a `bool` is an object.
         int_if: an `int` is whole, but has become a float unless these scalars are true.
         number_kind: that of the numbers in a `mixed` column.
         domain: the rows and the expression whose values are its categories, if the code does not list them,

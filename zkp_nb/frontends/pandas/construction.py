@@ -77,11 +77,15 @@ def for_any_data(col: Col, rows: Rows) -> Col:
         if [*col.categories] == sorted(col.categories):
             return replace(col, categories=None, dtype=pd.CategoricalDtype(), domain=(rows, col.expr, ()))
         return c.require(arithmetic.is_in(col, [*c.categories(col), None]), col)
-    if col.kind != "int" or col.masked:
+    if col.kind not in ("int", "bool") or col.masked:
         return col
-    is_float = arithmetic.compare("!=", col, c.computed("trunc", "float", col))
-    floats = rows.scalar("count", c.case([(is_float, constant(1))], constant(None)).expr)
-    return replace(col, whole_if=(arithmetic.compare("=", Col(floats, "int", False), constant(0)).expr,))
+    changes_type = (
+        c.is_null(col)
+        if col.kind == "bool"
+        else arithmetic.compare("!=", col, c.computed("trunc", "float", col))
+    )
+    count = rows.scalar("count", c.case([(changes_type, constant(1))], constant(None)).expr)
+    return replace(col, whole_if=(arithmetic.compare("=", Col(count, "int", False), constant(0)).expr,))
 
 
 class Constructor:
