@@ -74,11 +74,11 @@ def find_local(name: str) -> ModuleSpec | None:
         spec.submodule_search_locations = [
             os.path.join(folder, name.rpartition(".")[2]) for folder in folders
         ]
-        return spec if package or not _is_installed(name) else None
-    return spec if spec and str(spec.origin).endswith(".py") else None
+        return spec if package or not _is_library(name) else None
+    return spec if spec and str(spec.origin).endswith(".py") and not is_installed(str(spec.origin)) else None
 
 
-def _is_installed(name: str) -> bool:
+def _is_library(name: str) -> bool:
     spec = vars(sys.modules[name]).get("__spec__") if name in sys.modules else find_spec(name)
     return bool(spec and spec.origin) or name == "mpl_toolkits"
 
@@ -95,7 +95,7 @@ def import_module(name: str) -> Value:
             setattr(session.modules[package], last, module)
         return module
     is_optional = flow.handler_of(ModuleNotFoundError) is not None
-    if package in session.modules or (is_optional and not _is_installed(name.partition(".")[0])):
+    if package in session.modules or (is_optional and not _is_library(name.partition(".")[0])):
         raise ModuleNotFoundError(f"No module named {name!r}")
     return Module(name)
 

@@ -15,7 +15,6 @@ import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import cache
-from importlib.metadata import distributions
 from importlib.util import find_spec
 from io import StringIO
 from pathlib import Path
@@ -32,6 +31,7 @@ from zkp_nb.methods.running.overlay import Overlay
 from zkp_nb.methods.running.runs import Failure, Request, Run
 from zkp_nb.methods.running.showing import only_shows
 from zkp_nb.methods.script import Location, Script, notebook_names, read_source
+from zkp_nb.util.installed import is_installed
 
 _LIBRARIES: Final = tuple(
     os.path.join(folder, "")
@@ -132,20 +132,8 @@ def _is_local(file: str) -> bool:
         not is_library
         and file.endswith((".py", ".ipynb"))
         and os.path.isfile(file)
-        and not _is_installed(file)
+        and not is_installed(file)
     )
-
-
-def _is_installed(file: str) -> bool:
-    """Whether pip put it into its folder, as it does with `--target`."""
-    return any(file in _installed_files(str(folder)) for folder in Path(file).parents)
-
-
-@cache
-def _installed_files(folder: str) -> set[str]:
-    # An `.egg-info` has no RECORD. It lists the sources of the user's own project.
-    packages = (package for package in distributions(path=[folder]) if package.read_text("RECORD"))
-    return {str(file.locate()) for package in packages for file in package.files or ()}
 
 
 @cache

@@ -14,6 +14,7 @@ from types import CodeType, FrameType
 
 from zkp_nb.notebook.code.marimo import functions_of
 from zkp_nb.notebook.scripts.cell_synthesis import Place, is_compound, place
+from zkp_nb.util.installed import is_installed
 
 _COMPREHENSIONS = (ast.ListComp, ast.GeneratorExp, ast.SetComp, ast.DictComp)
 _OWN_SCOPE = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef, ast.Lambda)
@@ -97,7 +98,7 @@ class Sources:
         if not file.is_relative_to(self._folder) or not file.is_file():
             return False
         installed = (os.path.realpath(sysconfig.get_path(each)) for each in ("stdlib", "purelib", "platlib"))
-        return not any(map(file.is_relative_to, installed))
+        return not any(map(file.is_relative_to, installed)) and not is_installed(str(file))
 
 
 def _by_line(scope: ast.AST) -> dict[int, ast.stmt]:

@@ -33,6 +33,9 @@ _FIRST_VERSION: Final = 3
 _CONDITIONS_VERSION: Final = 4
 """The first that proves conditions as a method of version 2 prints them."""
 
+_OTHER_STEPS: Final = (
+    "Its code differs, or it was published without the method under another version of pandas or zkp-nb."
+)
 _RUN_AGAIN: Final = "Ask the sender to run `zkp run --method FILE SCRIPT`."
 
 
@@ -141,7 +144,7 @@ class MethodCheck:
                 "Its categories are not proven to be those in the data.", *_diff_lines(template.plan, actual)
             )
         if actual != agreed and not self._is_refinement(statement, actual, agreed, sources):
-            return failure("The first step that differs:", *_diff_lines(agreed, actual))
+            return failure(f"{_OTHER_STEPS} The first step that differs:", *_diff_lines(agreed, actual))
         if self._method.version > 1 and statement.version < _CONDITIONS_VERSION and has_checks(agreed):
             return failure(f"Its proof has a version that does not bind every condition. {_RUN_AGAIN}")
         if strangers := [
