@@ -19,6 +19,7 @@ from zkp_nb.methods.compiler.rewrite_statements import rewrite_module
 from zkp_nb.methods.compiler.session import Stop, current
 from zkp_nb.methods.compiler.values import Value
 from zkp_nb.methods.script import read_source
+from zkp_nb.util.installed import is_installed
 
 
 @lru_cache(maxsize=64)
