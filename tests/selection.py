@@ -91,6 +91,8 @@ RULES: dict[str, dict[str, int]] = {
         "safe_outputs/test_routes.py::test_a_script": NONE,
         "safe_outputs/test_routes.py::test_padding_changes": 3,
         "methods/generated/test_cases.py": 4,
+        "custody/test_reading.py::test_the_self_check*": NONE,
+        "custody/test_reading.py::test_a_source*": 3,
         "methods/test_dishonest.py": NONE,
         "methods/test_manual.py": NONE,
         "methods/test_plain_run.py::test_a_notebook*": ALL,

@@ -20,7 +20,7 @@ _custodian_option = click.option(
 @click.command()
 @click.argument("file", type=table_source)
 @click.option("--name", help="The table's public name. Default: the file's name.")
-@click.option("--method", type=data_file, help="Give the columns the types that this method needs.")
+@click.option("--method", type=data_file, help="Read the file as this method says, and check its conditions.")
 @click.option("--outputs-only", is_flag=True, help="Pad the table, so that its row count stays private.")
 @file_options
 @project_option
@@ -38,7 +38,9 @@ def handover(
 
     It writes NAME.signed.zkp and NAME.signed.opening beside FILE. Send all three files.
     """
+    from zkp_nb.circuits.wording import listed
     from zkp_nb.ledger.keys import required_signer
+    from zkp_nb.methods.preflight import check_sources
     from zkp_nb.progress import progress_bar
     from zkp_nb.proving.project.handover import hand_over
 
@@ -47,13 +49,16 @@ def handover(
     if outputs_only:
         project.policy = replace(project.policy, outputs_only=True)
     with progress_bar(quiet) as progress:
-        signed = hand_over(project, source, name, method, progress)
-    tell("✓", signed.dataset.receipt.sentence)
-    say(f"  id          {signed.dataset.id}")
-    say(f"  signed by   {key}")
-    say(f"Send {source.name}, {signed.receipt} and {signed.opening} to the analyst, who runs zkp adopt.")
+        first = hand_over(project, source, name, method, progress, check_sources)
+    handovers = first, *first.others
+    for signed in handovers:
+        tell("✓", signed.dataset.receipt.sentence)
+        say(f"  id          {signed.dataset.id}")
+        say(f"  signed by   {key}")
+    files = (str(path) for signed in handovers for path in (signed.receipt, signed.opening))
+    say(f"Send {listed([source.name, *files])} to the analyst, who runs zkp adopt.")
     say("The opening is as confidential as the table. Give readers the id and your key.")
-    for note in signed.notes:
+    for note in (note for signed in handovers for note in signed.notes):
         say(f"Note on {source.name}: {note}", err=True)
 
 
@@ -67,14 +72,13 @@ def adopt(file: Source, custodian: str | None, reading: FileOptions, folder: Pat
 
     The two files of zkp handover must lie beside it. Your receipts about it then carry the custodian's signature.
     """
-    from zkp_nb.proving.project.handover import read_handover
+    from zkp_nb.proving.project.handover import adopt_file
 
-    rows, receipt, opening = read_handover(reading.file(file), custodian)
-    dataset = open_project(folder).adopt(rows, receipt, opening)
-    tell("✓ Adopted.", dataset.receipt.sentence)
-    say(f"  id          {dataset.id}")
-    for signature in receipt.signatures_on(dataset.id):
-        say(f"  signed by   {signature.key}")
+    for dataset, receipt in adopt_file(open_project(folder), reading.file(file), custodian):
+        tell("✓ Adopted.", dataset.receipt.sentence)
+        say(f"  id          {dataset.id}")
+        for signature in receipt.signatures_on(dataset.id):
+            say(f"  signed by   {signature.key}")
     if custodian is None:
         say("Anyone can use any name: require the custodian's key with --custodian KEY.")
 

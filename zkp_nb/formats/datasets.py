@@ -53,6 +53,7 @@ class DatasetRecord(Document):
         labels: free-form labels from the owner.
         partitions: the tables that hold its rows, in order; empty if it is one table.
         source: where it was read from. No proof covers it; a receipt that holds it has version 5.
+        reading: the `SourceReading.label` of a table that a custodian read for a method.
     """
 
     version: Literal[1, 4, 5, 6] = 1
@@ -65,6 +66,7 @@ class DatasetRecord(Document):
     labels: dict[str, str] = Field(default_factory=dict)
     partitions: tuple[DatasetRecord, ...] = Field(default=(), exclude_if=lambda partitions: not partitions)
     source: TableVersion | None = Field(default=None, exclude_if=lambda source: source is None)
+    reading: str = Field(default="", pattern=r"^[a-z0-9_. ]{0,200}$", exclude_if=lambda label: not label)
 
     @classmethod
     def of_partitions(
@@ -103,6 +105,7 @@ class DatasetRecord(Document):
             or any(
                 partition.version != 1
                 or partition.source
+                or partition.reading
                 or not partition.n_rows
                 or (partition.srs_id, partition._columns_without_commitments) != (self.srs_id, self.columns)
                 for partition in self.partitions
@@ -180,8 +183,10 @@ class DatasetRecord(Document):
         return any("word8" in column.commitments for column in self.columns)
 
     @property
-    def receipt_version(self) -> Literal[1, 4, 5, 6]:
+    def receipt_version(self) -> Literal[1, 4, 5, 6, 7]:
         """The lowest version of a receipt that can hold it: 4 also if it has packed strings."""
+        if self.reading:
+            return 7
         if self.is_padded or self.has_long_strings:
             return 6
         if self.source or (self.partitions and self.labels):  # the latter is an exchange

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.methods.script import Location
 
@@ -27,15 +28,17 @@ class SourceFile:
     """A table that a script reads.
 
     Attributes:
-        reader: such as `pandas.read_csv`.
-        options: its arguments by name, without the path.
+        reading: None for a table of a query.
         columns: the type family of every column.
     """
 
     path: Path
-    reader: str
-    options: Mapping[str, object]
+    reading: SourceReading | None
     columns: Mapping[str, str]
+
+    def reading_of(self, columns: Container[str]) -> SourceReading | None:
+        """The reading for a method that reads these columns."""
+        return self.reading and self.reading.for_columns(columns)
 
 
 @dataclass(frozen=True)

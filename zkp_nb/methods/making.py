@@ -172,6 +172,7 @@ def assemble_method(
                 for column, family in compilation.sources[source].columns.items()
                 if column in own
             },
+            reading=compilation.sources[source].reading_of(own),
             signed_by=tuple(key for signed, key in signers if signed in ("", names[source])),
         )
         for source, own in read.items()

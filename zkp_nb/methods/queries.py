@@ -32,7 +32,6 @@ from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning
 from zkp_nb.verification.differences import check_inner_order
 
-READER: Final = "zkp_nb.table.files.read_file"
 _MAX_BYTES: Final = 1024 * 1024
 _KINDS: Final[dict[type, str]] = {
     pl.String: "text", pl.Categorical: "text", pl.Enum: "text", pl.Boolean: "bool", pl.Datetime: "timestamp",
@@ -115,7 +114,7 @@ class Queries:
                 Problem(self._location(1), "The file has no result.", "Add a SELECT or a COPY statement.")
             ]
         sources = {
-            table: SourceFile(Path(self.files[table]), READER, {}, {it: type_family(own[it]) for it in own})
+            table: SourceFile(Path(self.files[table]), None, {it: type_family(own[it]) for it in own})
             for table, own in kinds.items()
         }
         return Compilation(sources, tuple(outputs), tuple(others), frozenset(self._constants()))

@@ -7,11 +7,9 @@ import json
 import os
 import re
 from bisect import bisect_right
-from collections.abc import Container
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from importlib.util import decode_source
-from itertools import count
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -97,13 +95,6 @@ def notebook_names() -> dict[str, object]:
     from unittest.mock import MagicMock  # Slow to import.
 
     return {"display": lambda *values, **_: print(*values, sep="\n"), "get_ipython": MagicMock()}
-
-
-def source_name(path: Path, taken: Container[str]) -> str:
-    """The name of a file without its suffixes. Later sources of that name get a number, as in `payroll 2`."""
-    stem = path.name.split(".")[0] or path.name
-    names = (f"{stem} {number}" if number > 1 else stem for number in count(1))
-    return next(name for name in names if name not in taken)
 
 
 def read_source(path: Path, folder: Path) -> SourceText:

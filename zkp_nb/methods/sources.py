@@ -4,16 +4,49 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
 
-from zkp_nb.errors import TableError
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import quoted
+from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, walk
 from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.project.adopted import AdoptedTable, differing_columns
 from zkp_nb.proving.project.outputs import Input, OutputStep
+from zkp_nb.proving.project.source_files import SIGN_FOR_METHOD, check_own_reading
 from zkp_nb.proving.project.workspace import Workspace
-from zkp_nb.table import Table, from_frame
+from zkp_nb.table import ColumnType, DataFile, Table, from_frame
+from zkp_nb.table.recorded.columns import committable_part, refuse_nan, typed_table
+from zkp_nb.table.recorded.stored import read_as_signed
+
+
+def adopted_frames(workspace: Workspace, method: Method) -> dict[str, tuple[Path, object]]:
+    """The file and the frame of each source, read again from where it was adopted.
+
+    Raises:
+        MethodError: one is not adopted, has changed, or was not read as the method says.
+    """
+    frames = {}
+    for name in method.sources:
+        adopted = _adopted_as(workspace, method, name)
+        if adopted is None or not adopted.file:
+            raise MethodError(
+                f"This project has adopted no file as the source {fence(name)}.",
+                todo="Run `zkp adopt FILE` first, or give the script.",
+            )
+        if (frame := _signed_frame(adopted, adopted.file)) is None:
+            raise MethodError(
+                f"{adopted.file} is missing, or no longer holds the adopted table {fence(name)}.",
+                todo="Run `zkp adopt FILE` on the file that the custodian sent.",
+            )
+        if not (adopted.record.reading and method.sources[name].reading):
+            check_own_reading(frame, DataFile(adopted.file), method, name)
+        frames[name] = Path(adopted.file), frame
+    return frames
 
 
 class MethodSources:
@@ -21,13 +54,17 @@ class MethodSources:
 
     Args:
         frames: as they were read, by name. `OutputStep` finds the method's sources among them.
+        files: where a script read them. Only the columns that the method reads must then be the adopted ones.
 
     Attributes:
         tables: those that can be committed.
     """
 
-    def __init__(self, method: Method, frames: Mapping[str, object]) -> None:
-        self._method, self._frames = method, frames
+    def __init__(
+        self, method: Method, frames: Mapping[str, object], files: Mapping[str, Path] | None = None
+    ) -> None:
+        self._method, self._frames, self.files = method, {**frames}, files or {}
+        self._unchecked = self.files.keys() & method.sources.keys()
         self.written = Written.of(_literals(method))
         self.tables: dict[str, Table] = {}
         for name, frame in frames.items():
@@ -36,19 +73,65 @@ class MethodSources:
 
     def inputs(self, workspace: Workspace) -> list[Input]:
         """See `Computation`. Raises `TableError` if a frame that is named like a source cannot be committed."""
-        contents = {
-            name: workspace.tables.read(frame, converted=self.tables.get(name))
-            for name, frame in self._frames.items()
-            if name in self.tables or name in self._method.sources
-        }
-        return [
-            Input(name, workspace.hide_private_names(content, [], Written(header=True)))
-            for name, content in contents.items()
-        ]
+        names = [name for name in self._frames if name in self.tables or name in self._method.sources]
+        return [self._input(workspace, name) for name in names]
+
+    def _input(self, workspace: Workspace, name: str) -> Input:
+        adopted = _adopted_as(workspace, self._method, name) if name in self._method.sources else None
+        if name in self._unchecked:
+            self._frames[name] = self._frame_to_prove(name, adopted)
+            self.tables[name] = typed_table(self._frames[name], self._method.sources[name].columns)
+            self._unchecked.remove(name)
+        content = workspace.tables.read(self._frames[name], converted=self.tables.get(name))
+        # Two sources may have the same values.
+        if own := [known for known in content.known if adopted and known.record == adopted.record]:
+            types = {column.name: ColumnType.from_json(column.type) for column in own[0].record.data_columns}
+            content = replace(content, table=content.table.aligned(types), known=own)
+        return Input(name, workspace.hide_private_names(content, [], Written(header=True)))
+
+    def _frame_to_prove(self, name: str, adopted: AdoptedTable | None) -> object:
+        """The signed frame in place of the script's, if its file is at hand."""
+        needed = self._method.sources[name].columns
+        frame = committable_part(self._frames[name], needed)
+        refuse_nan(frame, needed, self.files[name].name)
+        for file in filter(None, (str(self.files[name]), adopted and adopted.file)):
+            if adopted and (signed := _signed_frame(adopted, file)) is not None:
+                if columns := differing_columns(from_frame(signed), frame, needed):
+                    raise MethodError(
+                        f"The code read another table as {fence(name)}.",
+                        why=f"Column {quoted(columns[0])} has other values than the adopted table.",
+                        todo="Run the agreed code on the adopted file."
+                        if adopted.record.reading or file != str(self.files[name])
+                        else SIGN_FOR_METHOD,
+                    )
+                return signed
+        return frame
 
     def templates(self, step: OutputStep) -> Iterator[Template]:
         """See `Computation`."""
         yield from ()
+
+
+def _adopted_as(workspace: Workspace, method: Method, name: str) -> AdoptedTable | None:
+    """The newest table of that name. An older one that suits the method may be of an earlier period."""
+    source, adopted = method.sources[name], next(iter(workspace.tables.adopted().named(name)), None)
+    if adopted and not source.accepts_reading(adopted.record.reading):
+        raise MethodError(
+            f"The adopted table {fence(name)} was not read as the method says.",
+            why=f"{source.reading.sentence()}."
+            if source.reading
+            else "It was read with another method's options.",
+            todo=SIGN_FOR_METHOD,
+        )
+    return adopted
+
+
+def _signed_frame(adopted: AdoptedTable, file: str) -> object | None:
+    with suppress(TableError):
+        frame = read_as_signed(DataFile(file), adopted.record, adopted.reading)
+        if adopted.matches(from_frame(frame)):
+            return frame
+    return None
 
 
 def _literals(method: Method) -> Iterator[str]:

@@ -6,7 +6,7 @@ from os import PathLike
 
 from zkp_nb.formats.methods.document import AnyMethod
 from zkp_nb.notebook import session
-from zkp_nb.proving.project.handover import Handover, hand_over, read_handover
+from zkp_nb.proving.project.handover import Handover, adopt_file, hand_over
 from zkp_nb.receipt import Dataset
 
 
@@ -22,7 +22,7 @@ def handover(
     Args:
         path: the file, or a `DataFile` with options for reading it.
         name: the table's public name; by default the file's.
-        method: a method that has the table as a source. Columns get the types that it needs.
+        method: a method that has the table as a source. The file is read as it says, and its conditions are checked.
         quiet: show no progress bar.
 
     Raises:
@@ -34,15 +34,18 @@ def handover(
         >>> zkp.handover("payroll.csv").receipt.name
         'payroll.signed.zkp'
     """
+    from zkp_nb.methods.preflight import check_sources  # It imports pandas.
+
     with session.watched(quiet) as progress:
-        return hand_over(session.project(), path, name, method, progress)
+        return hand_over(session.project(), path, name, method, progress, check_sources)
 
 
 def adopt(path: str | PathLike[str], *, custodian: str | None = None) -> Dataset:
     """Adopts a table that a custodian handed over, and returns its dataset. Later receipts carry their signature.
 
     Args:
-        path: the table's file, with the two files of `handover` beside it.
+        path: the table's file, with the two files of `handover` beside it. If several of its sheets are signed,
+            all are adopted, and the first is returned.
         custodian: the public key that must have signed it.
 
     Raises:
@@ -56,4 +59,4 @@ def adopt(path: str | PathLike[str], *, custodian: str | None = None) -> Dataset
         True
     """
     with session.lock:
-        return session.project().adopt(*read_handover(path, custodian))
+        return adopt_file(session.project(), path, custodian)[0][0]

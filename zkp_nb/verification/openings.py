@@ -71,12 +71,14 @@ class Opening(Document):
         dataset: id of the dataset's record.
         seed: of the commitments' randomness, 32 bytes in hexadecimal.
         proof: 96 bytes in hexadecimal.
+        reading: how a handover read the file, as JSON.
     """
 
     version: Literal[1, 2, 3] = 2
     dataset: Annotated[str, Field(pattern=_HEX, min_length=64, max_length=64)]
     seed: Annotated[str, Field(pattern=_HEX, min_length=_SEED_DIGITS, repr=False)]
     proof: Annotated[str, Field(pattern=_HEX, min_length=_PROOF_DIGITS, repr=False)]
+    reading: str = Field(default="", repr=False, exclude_if=lambda text: not text)
 
     @model_validator(mode="after")
     def _check_lengths(self) -> Self:
@@ -215,9 +217,14 @@ class Opening(Document):
         self, path: str | os.PathLike[str], record: DatasetRecord, verification_key: bytes, verifier: Verifier
     ) -> str:
         """Tries each faithful reading of a file. If none fits, the first one's failure is reported."""
-        from zkp_nb.table.files import has_types, read
+        from zkp_nb.table.files import data_file, has_types, read
         from zkp_nb.table.readers.legacy import read_as_first_release
+        from zkp_nb.table.recorded.stored import StoredReading
 
+        if (stored := StoredReading.parse(self.reading)) and stored.applies_to(data_file(path)):
+            frame, notes = stored.read(data_file(path))
+            self._check_frame(frame, record, verification_key, verifier)
+            return " ".join([stored.sentence(), *notes]).strip()
         readings = _candidate_readings(path, record)
         failures: list[ProofRejected | TableError] = []
         for reading in readings:

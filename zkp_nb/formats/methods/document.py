@@ -25,6 +25,7 @@ from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import Document, Frozen, first_error_text, is_printable
 from zkp_nb.formats.methods.files import OutputFile
+from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.steps import check_notes, condition_sentences, step_sentences
 from zkp_nb.formats.methods.template import Template, as_method_error
 from zkp_nb.formats.note import Signer, VerifierKey, decode_base64
@@ -58,10 +59,18 @@ class MethodSource(Frozen):
     Attributes:
         columns: the `type_family` each column that is read. The table may have further columns.
         signed_by: the keys of its custodians, one of whom must have signed it.
+        reading: how the script reads it. Queries and methods of version 1 have none.
     """
 
     columns: Mapping[str, str]
     signed_by: tuple[str, ...] = ()
+    reading: SourceReading | None = Field(default=None, exclude_if=lambda reading: reading is None)
+
+    def accepts_reading(self, label: str) -> bool:
+        """Whether a table can be this source, given the `reading` of its record."""
+        if self.reading is None:
+            return " " not in label
+        return label == self.reading.label if label else not self.reading.changing_options
 
     def unmet_columns(self, kinds: Mapping[str, object]) -> list[tuple[str, str]]:
         """The name and type of each required column that a table lacks, given the kinds of its columns."""
@@ -150,6 +159,8 @@ class Method(Document):
             if template.notes and self.version == 1:
                 raise MethodError("A method of version 1 has no notes.")
             check_notes(template)
+        if self.version == 1 and any(source.reading for source in self.sources.values()):
+            raise MethodError("A method of version 1 does not say how its sources are read.")
         for key in (key for source in self.sources.values() for key in source.signed_by):
             VerifierKey.parse(key, "signer")
         for approval in self.approvals:
@@ -213,6 +224,8 @@ class Method(Document):
                 f"{identifier(column)} ({family})" for column, family in source.columns.items()
             )
             yield from ("", f"Source {identifier(name)}: {columns or 'only its rows are counted'}")
+            if source.reading:
+                yield f"  {source.reading.sentence()}"
             if source.signed_by:
                 yield f"  It must be signed by {' or '.join(source.signed_by)}"
         for name, steps in self.steps.items():

@@ -35,7 +35,7 @@ from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.proving.statements.plans.distinct import distinct_values
-from zkp_nb.table import from_frame
+from zkp_nb.table import Table, from_frame
 
 Cell: TypeAlias = bool | int | float | str | pd.Timestamp | None
 Tables: TypeAlias = Mapping[str, BoundTable]
@@ -61,11 +61,13 @@ class Result:
 
     Attributes:
         ranks: ascending, one for each row. The plan leaves open the order of rows of equal rank.
+        most_rows: of a table that its proof commits.
     """
 
     columns: tuple[str, ...]
     rows: Sequence[tuple[Cell, ...]]
     ranks: Sequence[int]
+    most_rows: int = 1
 
     @cached_property
     def frame(self) -> pd.DataFrame:
@@ -89,7 +91,8 @@ def bind_frames(frames: Mapping[str, object]) -> dict[str, BoundTable]:
     tables: dict[str, BoundTable] = {}
     for name, frame in frames.items():
         others = [other.table for other in tables.values()]
-        tables[name] = uncommitted(with_default_encodings(from_frame(frame), set(), [], others), name)
+        table = frame if isinstance(frame, Table) else from_frame(frame)
+        tables[name] = uncommitted(with_default_encodings(table, set(), [], others), name)
     return tables
 
 
@@ -146,6 +149,7 @@ def _read_witness(plan: op.Project, tables: Tables, width: int) -> Result:
         tuple(column.name for column in plan.columns),
         [tuple(column.get(row) for column in cells) for row in live],
         [ranks[row] for row in live],
+        max([1, len(live), *circuit.witness_types]),
     )
 
 

@@ -30,6 +30,7 @@ from zkp_nb.methods.checking.report import Outcome
 from zkp_nb.methods.checking.variants import Variant, column_names, select_columns
 from zkp_nb.methods.compilation import Compilation
 from zkp_nb.methods.running.capture import Captured, ReadCall
+from zkp_nb.methods.running.reads import calls_by_source, merge_patterns, rehearse_reading
 from zkp_nb.methods.running.runs import Failure, Request, Run, Worker
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Script
@@ -71,6 +72,7 @@ class Trials:
         self.unreached = compilation.branches
         start = time.monotonic()
         self.dummy_run = self._run({})
+        self.dummy_run.frames.read = merge_patterns(self.dummy_run.frames.read, method)
         self._time_limit = max(MIN_TIME_LIMIT, 3 * (time.monotonic() - start))
 
     @property
@@ -139,13 +141,13 @@ class Trials:
         name, wanted = self._old_names.get(source, source), self._method.sources[source].columns.keys()
         read = self.dummy_run.frames.read
         calls = [call for call in read if wanted <= {*column_names(read[call]), *index_columns(read[call])}]
-        if (file := self._compilation.sources.get(name)) and not self._script.is_query:
+        if (file := self._compilation.sources.get(name)) and file.reading:
             path = os.path.realpath(self._script.folder / file.path)
-            options = {(option, repr(value)) for option, value in file.options.items()}
+            options = {*file.reading.options.items()}
             own = [call for call in calls if os.path.realpath(call.path) == path]
             calls = sorted(own, key=lambda call: len(options ^ {*call.options}))[:1] or calls
-        names = {call: own for own, call in self.dummy_run.frames.calls_by_name().items()}
-        named = [call for call in calls if names[call] == name]
+        names = {call: own for own, call in calls_by_source(read, self._method).items()}
+        named = [call for call in calls if names[call] in (name, source)]
         calls = named or [call for call in calls if names[call] not in self._method.sources] or calls
         if len({call.path for call in calls}) != 1:
             raise MethodError(
@@ -154,6 +156,7 @@ class Trials:
                 why=f"It needs the columns {listed(map(quoted, wanted))}." if wanted else "",
                 todo=f"Read it from a file that is called {name}.",
             )
+        rehearse_reading(self._method.sources[source], calls[0].path, read[calls[0]])
         return calls[0]
 
     def _bind(self, frames: Mapping[str, Frame]) -> Tables:

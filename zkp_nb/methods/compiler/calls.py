@@ -29,6 +29,7 @@ from zkp_nb.methods.compiler.library_calls import call_stand_in, in_library, set
 from zkp_nb.methods.compiler.merging import without_none
 from zkp_nb.methods.compiler.modules import Module
 from zkp_nb.methods.compiler.operators import has_text, operate, unknown_text
+from zkp_nb.methods.compiler.readers import concatenate_listing
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.unknown_code import (
     MUTATORS,
@@ -180,6 +181,8 @@ def _call_library(
     ):
         return from_environment("now")
     if isinstance(function, Bound) or is_stand_in(function):
+        if name == "concat" and (whole := concatenate_listing(args, options)) is not None:
+            return whole
         if changed := [value.__self__ for value in given if isbuiltin(value) and value.__name__ in MUTATORS]:
             spoil_all(changed, unknown := current().unknown(*HAS_EFFECTS))
             return unknown

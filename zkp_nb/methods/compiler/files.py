@@ -118,11 +118,9 @@ def list_files(function: Callable[..., Value], *args: Value, **options: Value) -
         return current().unknown(
             "The script lists files that it has written.", "Keep their tables in a list."
         )
-    current().assumptions.append(
-        f"{current().location()} lists files. The method takes those that are there now."
-    )
     is_new = args and path_of(args[0]) in current().folders and not os.path.exists(args[0])
-    return [] if is_new else sorted(function(*args, **options))
+    names = [] if is_new else sorted(function(*args, **options))
+    return current().files.note_listing(Path(pattern), names, current().location())
 
 
 def _read_whole(mode: str, path: Path, encoding: str | None = None, **_: Value) -> Value:

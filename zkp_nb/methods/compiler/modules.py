@@ -10,9 +10,10 @@ from pkgutil import resolve_name
 from types import ModuleType
 from typing import Final
 
+from zkp_nb.formats.methods.reading import READERS
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
 from zkp_nb.frontends.symbolic import CONTEXT, Unknown
-from zkp_nb.methods.compiler import files, sources
+from zkp_nb.methods.compiler import files, readers
 from zkp_nb.methods.compiler.environment import Environment, from_environment, get_variable
 from zkp_nb.methods.compiler.exceptions import exit_script
 from zkp_nb.methods.compiler.session import current
@@ -65,8 +66,10 @@ class Module(Library):
             return _REPLACED[path]
         if path == "sys.path":
             return session.search_path
-        if re.fullmatch(r"(pandas|polars)\.(read|scan)_\w+", path):
-            return partial(sources.read_table, path)
+        if re.fullmatch(r"(pandas|polars)\.(read|scan)_\w+", path) or READERS.fullmatch(path):
+            return partial(readers.read_table, path)
+        if path in ("pyarrow.parquet", "pyarrow.feather", "pyarrow.csv"):
+            return Module(path)
         if re.fullmatch(r"tqdm(\.\w+)?\.tqdm", path):
             return _ProgressBar()
         if _DISPLAY.fullmatch(path):
@@ -142,6 +145,7 @@ def _set_option(*args: Value) -> Foreign:
 
 _REPLACED: Final[dict[str, Value]] = {
     **files.FUNCTIONS,
+    **readers.FUNCTIONS,
     **dict.fromkeys(("pandas.set_option", "pandas.option_context"), _set_option),
     "sys.exit": exit_script,
     "os.getenv": get_variable,

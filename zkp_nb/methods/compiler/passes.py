@@ -24,7 +24,7 @@ from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler.execution import executed
 from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
 from zkp_nb.methods.compiler.session import Session
-from zkp_nb.methods.compiler.sources import DummyFiles
+from zkp_nb.methods.compiler.sources import DummyFiles, compile_with_sources
 from zkp_nb.methods.script import Script, read_source
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template
 
@@ -37,7 +37,7 @@ def compile_script(script: Script) -> Compilation:
     """
     if not script.is_module:
         read_source(script.folder / script.path, script.folder)
-    return _Passes(script).compilation()
+    return compile_with_sources(script, lambda script, files: _Passes(script, files).compilation())
 
 
 @dataclass(frozen=True)
@@ -51,8 +51,8 @@ class _Run:
 
 
 class _Passes:
-    def __init__(self, script: Script) -> None:
-        self._script, self._files = script, DummyFiles()
+    def __init__(self, script: Script, files: DummyFiles) -> None:
+        self._script, self._files = script, files
         self._answers = [*script.answers]
         self._first = self._run(None)
         self._without = cache(lambda number: self._run(lambda _: False, number))

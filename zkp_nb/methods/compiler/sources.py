@@ -1,57 +1,58 @@
-"""Readers of tables. Of a dummy file, the script gets the names and types of the columns."""
+"""The sources of a compilation. Of a dummy file, the script gets the names and types of the columns."""
 
 from __future__ import annotations
 
-import inspect
-import os
-from collections.abc import Mapping
-from dataclasses import dataclass
-from functools import partial
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from pathlib import Path
-from pkgutil import resolve_name
-from typing import Final
 
-import pandas as pd
-import polars as pl
-from pandas._libs.parsers import STR_NA_VALUES  # type: ignore[import-not-found]
-
+from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.document import type_family
+from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, Unsupported
-from zkp_nb.frontends.python.libraries import stand_in
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.methods.checking.evaluation import bind_frames
-from zkp_nb.methods.compilation import SourceFile
-from zkp_nb.methods.compiler import flow
-from zkp_nb.methods.compiler.files import OpenFile, path_of, unknown_path
-from zkp_nb.methods.compiler.library_calls import in_library
-from zkp_nb.methods.compiler.session import current
-from zkp_nb.methods.compiler.values import Value, is_constant, unknowns_in
-from zkp_nb.methods.compiler.writers import read_back
+from zkp_nb.methods.compilation import Compilation, SourceFile
+from zkp_nb.methods.compiler.values import Value
 from zkp_nb.methods.running.written import Frame
-from zkp_nb.methods.script import source_name
+from zkp_nb.methods.script import Location, Script
 from zkp_nb.proving.planner.sources import Layout, general_source
 from zkp_nb.proving.statements.plans.distinct import distinct_values
 from zkp_nb.table import from_frame
-
-_CHANGE_VALUES: Final = frozenset(
-    """na_values null_values converters true_values false_values nrows n_rows skipfooter comment comment_prefix
-    filters chunksize iterator date_parser ignore_errors row_index_name""".split()  # noqa: SIM905
-)
+from zkp_nb.table.recorded.columns import label_orders, stated_order
+from zkp_nb.table.recorded.libraries import read_source
+from zkp_nb.table.recorded.names import distinct_tail, format_suffix, source_names
+from zkp_nb.table.recorded.options import option_texts
+from zkp_nb.table.sources.patterns import is_pattern, matching_files
 
 
 @dataclass(frozen=True, eq=False)
 class _Dummy:
     file: SourceFile
+    reading: SourceReading
     frame: Frame
     source: Source
 
 
 class DummyFiles:
-    """The tables that a script has read, by their names as sources. All runs of a compilation share them."""
+    """The tables that a script has read, by their names as sources. All runs of a compilation share them.
 
-    def __init__(self) -> None:
+    Args:
+        copies: how often a listing gives each of its files.
+        has_patterns: whether the files of a listing may become one source.
+
+    Attributes:
+        listings: the line of each pattern that the script lists.
+        untouched: by its id, each stand-in that a reader gave, with its fields then and its source.
+    """
+
+    def __init__(self, copies: int = 1, *, has_patterns: bool = True) -> None:
+        self._copies, self._has_patterns = copies, has_patterns
+        self.listings: dict[Path, Location] = {}
+        self.untouched: dict[int, tuple[object, dict[str, object], str]] = {}
         self._tables: dict[str, _Dummy] = {}
         self._values: dict[op.Project, list[Literal]] = {}
 
@@ -78,86 +79,99 @@ class DummyFiles:
             self._values[plan] = distinct_values(plan, bind_frames(frames))
         return self._values[plan]
 
+    def note_listing(self, pattern: Path, names: list[Value], location: Location) -> list[Value]:
+        """Returns the names that the script is to see."""
+        self.listings.setdefault(pattern, location)
+        return [name for name in names for _ in range(self._copies)]
+
     def source_for(self, reader: str, path: Path, options: Mapping[str, Value]) -> Source:
-        """Reads a file. Each way to read it is a source of its own."""
-        same_file = [dummy for dummy in self._tables.values() if dummy.file.path == path]
-        for dummy in same_file:
-            if (dummy.file.reader, repr(dummy.file.options)) == (reader, repr(options)):
+        """Reads a file as a handover will. Each way to read it is a source of its own."""
+        texts = option_texts(options)
+        return self._source(
+            path, SourceReading(file=path.name, reader=reader, options=texts, is_pattern=is_pattern(path))
+        )
+
+    def pattern_source(self, names: Sequence[str]) -> Source | None:
+        """One source for these, if they are all files of a listing, in order and read alike."""
+        files = [self._tables[name].file for name in names]
+        first, *others = (self._tables[name].reading for name in names)
+        is_alike = all((other.reader, other.options) == (first.reader, first.options) for other in others)
+        # The index would be lost, and one scan of a pattern applies these to all files together.
+        if not (self._has_patterns and is_alike) or first.options.keys() & {
+            "index_col",
+            "n_rows",
+            "row_index_name",
+        }:
+            return None
+        for listing in self.listings:
+            pattern = listing.with_name(f"*{format_suffix(first.file)}") if listing.name == "*" else listing
+            if not (is_pattern(pattern) and files[0].path.match(pattern.name)):
+                continue
+            members: list[Path] = []
+            with suppress(TableError):
+                members = [path for path in matching_files(pattern).values() for _ in range(self._copies)]
+            if members == [file.path for file in files]:
+                return self._source(
+                    pattern, first.model_copy(update={"file": pattern.name, "is_pattern": True})
+                )
+        return None
+
+    def _source(self, path: Path, reading: SourceReading) -> Source:
+        for dummy in self._tables.values():
+            if (dummy.file.path, dummy.reading) == (path, reading):
                 return dummy.source
-        frame = _read_frame(reader, path, options)
-        name = source_name(path, self._tables)
+        frame = read_source(reading, path)
+        name = f"{path.name} ({len(self._tables) + 1})" if path.name in self._tables else path.name
         source = general_source(name, from_frame(frame), Layout.of(frame))
         columns = {column: type_family(kind) for column, kind in source.kinds.items()}
-        self._tables[name] = _Dummy(SourceFile(path, reader, options, columns), frame, source)
+        orders = {column: stated_order(labels) for column, labels in label_orders(frame).items()}
+        file = SourceFile(path, reading.model_copy(update={"orders": orders}), columns)
+        self._tables[name] = _Dummy(file, reading, frame, source)
         return source
 
 
-def _read_frame(reader: str, path: Path, options: Mapping[str, Value]) -> Frame:
-    try:
-        frame = resolve_name(reader)(path, **options)
-        frame = frame.collect() if isinstance(frame, pl.LazyFrame) else frame
-    except Exception as error:  # noqa: BLE001 - each reader has errors of its own
-        raise Unsupported(
-            f"{path.name} cannot be read ({type(error).__name__}).",
-            todo="Run the script in plain Python to see why.",
-        ) from None
-    if not isinstance(frame, pd.DataFrame | pl.DataFrame):
-        raise Unsupported(
-            f"`{reader}` gives no single table here.", todo="Read each table with a call of its own."
+def compile_with_sources(
+    script: Script, compile_on: Callable[[Script, DummyFiles], Compilation]
+) -> Compilation:
+    """Compiles a script, and names its sources once all are known."""
+    compilation = compile_on(script, files := DummyFiles())
+    if files.listings and any(is_pattern(file.path) for file in files.files.values()):
+        # A pattern stands for any number of files, so no output may depend on their number.
+        script = replace(script, answers=compilation.answers)
+        if _plans_of(compile_on(script, DummyFiles(copies=2))) != _plans_of(compilation):
+            compilation = compile_on(script, files := DummyFiles(has_patterns=False))
+    patterns = [file.path for file in files.files.values() if is_pattern(file.path)]
+    notes = (
+        f"{location} lists files. The method takes "
+        + next(
+            (f"all that match {it.name} at the handover." for it in patterns if it.parent == listing.parent),
+            "those that are there now.",
         )
-    return frame
+        for listing, location in files.listings.items()
+    )
+    return _with_final_names(
+        replace(compilation, assumptions=(*compilation.assumptions, *dict.fromkeys(notes)))
+    )
 
 
-def read_table(reader: str, /, *args: Value, **options: Value) -> Value:
-    """A call such as `pandas.read_csv`."""
-    names = [*inspect.signature(resolve_name(reader)).parameters]
-    options = {**dict(zip(names, args, strict=False)), **options}
-    return flow.distribute(partial(_read, reader), options.pop(names[0], None), options)
+def _plans_of(compilation: Compilation) -> list[object]:
+    return [
+        compilation.problems,
+        *(output.template and output.template.plans for output in compilation.outputs),
+    ]
 
 
-def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
-    session, path = current(), path_of(file)
-    if any(word in reader for word in ("sql", "database", "clipboard", "html")) or (
-        isinstance(file, str) and "://" in file
-    ):
-        return session.unknown("A source must be a local file.", "Save the table as a file, and read that.")
-    if path is None:
-        return unknown_path(file)
-    if isinstance(file, OpenFile) and file.encoding:
-        options = {"encoding": file.encoding, **options}
-    if path in session.written:
-        return flow.distribute(
-            partial(read_back, reader, options), flow.present(session.written[path], FileNotFoundError)
+def _with_final_names(compilation: Compilation) -> Compilation:
+    read = {name for output in compilation.outputs if output.template for name in output.template.sources}
+    files = {name: file for name, file in compilation.sources.items() if name in read}
+    tables = [(file.path, file.reading.part if file.reading else "") for file in files.values()]
+    names, sources = dict(zip(files, source_names(tables), strict=True)), {}
+    for name, file in files.items():
+        tail = distinct_tail(file.path, [path for path, _ in tables]).as_posix()
+        sources[names[name]] = replace(
+            file, reading=file.reading and file.reading.model_copy(update={"file": tail})
         )
-    if not path.exists() and "*" not in path.name:
-        session.tested_files.setdefault(path, session.location())
-        if (handler := flow.handler_of(FileNotFoundError)) and not issubclass(Exception, handler.catches):
-            raise FileNotFoundError(path.name)
-        name = os.path.relpath(path, session.script.folder)
-        return session.unknown(f"{name} does not exist.", "Put dummy data with the same columns there.")
-    return in_library(f"`{reader}`", partial(_stand_in_for, reader, path, options))
-
-
-def _is_default(name: str, options: Mapping[str, Value]) -> bool:
-    value = options[name]
-    if (
-        name == "na_values"
-        and isinstance(value, str | list | tuple | set)
-        and options.get("keep_default_na", True)
-    ):
-        return bool(STR_NA_VALUES.issuperset([value] if isinstance(value, str) else value))
-    return value is None
-
-
-def _stand_in_for(reader: str, path: Path, options: Mapping[str, Value]) -> Value:
-    if not is_constant(options):
-        unknowns = unknowns_in(options)
-        raise Unsupported(
-            current().joint_reason(unknowns) if unknowns else "The data decide how this file is read."
-        )
-    if changing := sorted(name for name in options.keys() & _CHANGE_VALUES if not _is_default(name, options)):
-        raise Unsupported(
-            f"`{changing[0]}` changes the values that are read, which a method cannot state.",
-            todo="Read the file without it, and then use `replace`, `head` or a filter.",
-        )
-    return stand_in(current().files.source_for(reader, path, options))
+    outputs = (
+        replace(it, template=it.template and it.template.with_sources(names)) for it in compilation.outputs
+    )
+    return replace(compilation, sources=sources, outputs=tuple(outputs))

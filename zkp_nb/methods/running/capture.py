@@ -12,27 +12,19 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
 from functools import wraps
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, TypeAlias
 from unittest.mock import patch
 
 import pandas as pd
 import polars as pl
 
+from zkp_nb.methods.running.reads import ReadCall as ReadCall
+from zkp_nb.methods.running.reads import describe_call, reader_targets, replay, tables_read
 from zkp_nb.methods.running.written import Frame, frame_as_written
-from zkp_nb.methods.script import source_name
 
 _WRITERS: Final = re.compile(r"(to|write|sink)_(csv|parquet|feather|ipc)")
-_READERS: Final = re.compile(r"(read|scan)_(?!sql|database|clipboard)\w+")
 
 Function: TypeAlias = Callable[..., object]
-
-
-class ReadCall(NamedTuple):
-    """A way to read a file. `options` has the name and the text of each other argument."""
-
-    path: Path
-    reader: str
-    options: tuple[tuple[str, str], ...] = ()
 
 
 @dataclass
@@ -47,13 +39,6 @@ class Captured:
     read: dict[ReadCall, Frame] = field(default_factory=dict)
     written: dict[Path, Frame] = field(default_factory=dict)
     write_counts: Counter[Path] = field(default_factory=Counter)
-
-    def calls_by_name(self) -> dict[str, ReadCall]:
-        """Each way in which a file was read, under the name that it has as a source."""
-        calls: dict[str, ReadCall] = {}
-        for call in self.read:
-            calls[source_name(call.path, calls)] = call
-        return calls
 
 
 class Capture:
@@ -77,7 +62,7 @@ class Capture:
     def installed(self) -> Iterator[None]:
         """Captures what runs inside it."""
         targets = [
-            *((library, _READERS, self._read) for library in (pd, pl)),
+            *((owner, names, self._read) for owner, names in reader_targets()),
             *(
                 (type_, _WRITERS, self._write)
                 for type_ in (pd.DataFrame, pd.Series, pl.DataFrame, pl.LazyFrame)
@@ -114,21 +99,15 @@ class Capture:
         return Path(self._locate(os.path.expanduser(name)))
 
     def _read(self, reader: str, arguments: dict[str, object], call: Function) -> object:
-        options = (
-            (name, re.sub(" at 0x[0-9A-Fa-f]+", "", repr(value))) for name, value in [*arguments.items()][1:]
-        )
-        path = self._path(next(iter(arguments.values()), None))
-        if path is None:
+        key = describe_call(reader, arguments, self._path)
+        if key is None or key.path in self.frames.write_counts or key.path in self.frames.written:
             return call()
-        key, is_own = ReadCall(path, reader, tuple(options)), path in self.frames.written
-        if key in self._replacements and not is_own:
-            copy = _copy(self._replacements[key])
-            return copy.lazy() if isinstance(copy, pl.DataFrame) and reader.startswith("scan") else copy
+        if self._replacements:
+            return replay(key, call(), self._replacements)
         result = call()
-        if not is_own and isinstance(result, pd.DataFrame | pl.DataFrame | pl.LazyFrame):
-            # A scan may fail only in a column that the script never collects.
-            with suppress(pl.exceptions.PolarsError, OSError):
-                self.frames.read[key] = _copy(result)
+        # The script may never collect a scan that fails.
+        with suppress(pl.exceptions.PolarsError, OSError):
+            self.frames.read.update(tables_read(key, result))
         return result
 
     def _write(self, writer: str, arguments: dict[str, object], call: Function) -> object:
@@ -155,9 +134,3 @@ def _arguments_by_name(
     names = inspect.signature(function).parameters
     given = {**dict(zip(names, args, strict=False)), **kwargs}
     return {name: given[name] for name in (*names, *given) if name in given}
-
-
-def _copy(frame: Frame | pl.LazyFrame) -> Frame:
-    if isinstance(frame, pl.LazyFrame):
-        return frame.collect()
-    return frame.copy(deep=True) if isinstance(frame, pd.DataFrame) else frame.clone()

@@ -11,6 +11,7 @@ from typing import Final
 
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.running.capture import Capture, Captured
+from zkp_nb.methods.running.reads import calls_by_source, merge_patterns
 from zkp_nb.methods.sources import MethodSources
 
 
@@ -28,8 +29,10 @@ class PlainRun:
 
     def sources(self) -> MethodSources:
         """The tables that it has read."""
-        calls = self.frames.calls_by_name()
-        return MethodSources(self.method, {name: self.frames.read[call] for name, call in calls.items()})
+        read = merge_patterns(self.frames.read, self.method)
+        calls = calls_by_source(read, self.method)
+        frames = {name: read[call] for name, call in calls.items()}
+        return MethodSources(self.method, frames, {name: call.path for name, call in calls.items()})
 
 
 CURRENT_RUN: Final = ContextVar[PlainRun | None]("plain_run", default=None)

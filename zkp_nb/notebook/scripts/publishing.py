@@ -54,8 +54,8 @@ class Job:
         with plain_run(method) as run:
             code = run_script(self.script)
         self.published.update(run.published)
-        sources, calls = run.sources(), run.frames.calls_by_name()
-        self.read.update({calls[name].path: table.digest for name, table in sources.tables.items()})
+        sources = run.sources()
+        self.read.update({sources.files[name]: table.digest for name, table in sources.tables.items()})
         return code, [WrittenTable(file, frame, sources) for file, frame in run.frames.written.items()], ""
 
     def finish(self, ran: Ran[Note]) -> tuple[int, list[WrittenTable], str]:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterator
+import os
+from collections.abc import Callable, Container, Iterable, Iterator
 from contextlib import suppress
 from typing import Any, Final
 
@@ -15,7 +16,10 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.proving.vault import Vault
-from zkp_nb.table import ColumnType, Table, column_of, from_frame
+from zkp_nb.table import ColumnType, DataFile, Table, column_of, from_frame
+from zkp_nb.table.recorded.stored import StoredReading, reading_for
+from zkp_nb.util.addresses import redacted, scheme_of
+from zkp_nb.verification.auditing.versions import split_version
 
 _NOTE: Final = "adopted "
 _TIME_KINDS: Final = frozenset({"text", "date", "timestamp"})
@@ -28,11 +32,14 @@ class AdoptedTable(Frozen):
     Attributes:
         digests: of each column's values, in hexadecimal.
         present_rows: the row count of a padded table.
+        file, reading: where it was adopted from, if that was a file, and how to read that.
     """
 
     record: DatasetRecord
     digests: dict[str, str]
     present_rows: int | None = None
+    file: str = ""
+    reading: StoredReading | None = None
 
     @property
     def n_rows(self) -> int:
@@ -144,6 +151,17 @@ class AdoptedTables:
     def __iter__(self) -> Iterator[AdoptedTable]:
         return iter(self._tables)
 
+    def named(self, name: str) -> list[AdoptedTable]:
+        """Those of a name, in any version."""
+        return [adopted for adopted in self if split_version(adopted.record.name)[0] == name]
+
+    def note_file(self, record: DatasetRecord, file: DataFile, stored: StoredReading | None) -> None:
+        """Remembers the file of an adopted table, without any credentials."""
+        place = redacted(file.path) if scheme_of(file) else os.path.abspath(file)
+        adopted = next(adopted for adopted in self if adopted.record.id == record.id)
+        note = adopted.model_copy(update={"file": place, "reading": reading_for(file, stored)})
+        self._vault.put_note(_NOTE + record.id, record.id, note.model_dump_json())
+
     def with_adopted_date_types(self, table: Table, frame: object) -> Table:
         """The adopted table that differs at most in the types of its dates, or else the table itself."""
         for adopted in (adopted for adopted in self if adopted.record.srs_id == self._srs_id()):
@@ -167,13 +185,25 @@ class AdoptedTables:
         return named.describe_difference(table, self._srs_id()) if named else ""
 
 
+def differing_columns(table: Table, frame: object, names: Iterable[str]) -> list[str]:
+    """Those of some columns in which a frame has other values than a table, whatever the types of their dates."""
+    ours, theirs = _column_digests(table), _column_digests(from_frame(frame))
+    return [
+        name
+        for name in names
+        if name in ours
+        and ours[name] != theirs.get(name)
+        and all(ours[name] != _column_digests(form)[name] for form in _lossless_date_casts(frame, name))
+    ]
+
+
 def _column_digests(table: Table) -> dict[str, str]:
     return dict(zip(table.names, map(bytes.hex, table.column_digests), strict=True))
 
 
 def _lossless_date_casts(frame: object, name: str) -> Iterator[Table]:
     """One column as timestamps, dates and ISO 8601 strings, as far as that loses nothing."""
-    with suppress(pa.ArrowException, TableError, KeyError, TypeError):
+    with suppress(pa.ArrowException, TableError, KeyError, TypeError, OverflowError):
         values = pa.table({name: column_of(frame, name)})[name].combine_chunks()
         if getattr(values.type, "tz", None):
             return

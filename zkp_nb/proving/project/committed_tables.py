@@ -95,6 +95,7 @@ class Content:
         source: the version of the Delta or Iceberg table that it was read from.
         lookalike: an adopted table that this source was probably meant to be, and the source with its dates.
         needs_padding: its row count must not become public.
+        reading: for its record.
     """
 
     table: Table
@@ -103,6 +104,7 @@ class Content:
     source: TableVersion | None = None
     lookalike: tuple[AdoptedTable, Table] | None = None
     needs_padding: bool = False
+    reading: str = ""
 
 
 class CommittedTables:
@@ -479,7 +481,14 @@ class CommittedTables:
         if is_padded:
             table = pad(table, bucket_of(table.n_rows, MAX_ROWS))
         new = commit_table(
-            table, name, self._prover, progress, labels, is_padded=is_padded, source=content.source
+            table,
+            name,
+            self._prover,
+            progress,
+            labels,
+            is_padded=is_padded,
+            source=content.source,
+            reading=content.reading,
         )
         record, seed = new.record, new.seed
         check_receipt_size(self._prover.verification_key(), [record])

@@ -22,6 +22,7 @@ def commit_table(
     is_witness: bool = False,
     is_padded: bool = False,
     source: TableVersion | None = None,
+    reading: str = "",
 ) -> CommittedTable:
     """Commits a table with a fresh seed. A witness table, or one made for a proof, may get a compact record."""
     seed, depth = secrets.token_bytes(32), table_depth(table.n_rows)
@@ -39,6 +40,7 @@ def commit_table(
         created=utc_now(),
         labels=dict(labels or {}),
         source=source,
+        reading=reading,
     )
     return CommittedTable(
         record.compacted() if is_witness or record.made_for_a_proof else record, table, seed

@@ -1,39 +1,35 @@
-"""A custodian's table in a file, with the signed receipt and the opening that lie beside it."""
+"""A custodian signs the tables in a file, and an analyst adopts them."""
 
 from __future__ import annotations
 
 import os
+from collections.abc import Callable, Mapping
+from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
-import pyarrow as pa
-
-from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import listed, quoted
-from zkp_nb.errors import MethodError, ReceiptError, TableError
+from zkp_nb.errors import ReceiptError, TableError
 from zkp_nb.formats.endorsements import Signature
-from zkp_nb.formats.methods.document import AnyMethod, Method, output_name, type_family
+from zkp_nb.formats.methods.document import AnyMethod, Method, type_family
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.written import Written
-from zkp_nb.proving.project.openings import SHARED_SETUP, opened_record
+from zkp_nb.proving.project.openings import SHARED_SETUP
+from zkp_nb.proving.project.signed_files import SignedTable, place_for, signed_tables
+from zkp_nb.proving.project.source_files import ReadTable, read_tables
 from zkp_nb.receipt import Dataset
-from zkp_nb.table import ColumnType, DataFile, from_frame
-from zkp_nb.table.files import data_file, has_types, read
-from zkp_nb.table.readers.options import Expected, Reading
-from zkp_nb.util.addresses import scheme_of
+from zkp_nb.srs import MAX_ROWS
+from zkp_nb.table import DataFile, from_frame
+from zkp_nb.table.files import data_file
+from zkp_nb.table.recorded.stored import StoredReading, read_as_signed
 from zkp_nb.util.files import save
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.slips import check_signer
-from zkp_nb.verification.verdict import read_receipt
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project.project import Project
-
-_DELIMITED: Final = frozenset({".csv", ".tsv", ".txt"})
-_READ_AS: Final = {"string": "text", "number": "decimal", "time": "timestamp", "bool": "bool"}
 
 
 @dataclass(frozen=True)
@@ -44,12 +40,14 @@ class Handover:
         receipt: the file with its record and the signature. It can be public.
         opening: the file that ties the data to the record. It is as confidential as the data.
         notes: sentences on what was left out or assumed, and on the trusted setup.
+        others: the further sources of the method in the same file, such as other sheets.
     """
 
     dataset: Dataset
     receipt: Path
     opening: Path
     notes: tuple[str, ...]
+    others: tuple[Handover, ...] = ()
 
 
 def hand_over(
@@ -58,95 +56,103 @@ def hand_over(
     name: str | None,
     method: AnyMethod | None,
     progress: Progress | None,
+    check: Callable[[Method, Mapping[str, object]], list[str]] | None = None,
 ) -> Handover:
-    """See `zkp_nb.handover`."""
-    signer, file = required_signer(), data_file(path)
-    receipt_path, opening_path = _receipt_and_opening_paths(file)
-    name = name or output_name(file.name)
-    dataset, notes = _commit_file(project, file, name, _required_type_families(method, name), progress)
-    receipt = dataset.receipt.file
-    # The table may have been committed before the key existed.
-    signature = Signature.of(signer, receipt.ledger_id, receipt.inclusion.index, receipt.entry.leaf())
-    project.opening(dataset, progress).save(opening_path)
-    save(receipt_path, "", receipt.endorsed([signature]).to_bytes(), "The receipt")
-    if dataset.receipt.origin == "dev":
+    """See `zkp_nb.handover`. `check` gets the sources before any is committed. It refuses them, or returns notes."""
+    required_signer()
+    file, agreed = data_file(path), None if method is None else Method.read(method)
+    tables = read_tables(file, name, agreed)
+    for table in tables.values():
+        if table.cells.n_rows > MAX_ROWS:
+            raise TableError(f"A handover holds at most {MAX_ROWS:,} rows.", todo="Hand over fewer rows.")
+        _read_back(file, table)
+    notes = check(agreed, {source: it.cells for source, it in tables.items()}) if check and agreed else []
+    first, *others = (_sign(project, file, source, table, progress) for source, table in tables.items())
+    if first.dataset.receipt.origin == "dev":
         notes.append(f"It is under your development setup, which other users do not have. {SHARED_SETUP}")
-    return Handover(dataset, receipt_path, opening_path, tuple(notes))
+    return replace(first, notes=(*first.notes, *notes), others=tuple(others))
 
 
 def read_handover(
     path: str | os.PathLike[str], custodian: str | None = None
-) -> tuple[pa.Table, ReceiptFile, Opening]:
-    """The rows of a handed-over file in the types of its record, its receipt and its opening. The caller verifies them.
+) -> tuple[object, ReceiptFile, Opening]:
+    """The first signed table of a file or its chosen sheet, its receipt and its opening. The caller verifies them.
 
     Raises:
         ReceiptError: a file is missing or damaged, or the receipt lacks the custodian's signature.
     """
     file = data_file(path)
-    receipt_path, opening_path = _receipt_and_opening_paths(file)
-    if missing := [str(place) for place in (receipt_path, opening_path) if not place.exists()]:
-        raise ReceiptError(
-            f"There is no {listed(missing, 'or')}.",
-            todo="The custodian makes them with `zkp handover FILE`. Keep them beside the table, under its name.",
+    return _read_signed(file, signed_tables(file)[0], custodian)
+
+
+def adopt_file(
+    project: Project, path: str | os.PathLike[str], custodian: str | None = None
+) -> list[tuple[Dataset, ReceiptFile]]:
+    """Adopts the signed tables of a file. One that fails gets a warning, unless all do: it may be an outdated one."""
+    file, tables = data_file(path), project.workspace.tables
+    adopted, failures = [], []
+    for signed in signed_tables(file):
+        try:
+            adopted.append((project.adopt(*_read_signed(file, signed, custodian)), signed.receipt))
+        except (ReceiptError, TableError) as error:
+            failures.append((signed.record, error))
+        else:
+            tables.adopted().note_file(signed.record, file, signed.reading)
+    if not adopted:
+        raise failures[0][1]
+    for record, failure in failures:
+        tables.warn(record, f"It is not adopted. {failure}")
+    return adopted
+
+
+def _read_signed(
+    file: DataFile, signed: SignedTable, custodian: str | None
+) -> tuple[object, ReceiptFile, Opening]:
+    check_signer(signed.record, signed.receipt.signatures_on(signed.record.id), custodian)
+    return read_as_signed(file, signed.record, signed.reading), signed.receipt, signed.opening
+
+
+def _read_back(file: DataFile, table: ReadTable) -> None:
+    """Reads the file as `adopt` will. It comes before the commitment, since logging that signs it too."""
+    stored = StoredReading.model_validate_json(table.reading.model_dump_json())
+    if from_frame(stored.read(file)[0]).digest != table.cells.digest:
+        raise TableError(
+            f"{file.name} gave another table when it was read again, so it is not signed.",
+            todo="Hand over a copy that no program is writing to.",
         )
-    receipt, opening = read_receipt(receipt_path), Opening.read(opening_path)
-    record = opened_record(receipt, opening)
-    check_signer(record, receipt.signatures_on(record.id), custodian)
-    types = {column.name: ColumnType.from_json(column.type) for column in record.data_columns}
-    dense = frozenset(
-        column.name
-        for column in record.data_columns
-        if types[column.name].kind == "text" and not column.nullable
+
+
+def _sign(
+    project: Project, file: DataFile, name: str, table: ReadTable, progress: Progress | None
+) -> Handover:
+    receipt_path = place_for(file, name, table.reading)
+    dataset = _commit(project, name, table, progress)
+    opening = project.opening(dataset, progress).model_copy(
+        update={"reading": table.reading.model_dump_json(exclude_defaults=True)}
     )
-    return read(Reading(file, Expected(types, record.n_rows, dense, dense))), receipt, opening
+    receipt = dataset.receipt.file
+    # The table may have been committed before the key existed.
+    signature = Signature.of(
+        required_signer(), receipt.ledger_id, receipt.inclusion.index, receipt.entry.leaf()
+    )
+    opening_path = Opening.read(opening.to_bytes()).save(receipt_path.with_suffix(".opening"))
+    save(receipt_path, "", receipt.endorsed([signature]).to_bytes(), "The receipt")
+    return Handover(dataset, receipt_path, opening_path, tuple(table.notes))
 
 
-def _commit_file(
-    project: Project, file: DataFile, name: str, families: dict[str, str], progress: Progress | None
-) -> tuple[Dataset, list[str]]:
-    """Reads and commits the table to hand over, and returns the reader's notes too. `read_handover` is its inverse."""
-    rows = read(reading := Reading(file))
-    if not has_types(file):
-        is_delimited = not _DELIMITED.isdisjoint(Path(file.name.lower()).suffixes)
-        # Unless told otherwise, pandas and polars read the dates of a CSV file as strings.
-        types = {
-            column: _READ_AS[wanted]
-            for column, family in _column_type_families(rows).items()
-            if (wanted := families.get(column, "string" if family == "time" and is_delimited else family))
-            != family
-            and wanted in _READ_AS
-        }
-        if types:
-            rows = read(reading := Reading(replace(file, types={**types, **file.types})))
-    if families and (unmet := families.items() - _column_type_families(rows).items()):
-        column, family = min(unmet)
-        raise MethodError(
-            f"The method needs a column {quoted(column)} of the type {family}, which {file.name} lacks.",
-            todo="Correct the file, or make the method on dummy data with its columns.",
+def _commit(project: Project, name: str, table: ReadTable, progress: Progress | None) -> Dataset:
+    workspace, label = project.workspace, table.reading.library.label if table.reading.library else ""
+    content = workspace.tables.read(table.frame, converted=table.cells)
+    # An earlier commitment of the same values may have given an empty column another type.
+    kinds = {column.name: type_family(column.type.kind) for column in content.table.columns}
+    retyped = {it: table.cells.column(it).type for it, _ in table.reading.families.items() - kinds.items()}
+    known = [dataset for dataset in content.known if dataset.record.reading == label]
+    content = replace(
+        content, table=content.table.aligned(retyped), known=known, reading=label, lookalike=None
+    )
+    content = workspace.hide_private_names(content, [], Written(header=True))
+    with workspace.gate.releasing() if project.policy.outputs_only else nullcontext():
+        committed = workspace.tables.commit(
+            workspace.tables.apply_padding_policy(content), name, None, progress
         )
-    dataset = project.commit(rows, name, written=Written(header=True), progress=progress)
-    if dataset.record.partitions:
-        raise TableError("A partitioned table cannot be handed over.", todo="Hand over fewer rows.")
-    return dataset, [*reading.omitted, *reading.notes]
-
-
-def _column_type_families(rows: pa.Table) -> dict[str, str]:
-    return {column.name: type_family(column.type.kind) for column in from_frame(rows).columns}
-
-
-def _required_type_families(method: AnyMethod | None, name: str) -> dict[str, str]:
-    if method is None:
-        return {}
-    sources = Method.read(method).sources
-    if name not in sources:
-        raise MethodError(
-            f"The method has no source {fence(name)}.",
-            todo=f"Call the table {listed(map(fence, sources), 'or')} with --name.",
-        )
-    return {**sources[name].columns}
-
-
-def _receipt_and_opening_paths(file: DataFile) -> tuple[Path, Path]:
-    """Where its receipt and its opening lie; for an address, in the working directory."""
-    stem = (Path() if scheme_of(file) else Path(file).parent) / output_name(file.name)
-    return Path(f"{stem}.signed.zkp"), Path(f"{stem}.signed.opening")
+    return project._attach_prover(workspace.recorder.dataset(*committed))

@@ -28,6 +28,7 @@ from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project.committed_tables import Content
 from zkp_nb.proving.project.output_rules import fit_with_rule
+from zkp_nb.proving.project.source_files import SIGN_FOR_METHOD
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.statements.plans.distinct import distinct_values
 from zkp_nb.proving.statements.plans.settings import withholds_choices
@@ -207,6 +208,10 @@ class OutputStep:
             if not is_adopted and (difference := adopted.difference_from(name, table)):
                 raise MethodError(f"The code read another table as {fence(name)}.", why=difference)
             if content.known and (signed_as := adopted.names.get(content.known[0].record.id)):
+                if not method.sources[name].accepts_reading(content.known[0].record.reading):
+                    raise MethodError(
+                        f"{fence(signed_as)} was not read as the method says.", todo=SIGN_FOR_METHOD
+                    )
                 kinds = {column.name: column.type.kind for column in content.table.columns}
                 if unmet := method.sources[name].unmet_columns(kinds):
                     column, family = min(unmet)
@@ -216,9 +221,18 @@ class OutputStep:
                         todo="Ask the custodian to run `zkp handover FILE --method METHOD`, and adopt it again.",
                     )
 
+    def _with_reading(self, name: str) -> Content:
+        """A source that no custodian signed is committed as one that was read for the method, if that matters."""
+        content, source = self.sources[name].content, self._method.sources.get(name) if self._method else None
+        if source is None or any(known.is_adopted for known in content.known):
+            return content
+        label = source.reading.label if source.reading and source.reading.changing_options else ""
+        known = [known for known in content.known if source.accepts_reading(known.record.reading)]
+        return replace(content, known=known, reading=label)
+
     def _commit_sources(self, plan: op.Plan) -> dict[str, BoundTable]:
         for name in sorted({*op.tables_of(plan)} - self._committed.keys()):
-            content = self._workspace.tables.apply_padding_policy(self.sources[name].content)
+            content = self._workspace.tables.apply_padding_policy(self._with_reading(name))
             # A table that a custodian signed keeps its record, whatever it is called here.
             record = self._workspace.commit_with_step(
                 content, None if content.known else name, None, self._progress

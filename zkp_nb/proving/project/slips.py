@@ -28,6 +28,7 @@ from zkp_nb.proving.project.openings import verified_record
 from zkp_nb.proving.project.recorder import proof_entry
 from zkp_nb.proving.statements.facts.opening import state_opening
 from zkp_nb.proving.types import TypeProver
+from zkp_nb.table import column_of
 from zkp_nb.util.files import save
 from zkp_nb.verification.openings import cast_to_record
 
@@ -85,7 +86,7 @@ def make_slips(
     table = cast_to_record(rows, record)
     names = [column.name for column in record.data_columns]
     shown = table.select(dict.fromkeys([by, *(columns or names), *[PRESENT] * record.is_padded])).names
-    keys = _require_unique_keys(rows, by)
+    keys = _require_unique_keys(pa.table({by: column_of(rows, by)}), by)
     wanted = {*map(str, only)} or {*keys}
     if not wanted <= {*keys}:
         raise TableError(

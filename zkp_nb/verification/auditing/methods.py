@@ -99,7 +99,7 @@ class MethodCheck:
         yield from self._check_no_extra_statements({table.id for table in tables.values()}, required)
 
     def _check_source(self, name: str, source: MethodSource, table: Table) -> Iterator[Finding]:
-        """Checks a source's columns, and that the policy binds it. Its table rule checks the id and signature."""
+        """Checks a source's reading and columns, and that the policy binds it. Its table rule checks the rest."""
         rule, allowed = self._policy.tables.get(name), self._policy.allow.unbound_sources
         if not (table.id in self._policy.pinned_ids or (rule and rule.signed_by)):
             advice = f" In a policy, give signed_by or id under [tables.{quoted(name)}], or set allow.unbound_sources."
@@ -107,6 +107,12 @@ class MethodCheck:
                 f"Nothing ties the source {fence(name)} to a custodian, so the sender could have made it up."
             )
             yield Finding("method", allowed, detail + ("" if allowed else advice), waived=allowed)
+        if not source.accepts_reading(table.record.reading):
+            detail = (
+                f"The source {fence(name)} was not read from its file as the method says, so it may have other values. "
+                "The custodian must run `zkp handover FILE --method METHOD`."
+            )
+            yield Finding("method", False, detail)
         kinds = {column.name: column.type["kind"] for column in table.record.columns}
         for column, family in source.unmet_columns(kinds):
             detail = f"The source {fence(name)} has no column {quoted(column)} of the type {family}."
