@@ -93,6 +93,7 @@ RULES: dict[str, dict[str, int]] = {
         "methods/generated/test_cases.py": 4,
         "custody/test_reading.py::test_the_self_check*": NONE,
         "custody/test_reading.py::test_a_source*": 3,
+        "methods/test_alone.py::test_a_method_writes*": 2,
         "methods/test_dishonest.py": NONE,
         "methods/test_manual.py": NONE,
         "methods/test_plain_run.py::test_a_notebook*": ALL,

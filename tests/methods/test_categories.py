@@ -48,7 +48,7 @@ def test_code_that_treats_categories_one_by_one_requires_them(analyst):
     method = analyst.method(code)
     assert "are exactly 'F', 'M'" in str(method)
     assert zkp.audit(analyst.publish(code, method), LENIENT, method=method).ok
-    with pytest.raises(MethodError, match="not what the method gives"):
+    with pytest.raises(MethodError, match="exactly the categories of sex"):
         analyst.publish(code, method, staff_table(90, "FMX"))
 
 

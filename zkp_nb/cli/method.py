@@ -42,12 +42,14 @@ method.add_command(check)
 @click.option(
     "--rename", "renames", multiple=True, metavar="OLD=NEW", help="Another name for a source. Repeatable."
 )
+@click.option("--rule", metavar="RULE", help="Test this output rule on the dummy data, as in zkp run --rule.")
 @click.option("--no-check", is_flag=True, help="Do not test the method against runs of SCRIPT.")
 @click.option("--force", is_flag=True, help="Replace the file if it holds another method.")
 @click.option("-q", "--quiet", is_flag=True, help="Show no progress bar and no steps.")
 def make(
     script: str, arguments: Sequence[str], module: bool, out: Path | None, name: str | None, publish: Sequence[str],
     custodians: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,
+    rule: str | None,
 ) -> None:  # fmt: skip
     """Compile a script into a method. Its dummy data give the columns and their types.
 
@@ -66,6 +68,7 @@ def make(
         "--custodian",
         "--publish",
         "--no-check",
+        "--rule",
     }:
         raise click.UsageError(f"Write {min(misplaced)} before {script}: what follows it goes to the script.")
     out = out or Path(output_name(script))
@@ -75,7 +78,7 @@ def make(
     with progress_bar(quiet) as progress:
         agreed, report = make_method(
             Script(script, Path.cwd(), tuple(arguments), module), name, publish, new_names, signers,
-            check=not no_check, progress=progress,
+            check=not no_check, progress=progress, rule=rule,
         )  # fmt: skip
     if force or not out.exists():
         agreed.save(out)

@@ -24,10 +24,14 @@ _MOST_TABLES: Final = 10
 
 
 @click.command(context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False})
-@click.argument("script", metavar="SCRIPT")
+@click.argument("script", metavar="[SCRIPT]", required=False)
 @click.argument("arguments", nargs=-1, type=click.UNPROCESSED, metavar="[ARGUMENTS]...")
 @click.option("-m", "module", is_flag=True, help="Treat SCRIPT as a module name, like python -m.")
-@click.option("--out", type=data_file, help="Folder for the receipts. Default: next to the tables.")
+@click.option(
+    "--out",
+    type=data_file,
+    help="Folder for the receipts. Default: next to the tables. Without SCRIPT, for the tables too.",
+)
 @click.option(
     "--method", type=data_file, metavar="FILE", help="Prove and publish the outputs of this method."
 )
@@ -44,7 +48,7 @@ _MOST_TABLES: Final = 10
 @project_option
 @click.option("-q", "--quiet", is_flag=True, help="Show no progress bar and no summary.")
 def run(
-    script: str,
+    script: str | None,
     arguments: Sequence[str],
     module: bool,
     out: Path | None,
@@ -60,7 +64,14 @@ def run(
 
     Receipts are saved for each table that the script writes. SCRIPT runs as with python SCRIPT ARGUMENTS, and its
     exit code is passed on. It may also be a notebook, or a SQL file followed by the files of its tables.
+
+    With --method and no SCRIPT, the method computes, writes and proves its outputs from the adopted tables. No code
+    of its author is run.
     """
+    if script is None and (module or publish or not method):
+        raise click.UsageError(
+            "-m and --publish need a SCRIPT." if method else "Give a SCRIPT, or --method FILE."
+        )
     from zkp_nb.notebook.scripts import run as run_script
 
     # Where a script goes to another folder, its project stays.

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Location
 
 
@@ -30,11 +31,13 @@ class SourceFile:
     Attributes:
         reading: None for a table of a query.
         columns: the type family of every column.
+        frame: the dummy data, for the rehearsal.
     """
 
     path: Path
     reading: SourceReading | None
     columns: Mapping[str, str]
+    frame: Frame | None = field(default=None, compare=False, repr=False)
 
     def reading_of(self, columns: Container[str]) -> SourceReading | None:
         """The reading for a method that reads these columns."""

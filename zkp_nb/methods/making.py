@@ -14,9 +14,11 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import first_error_text
 from zkp_nb.formats.methods.document import Method, MethodSource, output_name
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import columns_of
 from zkp_nb.methods.checking import check_method
+from zkp_nb.methods.checking.rehearsal import rehearse
 from zkp_nb.methods.checking.report import CheckReport
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler import compile_script
@@ -52,12 +54,16 @@ class MadeMethod(NamedTuple):
 def make_method(
     script: Script, name: str | None = None, publish: Sequence[str] = (), renames: Mapping[str, str] | None = None,
     signers: Sequence[tuple[str, str]] = (), *, check: bool = True, progress: Progress | None = None,
+    rule: AnyOutputRule | None = None,
 ) -> MadeMethod:  # fmt: skip
-    """Compiles a script, and checks the result against it. The arguments are those of `zkp method make`.
+    """Compiles a script, rehearses the method, and checks it against the script.
+
+    The arguments are those of `zkp method make`.
 
     Raises:
         ScriptRefused: it lists the problems of all outputs.
     """
+    output_rule = None if rule is None else OutputRule.read(rule)
     compilation, title = compilation_of(script), name or output_name(script.path)
     outputs = chosen_outputs(script, compilation, publish)
     problems, report = [*problem_lines(script, compilation, outputs)], CheckReport()
@@ -68,6 +74,7 @@ def make_method(
         method = assemble_method(title, compilation, compiled, renames, signers)
         if check:
             report = check_method(method, script, compilation, renames, progress)
+        report = report.with_differences(rehearse(method, compilation, renames or {}, output_rule))
         if not (problems or report.differences):
             return MadeMethod(
                 method, [*report.lines(), *(f"Note: {note}" for note in _notes(method, compilation))]
@@ -76,7 +83,7 @@ def make_method(
     for difference in report.differences:
         first, *example = difference.lines()
         problems += [f"✗ {places.get(difference.output, script.path)}: {first}", *example]
-    has_others = bool(report.outcomes) if check else bool(compiled)
+    has_others = bool(report.outcomes) if check else len(places) > len(report.differences)
     raise ScriptRefused(
         f"{script.path} has no method.",
         problems,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -47,7 +48,10 @@ def compile_queries(script: Script) -> Compilation:
         ZkpError: a file is missing or cannot be read.
     """
     queries = Queries(script)
-    return queries.compile({name: pl.DataFrame(read_file(it)).schema for name, it in queries.files.items()})
+    frames = {name: pl.DataFrame(read_file(file)) for name, file in queries.files.items()}
+    compilation = queries.compile({name: frame.schema for name, frame in frames.items()})
+    sources = {name: replace(file, frame=frames[name]) for name, file in compilation.sources.items()}
+    return replace(compilation, sources=sources)
 
 
 def run_queries(script: Script, frames: Mapping[str, object]) -> dict[str, pl.DataFrame]:

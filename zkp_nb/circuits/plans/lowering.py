@@ -325,9 +325,7 @@ class Lowering:
             return Relation(rows, relation.columns | exact.results(rows, results))
         keys = {each.name: relation.value(each.expr) for each in plan.keys}
         guide, values = Guide(rows, keys, shown), [as_key(rows, each) for each in keys.values()]
-        count = self._output.extent.rows
-        is_few = keys and 0 < 2 * count <= rows.count > SMALL and plan == _row_count_source(self._plan)
-        groups = group_by(rows, values, count if is_few else None)
+        groups = group_by(rows, values, self._group_count(plan, rows, values))
         picking = Picking(guide, self._tie_site(plan, "a first or last value", {}), exact.measures)
         results = {
             measure.name: aggregate(exact.relation, groups, values, measure, picking)
@@ -340,6 +338,12 @@ class Lowering:
             if name in needed
         }
         return Relation(groups.heads, moved | exact.results(groups.heads, results))
+
+    def _group_count(self, plan: op.Aggregate, rows: Rows, keys: Sequence[Value]) -> int | None:
+        """The number of groups, if it is public and worth a space of its own."""
+        count = self._output.extent.rows
+        is_few = keys and 0 < 2 * count <= rows.count > SMALL and plan == _row_count_source(self._plan)
+        return count if is_few else None
 
     def _lower_renamed(self, plan: Plan, names: Sequence[str], needed: Collection[str]) -> Relation:
         relation, pairs = self._lower(plan), zip(names, self._names[plan], strict=True)

@@ -16,8 +16,8 @@ from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
+from zkp_nb.methods.checking.cells import Cell
 from zkp_nb.methods.checking.evaluation import (
-    Cell,
     ConditionFailed,
     Result,
     Tables,
@@ -51,6 +51,7 @@ class Mismatch:
     place: str
     script: str
     method: str
+    column: str | None = None
     is_tie: bool = False
 
     def __str__(self) -> str:
@@ -81,9 +82,14 @@ def first_mismatch(template: Template, tables: Tables, frame: object) -> Mismatc
             raise
         return Mismatch("the columns", f"no table that can be committed ({error.what})", "values")
     plan = instantiate(template, tables, written.names)
-    result = evaluate_plan(plan, tables)
-    if (retyped := with_text_like(result, frame)) is not frame:
-        written = from_frame(retyped)
+    return mismatch_with(evaluate_plan(plan, tables), plan, tables, frame)
+
+
+def mismatch_with(result: Result, plan: op.Project, tables: Tables, frame: object) -> Mismatch | None:
+    """As `first_mismatch`, given the plan's result. Only a difference makes it evaluate the plan again."""
+    written = from_frame(with_text_like(result, frame))
+    if {*written.names} == {*result.columns}:
+        written = written.select(result.columns)
     mismatches = [*find_mismatches(result, written)]
     if not mismatches or result.columns != written.names:
         return next(iter(mismatches), None)
@@ -145,7 +151,9 @@ def find_mismatches(result: Result, written: Table) -> Iterator[Mismatch]:
         for number, partner in _unequal_pairs([*tied], rows, result.rows):
             for name, ours, theirs in zip(result.columns, rows[number], partner, strict=True):
                 if not _is_close(ours, theirs):
-                    yield Mismatch(f"row {number + 1:,}, column {quoted(name)}", _show(ours), _show(theirs))
+                    yield Mismatch(
+                        f"row {number + 1:,}, column {quoted(name)}", _show(ours), _show(theirs), name
+                    )
 
 
 def typed_like_sources(written: Table, tables: Tables) -> Table:
@@ -209,6 +217,8 @@ def _cells(column: Column) -> list[Cell]:
                 return text.lower() == "true"
             case "date" | "timestamp":
                 return pd.Timestamp(text)
+            case "duration":
+                return pd.Timedelta(text)
         return text
 
     return [None if text is None else parse(text) for text in cell_texts(column)]

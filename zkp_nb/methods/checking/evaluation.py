@@ -8,36 +8,36 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from fractions import Fraction
+from datetime import date
+from decimal import Decimal
 from functools import cached_property
 from typing import Final, TypeAlias
 
 import numpy as np
 import pandas as pd
+import pyarrow as pa
 
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, TooNarrow
 from zkp_nb.circuits.plans.conditions import UnmetCondition
-from zkp_nb.circuits.plans.floats.decoding import floats_of
-from zkp_nb.circuits.plans.floats.reals import nearest_floats
+from zkp_nb.circuits.plans.floats.compact import LARGE
+from zkp_nb.circuits.plans.keys import key_ranks
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.ordering import Order
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.strings.encodings import memory_of
-from zkp_nb.circuits.plans.terms import ONE
-from zkp_nb.circuits.plans.values import Value, kind_name
+from zkp_nb.circuits.plans.values import Value, key_of
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.errors import MethodError, StatementError, StatementFalse
 from zkp_nb.formats.methods.steps import condition_sentence
 from zkp_nb.formats.methods.template import CategoryRule, Template
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, Unsupported
+from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.methods.checking.cells import Cell, cells_by_row
 from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.proving.statements.plans.distinct import distinct_values
 from zkp_nb.table import Table, from_frame
 
-Cell: TypeAlias = bool | int | float | str | pd.Timestamp | None
 Tables: TypeAlias = Mapping[str, BoundTable]
 
 _NO_OUTPUT: Final = uncommitted(from_frame(pd.DataFrame({"none": np.zeros(0, np.int64)})), "no output")
@@ -60,19 +60,42 @@ class Result:
     """The rows of a plan.
 
     Attributes:
+        cells: as they are published, row by row.
         ranks: ascending, one for each row. The plan leaves open the order of rows of equal rank.
         most_rows: of a table that its proof commits.
     """
 
     columns: tuple[str, ...]
-    rows: Sequence[tuple[Cell, ...]]
+    cells: Sequence[tuple[Cell, ...]]
     ranks: Sequence[int]
     most_rows: int = 1
 
     @cached_property
+    def rows(self) -> list[tuple[Cell, ...]]:
+        """The cells as pandas holds them: decimals as floats, and dates as timestamps."""
+        return [tuple(map(_as_in_pandas, row)) for row in self.cells]
+
+    @cached_property
     def frame(self) -> pd.DataFrame:
-        """The same as a frame."""
+        """The rows as a frame."""
         return pd.DataFrame([*self.rows], columns=[*self.columns])
+
+    @cached_property
+    def table(self) -> pa.Table:
+        """The table to publish. Tied rows are sorted by their cells, as the witness's order depends on the sources."""
+        numbers = range(len(self.columns))
+        keys = sorted(numbers, key=lambda number: not any(isinstance(row[number], str) for row in self.cells))
+        ordered = sorted(
+            (rank, [(row[key] is None, row[key]) for key in keys], row)
+            for rank, row in zip(self.ranks, self.cells, strict=True)
+        )
+        columns = ([row[number] for _, _, row in ordered] for number in numbers)
+        # Only through pandas does Arrow keep nanoseconds.
+        arrays = [
+            pa.array(pd.Series(cells) if {*map(type, cells)} & {pd.Timestamp, pd.Timedelta} else cells)
+            for cells in columns
+        ]
+        return pa.table(arrays, names=[*self.columns])
 
 
 def evaluate(template: Template, frames: Mapping[str, object]) -> pd.DataFrame:
@@ -101,13 +124,13 @@ def instantiate(template: Template, tables: Tables, columns: Sequence[str] = ())
     return template.instance({rule.name: _categories(rule, tables) for rule in template.categories}, columns)
 
 
-def evaluate_plan(plan: op.Project, tables: Tables) -> Result:
+def evaluate_plan(plan: op.Project, tables: Tables, lower: type[Lowering] = Lowering) -> Result:
     """The result of a plan. Raises as `evaluate`."""
     try:
         for width in WIDTHS[:-1]:
             with suppress(TooNarrow):
-                return _read_witness(plan, tables, width)
-        return _read_witness(plan, tables, WIDTHS[-1])
+                return _read_witness(plan, tables, width, lower)
+        return _read_witness(plan, tables, WIDTHS[-1], lower)
     except StatementFalse as error:  # There is no output that could be wrong.
         raise ConditionFailed(error.what) from error
 
@@ -124,7 +147,18 @@ def _categories(rule: CategoryRule, tables: Tables) -> list[str]:
     return values
 
 
-def _read_witness(plan: op.Project, tables: Tables, width: int) -> Result:
+class QuickLowering(Lowering):
+    """Gives the same values from a smaller witness than a proof has, which hides groups among all the rows."""
+
+    def _group_count(self, plan: op.Aggregate, rows: Rows, keys: Sequence[Value]) -> int | None:
+        if not keys or rows.count < LARGE:
+            return None
+        (ranks,) = key_ranks((rows, key_of(keys, nulls=True)))
+        count = int(ranks.max()) + 1
+        return count if 0 < 2 * count <= rows.count else None
+
+
+def _read_witness(plan: op.Project, tables: Tables, width: int, lower: type[Lowering]) -> Result:
     sort = top_sort(plan)
     keys = sort.keys if sort else ()
     exprs = [*(column.expr for column in plan.columns), *(key.expr for key in keys)]
@@ -136,15 +170,15 @@ def _read_witness(plan: op.Project, tables: Tables, width: int) -> Result:
     circuit = Circuit(
         width, tables={table.dataset_id: table.table for table in tables.values()}, version=LATEST
     )
-    lowering = Lowering(circuit, op.Project(input=plan.input, columns=numbered), sources, _NO_OUTPUT.source)
+    lowering = lower(circuit, op.Project(input=plan.input, columns=numbered), sources, _NO_OUTPUT.source)
     relation = lowering.relation_for(columns)
 
     own_keys = [
         key.model_copy(update={"expr": column}) for key, column in zip(keys, columns[count:], strict=True)
     ]
-    ranks = Order.by_keys(relation, own_keys).ranks(relation.rows).tolist()
+    ranks = Order.by_keys(relation, own_keys).ranks(relation.rows)
     live = sorted(np.flatnonzero(relation.rows.mask).tolist(), key=ranks.__getitem__)
-    cells = [_cells_by_row(relation.rows, relation.value(column)) for column in columns[:count]]
+    cells = [cells_by_row(relation.rows, relation.value(column)) for column in columns[:count]]
     return Result(
         tuple(column.name for column in plan.columns),
         [tuple(column.get(row) for column in cells) for row in live],
@@ -153,30 +187,7 @@ def _read_witness(plan: op.Project, tables: Tables, width: int) -> Result:
     )
 
 
-def _cells_by_row(rows: Rows, value: Value) -> dict[int, Cell]:
-    """The cells that are not null."""
-    present = rows.where(value.present)
-    numbers = np.flatnonzero(present.mask).tolist()
-    return dict(zip(numbers, _decode(present, value), strict=True)) if numbers else {}
-
-
-def _decode(rows: Rows, value: Value) -> Sequence[Cell]:
-    if value.kind == "text":
-        texts, places = memory_of(rows, value).texts_of(rows, value)
-        return [texts[place].decode() for place in places]
-    numbers = rows.values(value.number)[rows.mask].tolist()
-    match value.kind:
-        case "bool":
-            return [*map(bool, numbers)]
-        case "number" if value.divisor == ONE and value.unit.denominator == 1:
-            return [number * value.unit.numerator for number in numbers]
-        case "number" | "real":
-            return [*map(float, nearest_floats(rows, value)[rows.mask])]
-        case "float64":
-            return [*map(float, floats_of(rows, value.number)[rows.mask])]
-        case "time" | "zoned time":
-            seconds = map(Fraction, numbers, rows.values(value.divisor)[rows.mask].tolist())
-            return [
-                pd.Timestamp(round(count * value.unit * 10**6), unit="us", tz=value.zone) for count in seconds
-            ]
-    raise Unsupported(f"An output with {kind_name(value)} cannot be computed without a proof.")
+def _as_in_pandas(cell: Cell) -> Cell:
+    return (
+        float(cell) if isinstance(cell, Decimal) else pd.Timestamp(cell) if isinstance(cell, date) else cell
+    )

@@ -1,36 +1,79 @@
-"""Takes an output through every step of publishing but the proof, so that a method fails when it is made."""
+"""Takes a method through every step of a run but the proof, so that it fails when it is made. No script is run."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
-from zkp_nb.errors import StatementError
-from zkp_nb.formats.methods.document import output_name
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.plan.operators import tables_of
-from zkp_nb.methods.checking.comparison import typed_like_sources, with_text_like
-from zkp_nb.methods.checking.evaluation import Tables, evaluate_plan, instantiate
-from zkp_nb.methods.published import check_published_file, published_rows
+from zkp_nb.formats.published import Rows
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.methods.checking.comparison import typed_like_sources
+from zkp_nb.methods.checking.evaluation import (
+    ConditionFailed,
+    Tables,
+    bind_frames,
+    evaluate_plan,
+    instantiate,
+)
+from zkp_nb.methods.checking.report import DUMMY, Difference, condition_cause
+from zkp_nb.methods.checking.variants import select_columns
+from zkp_nb.methods.compilation import Compilation
+from zkp_nb.methods.output_files import files_of, write_output_file
+from zkp_nb.methods.published import published_rows
 from zkp_nb.proving.bound_table import uncommitted
+from zkp_nb.proving.project.output_rules import fit_with_rule
 from zkp_nb.proving.project.outputs import fit_plan
+from zkp_nb.proving.statements.plans.settings import withholding_choices
 from zkp_nb.table import from_frame
+from zkp_nb.verification.output_files.grid import Published
 
 
-def rehearse(template: Template, tables: Tables, frame: object, file: Path) -> None:
-    """Lowers the template with its witness, and checks the file as an audit would.
+def rehearse(
+    method: Method, compilation: Compilation, renames: Mapping[str, str], rule: OutputRule | None
+) -> Iterator[Difference]:
+    """Yields why outputs cannot be published from the dummy data."""
+    dummies = {name: file.frame for name, file in compilation.sources.items() if file.frame is not None}
+    dummies |= {new: dummies[old] for old, new in renames.items()}
+    tables = bind_frames(
+        {name: select_columns(dummies[name], [*source.columns]) for name, source in method.sources.items()}
+    )
+    for file in files_of(method):
+        values = {}
+        for name in (table.output for table in file.tables):
+            try:
+                values[name] = _rehearse_output(name, method.outputs[name], tables, rule)
+                if len(values) == len(file.tables):
+                    rehearse_writing(file, values)
+            except ConditionFailed as error:
+                yield Difference(name, DUMMY, condition_cause(error.describe(method.outputs[name])))
+            except ZkpError as error:
+                yield Difference(name, DUMMY, f"it cannot be published. {error}")
 
-    Raises:
-        ZkpError: the table that was written to the file cannot be proven or published.
-    """
-    written = from_frame(frame)
-    plan, name = instantiate(template, tables, written.names), output_name(file)
+
+def rehearse_writing(file: OutputFile, values: Published) -> None:
+    """Raises `ZkpError` unless the file can hold these values and pass an audit."""
+    with TemporaryDirectory() as scratch:
+        write_output_file(Path(scratch, file.name), file, values)
+
+
+def _rehearse_output(
+    name: str, template: Template, tables: Tables, rule: OutputRule | None
+) -> tuple[DatasetRecord, Rows]:
+    """Builds the whole circuit with its witness, which also counts its constraints."""
+    plan = instantiate(template, tables)
     sources = {source: tables[source] for source in tables_of(plan)}
-    output = typed_like_sources(written, sources)
-    try:
-        fit_plan(plan, sources, output)
-    except StatementError:
-        if (retyped := with_text_like(evaluate_plan(plan, tables), frame)) is frame:
-            raise
-        output = typed_like_sources(from_frame(retyped), sources)
-        fit_plan(plan, sources, output)
-    check_published_file(file, uncommitted(output, name).record, published_rows(output, name))
+    output = typed_like_sources(from_frame(evaluate_plan(plan, sources).table), sources)
+    rows = published_rows(output, name)
+    fit_plan(plan, sources, output)
+    if rule:
+        schemas = {source: table.data_names for source, table in sources.items()}
+        with withholding_choices():
+            fit_with_rule(plan, rule, schemas, name, lambda checked: fit_plan(checked, sources, output))
+    return uncommitted(output, name).record, rows

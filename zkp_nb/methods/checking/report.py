@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
 from enum import Enum
+from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.methods.script import Location
+
+DUMMY: Final = "the dummy data"
+
+
+def condition_cause(condition: str) -> str:
+    """The cause of a `Difference` for a condition that the dummy data do not meet."""
+    return f"a condition fails. {condition} Change the dummy data, or handle this case in the script"
 
 
 class Outcome(Enum):
@@ -61,6 +69,12 @@ class CheckReport:
     outcomes: Mapping[str, Counter[Outcome]] = field(default_factory=dict)
     unreached: tuple[Location, ...] = ()
     notes: tuple[str, ...] = ()
+
+    def with_differences(self, others: Iterable[Difference]) -> CheckReport:
+        """The report with these too, for outputs that have no difference yet."""
+        differences = {difference.output: difference for difference in (*others, *self.differences)}
+        outcomes = {output: counts for output, counts in self.outcomes.items() if output not in differences}
+        return replace(self, differences=tuple(differences.values()), outcomes=outcomes)
 
     def lines(self) -> Iterator[str]:
         """Yields it as text."""

@@ -16,7 +16,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checking.constants import Constants
 from zkp_nb.methods.checking.examples import example_lines, shrink
 from zkp_nb.methods.checking.generation import Case, Generator
-from zkp_nb.methods.checking.report import CheckReport, Difference, Outcome
+from zkp_nb.methods.checking.report import DUMMY, CheckReport, Difference, Outcome
 from zkp_nb.methods.checking.trials import Trials
 from zkp_nb.methods.checking.variants import Variant
 from zkp_nb.methods.compilation import Compilation
@@ -30,7 +30,6 @@ BUDGETS: Final = ((MAX_TABLES, 0), (30, 2.5), (13, 20), (3, 60))
 
 _SHRINKING_SECONDS: Final = 6
 _MAX_NOTES: Final = 4
-_DUMMY: Final = "the dummy data"
 _STAGE: Final = "Checking the method"
 
 
@@ -40,7 +39,7 @@ def check_method(
 ) -> CheckReport:  # fmt: skip
     """Runs the real script on its dummy data and on generated tables, and compares each output with the method's.
 
-    On the dummy data each output is also rehearsed. What the script writes goes to a scratch folder.
+    What the script writes goes to a scratch folder.
 
     Args:
         compilation: that of the script, even if it has problems.
@@ -59,12 +58,12 @@ def check_method(
         trials = Trials(method, script, compilation, renames or {}, worker)
         run = trials.dummy_run
         if run.failure and not run.frames.written:
-            return CheckReport((Difference("", _DUMMY, f"{run.failure} before it writes a table"),))
+            return CheckReport((Difference("", DUMMY, f"{run.failure} before it writes a table"),))
         try:
             dummies = trials.dummies
         except MethodError as error:
             return CheckReport(
-                (Difference("", _DUMMY, f"{run.failure}, and {error}" if run.failure else str(error)),)
+                (Difference("", DUMMY, f"{run.failure}, and {error}" if run.failure else str(error)),)
             )
         constants = Constants(run.code, method.outputs.values(), [*compilation.constants, *script.arguments])
         read = {name: source.columns for name, source in method.sources.items()}
@@ -75,7 +74,7 @@ class _Search:
     def __init__(self, method: Method, trials: Trials, generator: Generator) -> None:
         self._trials, self._generator = trials, generator
         problems = trials.dummy_problems()
-        self._differences = [Difference(output, _DUMMY, cause) for output, cause in problems.items()]
+        self._differences = [Difference(output, DUMMY, cause) for output, cause in problems.items()]
         self._outcomes = {output: Counter[Outcome]() for output in method.outputs if output not in problems}
         self._retries = deque[Case]()
         self._skipped: dict[str, Case] = {}
@@ -93,7 +92,7 @@ class _Search:
             :_MAX_NOTES
         ]
         if (failure := self._trials.dummy_run.failure) and failure.is_error and not self._differences:
-            notes.insert(0, f"On {_DUMMY}, {failure} after it has written its outputs.")
+            notes.insert(0, f"On {DUMMY}, {failure} after it has written its outputs.")
         unreached = tuple(sorted(self._trials.unreached)) if self._outcomes else ()
         return CheckReport(tuple(self._differences), self._outcomes, unreached, tuple(notes))
 

@@ -14,7 +14,7 @@ import polars as pl
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed, quoted
-from zkp_nb.errors import MethodError, StatementError, StatementFalse, ZkpError
+from zkp_nb.errors import MethodError, StatementError, ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.methods.checking.columns import SQL_TABLE
 from zkp_nb.methods.checking.comparison import first_mismatch
@@ -25,8 +25,7 @@ from zkp_nb.methods.checking.evaluation import (
     evaluate_plan,
     instantiate,
 )
-from zkp_nb.methods.checking.rehearsal import rehearse
-from zkp_nb.methods.checking.report import Outcome
+from zkp_nb.methods.checking.report import Outcome, condition_cause
 from zkp_nb.methods.checking.variants import Variant, column_names, select_columns
 from zkp_nb.methods.compilation import Compilation
 from zkp_nb.methods.running.capture import Captured, ReadCall
@@ -40,8 +39,6 @@ from zkp_nb.table.index import index_columns
 DUMMY_TIME_LIMIT: Final = 600
 MIN_TIME_LIMIT: Final = 20
 """Seconds for a generated table. A slow script gets three times as long as it took on the dummy data."""
-
-_DIFFER: Final = "they differ in"
 
 
 class Verdict(NamedTuple):
@@ -95,16 +92,9 @@ class Trials:
         return {source: (call, read[call]) for source, call in calls.items()}
 
     def dummy_problems(self) -> dict[str, str]:
-        """Why outputs cannot be published from the dummy data. It needs their files, so call it before `verdicts`."""
+        """Why outputs differ on the dummy data. Call it before `verdicts`, which replaces their files."""
         tables = self._bind({source: frame for source, (_, frame) in self.dummies.items()})
         problems = {output: self._dummy_problem(output, tables) for output in self._method.outputs}
-        if differing := [output for output, problem in problems.items() if problem.startswith(_DIFFER)]:
-            same = {source: Variant(frame, range(len(frame))) for source, (_, frame) in self.dummies.items()}
-            for output, verdict in self.verdicts(same, differing).items():
-                if verdict.outcome is Outcome.SAME:
-                    problems[output] = (
-                        'an unstable sort decides its values, so it has no proof. Sort with kind="stable"'
-                    )
         return {output: problem for output, problem in problems.items() if problem}
 
     def verdicts(self, variants: Mapping[str, Variant], outputs: Collection[str]) -> dict[str, Verdict]:
@@ -173,28 +163,13 @@ class Trials:
         return [path for path in run.frames.written if output_name(path) == output and path not in unfinished]
 
     def _dummy_problem(self, output: str, tables: Tables) -> str:
-        template, run = self._method.outputs[output], self.dummy_run
-        if not (paths := self._paths_of(output, run)):
+        run = self.dummy_run
+        if not self._paths_of(output, run):
             return f"{run.failure or 'the script ends'} without writing it"
         verdict = self._verdict(output, run, tables)
         if verdict.outcome is Outcome.CONDITION:
-            return (
-                f"a condition fails. {verdict.cause} Change the dummy data, or handle this case in the script"
-            )
-        if verdict.outcome not in (Outcome.SAME, Outcome.TIE):
-            return verdict.cause
-        try:
-            for path in paths:
-                rehearse(template, tables, run.frames.written[path], run.files[path])
-        except StatementFalse as error:
-            where = f" in column {quoted(error.column)}" if error.column else ""
-            return (
-                f"the script's rounding errors{where} are more than a proof allows, or decide a tie. "
-                "Round the result, or round it to other digits"
-            )
-        except ZkpError as error:
-            return f"it cannot be published. {error}"
-        return ""
+            return condition_cause(verdict.cause)
+        return "" if verdict.outcome in (Outcome.SAME, Outcome.TIE) else verdict.cause
 
     def _verdict(self, output: str, run: Run, tables: Tables) -> Verdict:
         template, paths, failure = self._method.outputs[output], self._paths_of(output, run), run.failure
@@ -202,7 +177,7 @@ class Trials:
             for path in paths:
                 if mismatch := first_mismatch(template, tables, run.frames.written[path]):
                     return Verdict(
-                        Outcome.TIE if mismatch.is_tie else Outcome.DIFFERENT, f"{_DIFFER} {mismatch}"
+                        Outcome.TIE if mismatch.is_tie else Outcome.DIFFERENT, f"they differ in {mismatch}"
                     )
             if paths:
                 return Verdict(Outcome.SAME)

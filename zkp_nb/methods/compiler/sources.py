@@ -59,7 +59,7 @@ class DummyFiles:
     @property
     def files(self) -> dict[str, SourceFile]:
         """How each was read."""
-        return {name: dummy.file for name, dummy in self._tables.items()}
+        return {name: replace(dummy.file, frame=dummy.frame) for name, dummy in self._tables.items()}
 
     @property
     def schemas(self) -> op.Schemas:

@@ -8,7 +8,7 @@ import sys
 import warnings
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
-from functools import partialmethod, wraps
+from functools import wraps
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from pathlib import Path
 from types import ModuleType
@@ -42,12 +42,8 @@ def prepare_libraries(overlay: Overlay) -> None:
 
 
 @contextmanager
-def fresh_state(*, sorts_stably: bool) -> Iterator[None]:
-    """Restores the settings that a script may change.
-
-    Args:
-        sorts_stably: pandas keeps tied rows in their order by default, which is one of the orders that it may give.
-    """
+def fresh_state() -> Iterator[None]:
+    """Restores the settings that a script may change."""
     with ExitStack() as stack:
         for context in (patch.dict(os.environ), warnings.catch_warnings(action="ignore"), np.errstate()):
             stack.enter_context(context)
@@ -55,11 +51,6 @@ def fresh_state(*, sorts_stably: bool) -> Iterator[None]:
         for name in ("stdin", "stdout", "stderr"):
             stream = stack.enter_context(open(os.devnull, "r" if name == "stdin" else "w", encoding="utf-8"))
             stack.enter_context(patch.object(sys, name, stream))
-        for type_ in (pd.DataFrame, pd.Series) if sorts_stably else ():
-            for name in ("sort_values", "sort_index"):
-                stack.enter_context(
-                    patch.object(type_, name, partialmethod(getattr(type_, name), kind="stable"))
-                )
         options = dict(_pandas_options(pd.options))
         yield
         # Not `reset_option("all")`: setting a plotting option imports matplotlib, which may be missing.

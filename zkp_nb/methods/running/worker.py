@@ -30,6 +30,7 @@ from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
 from zkp_nb.methods.running.overlay import Overlay
 from zkp_nb.methods.running.runs import Failure, Request, Run
 from zkp_nb.methods.running.showing import only_shows
+from zkp_nb.methods.running.sorting import stable_sorts
 from zkp_nb.methods.script import Location, Script, notebook_names, read_source
 from zkp_nb.util.installed import is_installed
 
@@ -77,7 +78,8 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
     _location.cache_clear()
     files = [] if script.is_module else [os.path.abspath(script.folder / script.path)]
     with (
-        fresh_state(sorts_stably=bool(request.replacements)),
+        fresh_state(),
+        stable_sorts(),
         capture.installed(),
         patch.object(sys, "stdin", StringIO("".join(f"{answer}\n" for answer in script.answers))),
         _watch(request) as reached,

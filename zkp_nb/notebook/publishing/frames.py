@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import sys
 from os import PathLike
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import polars as pl
 
-from zkp_nb.errors import TableError
+from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.methods.document import AnyMethod, Method
+from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.receipt import SUFFIX
+from zkp_nb.methods.output_files import files_of
 from zkp_nb.notebook import session
+from zkp_nb.notebook.publishing.agreed import publish_file
 from zkp_nb.notebook.publishing.code import WholeCode
 from zkp_nb.notebook.publishing.plain_run import CURRENT_RUN
 from zkp_nb.notebook.publishing.tables import WrittenTable
@@ -46,7 +50,10 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
                 (table.write_csv if is_csv else table.write_parquet)(draft)
             else:
                 (table.to_csv if is_csv else table.to_parquet)(draft, index=bool(index_columns(table)))
-            receipt = written.publish(agreed, progress)
+            if agreed and written.is_computed_by(agreed):
+                (receipt,), note = publish_file(agreed, _file_of(agreed, written), draft, [written], progress)
+            else:
+                receipt, note = written.publish(agreed, progress), ""
             draft.replace(file)
     except pl.exceptions.PolarsError:
         raise TableError(
@@ -56,8 +63,20 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
         raise TableError(
             f"{file} cannot be written.", why=f"{error.strerror}.", todo="Choose another place."
         ) from None
+    if note:
+        print(f"Note: {note}", file=sys.stderr)
     receipt.save(f"{file}{SUFFIX}")
     session.published[receipt.ledger_id, receipt.index] = receipt
     if run and agreed == run.method:
         run.published.add(file.absolute())
     return receipt
+
+
+def _file_of(method: Method, table: WrittenTable) -> OutputFile:
+    file = next(file for file in files_of(method) if any(own.output == table.name for own in file.tables))
+    if file.name != table.file.name:
+        raise MethodError(
+            f"The method writes this table to {file.name}.",
+            todo="Use that name, or run `zkp run --method FILE`.",
+        )
+    return file

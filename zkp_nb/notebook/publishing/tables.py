@@ -6,26 +6,26 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import MethodError, ZkpError
+from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule, OutputRuleError
 from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.methods.checking.comparison import find_mismatches, with_text_like
-from zkp_nb.methods.checking.evaluation import evaluate_plan
 from zkp_nb.methods.published import check_published_file, published_rows
+from zkp_nb.methods.results import compute_output
 from zkp_nb.notebook import session
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
-from zkp_nb.proving.project.outputs import Computation, OutputDiffers, OutputStep
+from zkp_nb.proving.project.outputs import Computation, OutputStep
 from zkp_nb.proving.statements.plans.settings import withholding_choices
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.table import Table, from_frame
+from zkp_nb.table import Table
 from zkp_nb.table.frames import as_frame
 from zkp_nb.table.index import index_columns
 
@@ -50,7 +50,7 @@ def under_rule(source: AnyOutputRule | None) -> Iterator[None]:
 
 @dataclass(frozen=True, eq=False)
 class WrittenTable:
-    """A frame, the file that it was written to, and what computed it."""
+    """A frame, the file that it was written to, and what computed it. Without a frame, a method computes it."""
 
     file: Path
     frame: object = field(repr=False)
@@ -62,8 +62,19 @@ class WrittenTable:
         """Its name in a method and in its record."""
         return output_name(self.file)
 
-    def publish(self, method: Method | None, progress: Progress | None) -> Receipt:
+    def is_computed_by(self, method: Method) -> bool:
+        """Whether the method's result is proven in place of the frame. Version 1 may differ from its script."""
+        return self.name in method.outputs and (method.version > 1 or self.frame is None)
+
+    def publish(
+        self, method: Method | None, progress: Progress | None,
+        check_file: Callable[[DatasetRecord, Rows], None] | None = None, labels: int | None = None,
+    ) -> Receipt:  # fmt: skip
         """As `prove`, with its values in the receipt.
+
+        Args:
+            check_file: gets the values before they are proven. By default the file must hold them already.
+            labels: how many of the last columns label the rows. By default, those of the frame's index.
 
         Raises:
             TableError: it cannot be published, or its file holds something else. Nothing is logged then.
@@ -72,7 +83,7 @@ class WrittenTable:
 
         def read_values(record: DatasetRecord, table: Table) -> None:
             rows = published_rows(table, self.name)
-            check_published_file(self.file, record, rows)
+            (check_file or partial(check_published_file, self.file))(record, rows)
             outputs.append((record, rows))
 
         with session.lock:
@@ -82,7 +93,7 @@ class WrittenTable:
             warnings = small_cell_warnings(
                 receipt.results.statements[-1], session.project().workspace.tables.bound_table
             )
-        labels = len(index_columns(as_frame(self.frame)))
+        labels = len(index_columns(as_frame(self.frame))) if labels is None else labels
         values = PublishedValues(rows=rows, labels=labels, seed=opening.seed, proof=opening.proof)
         return replace(
             receipt, file=receipt.file.with_values(values), notes=replace(receipt.notes, small_cells=warnings)
@@ -99,26 +110,9 @@ class WrittenTable:
                 todo=f"Name the file after {listed(map(fence, method.outputs), 'or')}.",
             )
         with self.step(method, progress) as step:
-            try:
-                return step.prove(check, self.rule)
-            except OutputDiffers as error:
-                if method is None:
-                    raise
-                step.replace_output(self._retyped(step, method, error))
+            if method and self.is_computed_by(method):
+                compute_output(step, method, self.name, self.frame)
             return step.prove(check, self.rule)
-
-    def _retyped(self, step: OutputStep, method: Method, error: OutputDiffers) -> object:
-        """The frame `with_text_like` the method's result. If that is the same frame, it raises where they differ."""
-        try:
-            result = evaluate_plan(*step.instance(method.outputs[self.name]))
-            frame = with_text_like(result, self.frame)
-            mismatch = next(find_mismatches(result, from_frame(frame)), None)
-        except ZkpError:
-            raise error from None
-        if frame is not self.frame:
-            return frame
-        place = f" They differ in {mismatch.place}." if mismatch else ""
-        raise OutputDiffers(error.what, why=error.why + place, todo=error.todo) from None
 
     @contextmanager
     def step(self, method: Method | None, progress: Progress | None) -> Iterator[OutputStep]:

@@ -17,7 +17,7 @@ from zkp_nb.progress import progress_bar
 
 
 def run(
-    script: str,
+    script: str | None,
     arguments: Sequence[str] = (),
     *,
     module: bool = False,
@@ -30,6 +30,7 @@ def run(
     """Runs a script as Python would, proves every step, and saves the receipts of the tables that it wrote.
 
     Args:
+        script: None runs the method by itself on the adopted tables, and writes its files below `out`.
         module: `script` is the name of a module, as `python -m` takes it.
         out: folder for the receipts, which mirrors the tables' paths in the working directory; by default they are
             saved next to their tables.
@@ -40,8 +41,9 @@ def run(
     Raises:
         ZkpError: there is no such script.
     """
-    program, out = Script(script, Path.cwd(), tuple(arguments), module), out and out.absolute()
-    if method or publish or rule is not None or program.is_query or session.is_outputs_only():
+    program = None if script is None else Script(script, Path.cwd(), tuple(arguments), module)
+    out = out and out.absolute()
+    if not program or method or publish or rule is not None or program.is_query or session.is_outputs_only():
         # Imported on first use: the front ends and the SQL parser take a second to load.
         from zkp_nb.formats.methods.document import Method
         from zkp_nb.notebook.publishing.tables import under_rule

@@ -1,17 +1,23 @@
-"""Runs a script, a notebook or a SQL file for its outputs alone."""
+"""Runs a script, a notebook, a SQL file or a method for its outputs alone."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.files import OutputFile
+from zkp_nb.methods.output_files import files_of, path_in
+from zkp_nb.methods.running.sorting import stable_sorts
 from zkp_nb.methods.script import Script
+from zkp_nb.methods.sources import MethodSources, adopted_frames
 from zkp_nb.notebook import session
+from zkp_nb.notebook.publishing.agreed import publish_file
 from zkp_nb.notebook.publishing.code import WholeCode
 from zkp_nb.notebook.publishing.plain_run import plain_run
 from zkp_nb.notebook.publishing.query import write_results
@@ -24,26 +30,32 @@ from zkp_nb.progress import progress_bar
 from zkp_nb.receipt import Receipt
 from zkp_nb.table import from_frame
 
+_UNSTABLE_SORT: Final = "An unstable sort in the script had ties. The outputs have the method's order."
+
 
 @dataclass(frozen=True)
 class Job:
     """What to run.
 
     Attributes:
+        script: None if a method runs by itself.
         read: the digest of the table in each file that the run has read.
         published: as in `PlainRun`.
     """
 
-    script: Script
+    script: Script | None
     read: dict[Path, bytes] = field(default_factory=dict)
     published: set[Path] = field(default_factory=set)
 
     def run(self, out: Path | None, method: Method | None = None) -> tuple[int, list[WrittenTable], str]:
-        """Its exit code, the tables that it wrote, and why it was not followed to the end, if so. It logs nothing.
+        """Its exit code, the tables that it wrote, and a note on how it ran. It logs nothing.
 
         Args:
-            out: the folder for the result of a SQL file.
+            out: the folder for the results of a SQL file, or of a method without a script.
         """
+        if self.script is None:
+            assert method
+            return 0, self._read_adopted(method, out or Path.cwd()), ""
         if self.script.is_query:
             tables, digests = write_results(self.script, out)
             self.read.update(digests)
@@ -51,12 +63,35 @@ class Job:
         # Any frame can be a source of version 1, such as one that is written out in the code. Only tracing finds it.
         if method is None or method.version == 1:
             return self.finish(follow(self.script, snapshot, logs_steps=False))
-        with plain_run(method) as run:
+        notes: list[str] = []
+        with plain_run(method) as run, stable_sorts(lambda: notes.append(_UNSTABLE_SORT)):
             code = run_script(self.script)
         self.published.update(run.published)
         sources = run.sources()
         self.read.update({sources.files[name]: table.digest for name, table in sources.tables.items()})
-        return code, [WrittenTable(file, frame, sources) for file, frame in run.frames.written.items()], ""
+        tables = [WrittenTable(file, frame, sources) for file, frame in run.frames.written.items()]
+        unwritten = {table.output for file in method.files for table in file.tables if table.variable}
+        unwritten -= {table.name for table in tables}
+        if unwritten and not code:
+            tables += (
+                it for it in _agreed_tables(method, self.script.folder, sources) if it.name in unwritten
+            )
+        return code, tables, " ".join(notes)
+
+    def _read_adopted(self, method: Method, folder: Path) -> list[WrittenTable]:
+        adopted = adopted_frames(session.project().workspace, method)
+        sources = MethodSources(method, {name: frame for name, (_, frame) in adopted.items()})
+        self.read.update({adopted[name][0]: table.digest for name, table in sources.tables.items()})
+        return [*_agreed_tables(method, folder, sources)]
+
+    def matches(self, table: WrittenTable, pattern: str) -> bool:
+        """Whether a path or a pattern names a table that the script wrote."""
+        return self.script is not None and self.script.matches(table.file, pattern)
+
+    def save(self, table: WrittenTable, file: Path, receipt: Receipt, out: Path | None) -> Output:
+        """Saves the receipt of a table in a file."""
+        place = receipt_place(table.file, self.script, out) if self.script else table.file
+        return saved_steps(file, receipt.file.entry.named()["outputs"][0], [receipt], place)
 
     def finish(self, ran: Ran[Note]) -> tuple[int, list[WrittenTable], str]:
         """As `run`, for a script that has run with `snapshot`."""
@@ -78,11 +113,27 @@ class Job:
 
     def unmatched(self, tables: Sequence[WrittenTable], patterns: Sequence[str]) -> list[str]:
         """The patterns that name none of the tables."""
-        return [
-            pattern
-            for pattern in patterns
-            if not any(self.script.matches(table.file, pattern) for table in tables)
-        ]
+        return [pattern for pattern in patterns if not any(self.matches(table, pattern) for table in tables)]
+
+
+def _agreed_tables(method: Method, folder: Path, sources: MethodSources) -> Iterator[WrittenTable]:
+    for file in files_of(method):
+        for path in file.table_paths(path_in(folder, file)).values():
+            yield WrittenTable(path, None, sources)
+
+
+def _group_by_file(
+    tables: Sequence[WrittenTable], method: Method | None
+) -> Iterator[tuple[Path, OutputFile | None, list[WrittenTable]]]:
+    """Yields each complete file of the method with its tables, wherever the script put it, and each other table."""
+    computed = {(it.file.parent, it.name): it for it in tables if method and it.is_computed_by(method)}
+    for file in files_of(method) if method and computed else ():
+        for folder in dict.fromkeys(folder for folder, _ in computed):
+            paths = file.table_paths(folder / file.name)
+            if all((folder, name) in computed for name in paths):
+                parts = [replace(computed[folder, name], file=path) for name, path in paths.items()]
+                yield folder / file.name, file, parts
+    yield from ((it.file, None, [it]) for it in tables if (it.file.parent, it.name) not in computed)
 
 
 def snapshot(_: object, frame: object, is_read: bool) -> tuple[object, WholeCode] | bytes | None:
@@ -113,32 +164,35 @@ def run_outputs(
     if code == INTERRUPTED:
         return Followed(code)
     agreed = method.outputs if method else {}
-    public = [
-        it for it in tables if it.name in agreed or any(job.script.matches(it.file, path) for path in publish)
-    ]
+    public = [it for it in tables if it.name in agreed or any(job.matches(it, path) for path in publish)]
     if not (method or publish):
         public = [table for table in tables if table.rule]
     chosen = public if method or publish else tables
     outputs: list[Output] = []
     receipts: list[Receipt] = []
+    notes = [trouble]
     with progress_bar(quiet) as progress:
-        for table in chosen:
-            own = (
-                None if table in public and table.file not in job.published else published_receipt(table.file)
-            )
+        for path, file, parts in _group_by_file(chosen, method):
+            first = parts[0]
             try:
-                receipts.append(own or (table.publish if table in public else table.prove)(method, progress))
+                may_have_receipt = path in job.published or not (file or first in public)
+                if may_have_receipt and (own := published_receipt(path)):
+                    proven = [own]
+                elif method and file:
+                    proven, note = publish_file(method, file, path, parts, progress)
+                    notes.append(note)
+                else:
+                    proven = [(first.publish if first in public else first.prove)(method, progress)]
             except ZkpError as error:
-                outputs.append(Output(table.file, "failed", reasons=(str(error),)))
+                outputs.append(Output(path, "failed", reasons=(str(error),)))
                 continue
-            place = receipt_place(table.file, job.script, out)
-            outputs.append(
-                saved_steps(table.file, receipts[-1].file.entry.named()["outputs"][0], receipts[-1:], place)
+            receipts += proven
+            outputs += (
+                job.save(table, path, receipt, out) for table, receipt in zip(parts, proven, strict=True)
             )
     missing = [*job.unmatched(tables, publish), *sorted(agreed.keys() - {table.name for table in tables})]
     others = [table.file.name for table in tables if table not in chosen]
-    notes = [
-        trouble,
+    notes += [
         f"The script wrote no table for {listed(map(fence, missing))}." if missing else "",
         f"Not published, and without a receipt: {listed(others)}." if others else "",
     ]

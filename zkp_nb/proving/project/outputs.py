@@ -8,6 +8,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Protocol
 
+import pyarrow as pa
+
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.conditions import UnmetCondition
 from zkp_nb.circuits.wording import listed, quoted
@@ -35,10 +37,6 @@ from zkp_nb.proving.statements.plans.settings import withholds_choices
 from zkp_nb.receipt import Receipt
 from zkp_nb.table import ColumnType, Table, from_frame
 from zkp_nb.verification.auditing.versions import split_version
-
-
-class OutputDiffers(MethodError):
-    """An output cannot be proven as the result of its method, although no condition is known to fail."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -72,6 +70,7 @@ class OutputStep:
     """One output. Use it inside `CommittedTables.step_scope`: nothing is logged before `prove` succeeds.
 
     Args:
+        frame: None if `use_result` will give it.
         method: gives the sources its names.
 
     Attributes:
@@ -90,6 +89,7 @@ class OutputStep:
         self._committed: dict[str, BoundTable] = {}
         self._values: dict[op.Project, list[Literal]] = {}
         self._contents: dict[tuple[str, ...], Content] = {}
+        self._is_own_result = False
 
     @cached_property
     def columns(self) -> tuple[str, ...]:
@@ -123,7 +123,7 @@ class OutputStep:
         try:
             for template in self._computation.templates(self):
                 try:
-                    self._fit_template(template)
+                    self._fit_plan(self._output_plan(template))
                 except (StatementError, MethodError) as error:
                     reasons.append(_error_text(error))
                 else:
@@ -152,10 +152,13 @@ class OutputStep:
             MethodError: the output is not its result, or it would disclose a private value.
         """
         template = self._method.outputs[self._name] if self._method else self.find_template()
-        if self._method:
+        if self._method and not self._is_own_result:
             self._check_adopted_sources(self._method, template)
         try:
-            planned = self._fit_template(template)
+            plan = self._output_plan(template)
+            # With a rule, this witness would only show that the output is the plan's result.
+            is_known = rule and self._is_own_result
+            planned = Planned(plan, self._commit_sources(plan)) if is_known else self._fit_plan(plan)
         except (StatementError, MethodError) as error:
             raise self._method_mismatch_error(template, error) from None
         self._refuse_private_categories(template, planned)
@@ -176,14 +179,34 @@ class OutputStep:
         self._warn_of_unsigned(receipt, planned.tables)
         return receipt
 
-    def instance(self, template: Template) -> tuple[op.Project, Mapping[str, BoundTable]]:
-        """The plan of a template for these sources, and their tables."""
-        plan = template.instance(self._category_values(template), self.columns)
+    def agreed_plan(self, columns: Sequence[str]) -> tuple[op.Project, Mapping[str, BoundTable]]:
+        """The method's plan for these sources, and their tables. `columns` are as in `Template.instance`."""
+        assert self._method
+        template = self._method.outputs[self._name]
+        self._check_adopted_sources(self._method, template)
+        try:
+            plan = template.instance(self._category_values(template), columns)
+        except UnmetCondition as error:
+            raise self._method_mismatch_error(template, error) from None
         return plan, self._commit_sources(plan)
 
-    def replace_output(self, frame: object) -> None:
-        """Goes on with a frame that has the same columns. The sources stay committed."""
-        self._frame, self._contents = frame, {}
+    def use_result(self, result: pa.Table) -> None:
+        """Goes on with the result of `agreed_plan` as the output."""
+        self._frame, self._contents, self._is_own_result = result, {}, True
+        self.columns = tuple(result.column_names)
+
+    def difference_error(self, why: str) -> MethodError:
+        """The error for a frame that is not the method's result. Traced code adds its first step that differs."""
+        with suppress(ZkpError):
+            if self._method and any(
+                steps := first_difference(self._method.outputs[self._name].plan, self.find_template().plan)
+            ):
+                why += " The first step that differs is agreed as: {} The code has: {}".format(*steps)
+        return MethodError(
+            f"{fence(self._name)} is not what the method gives on these data.",
+            why=why,
+            todo="Run `zkp run --method FILE` without a script, or agree on a new method.",
+        )
 
     def _warn_of_unsigned(self, receipt: Receipt, sources: Mapping[str, BoundTable]) -> None:
         """It is no error: the custodian can sign later, and a policy can name another."""
@@ -253,22 +276,23 @@ class OutputStep:
         return self._contents[parents]
 
     def _category_values(self, template: Template) -> dict[str, list[str]]:
-        return {
+        categories = {
             rule.name: [it.value for it in self.distinct_values(rule.rows)] for rule in template.categories
         }
-
-    def _fit_template(self, template: Template) -> Planned:
-        categories = self._category_values(template)
         for rule in template.categories:
             if rule.values is not None and {*rule.values} != {*categories[rule.name]}:
                 raise MethodError(
-                    f"The data do not have exactly the categories of {rule.name} that it lists."
+                    f"The data do not have exactly the categories of {rule.name} that the method lists.",
+                    todo="Correct the data, or make the method from dummy data with these categories.",
                 )
-        plan = template.instance(categories, self.columns)
+        return categories
+
+    def _output_plan(self, template: Template) -> op.Project:
+        plan = template.instance(self._category_values(template), self.columns)
         if op.names_of(plan, self.schemas) != self.columns:
             expected = listed(quoted(column.name) for column in template.plan.columns)
             raise MethodError(f"Its columns are not {expected}.")
-        return self._fit_plan(plan)
+        return plan
 
     def _fit_plan(self, plan: op.Plan) -> Planned:
         with as_method_error():
@@ -278,24 +302,16 @@ class OutputStep:
 
     def _method_mismatch_error(self, agreed: Template, error: ZkpError) -> MethodError:
         if isinstance(error, UnmetCondition):
+            return unmet_condition_error(
+                self._name, condition_sentence(agreed, error.condition) or error.what
+            )
+        if self._is_own_result:
             return MethodError(
-                f"The data do not meet a condition of the method for {fence(self._name)}.",
-                why=condition_sentence(agreed, error.condition) or error.what,
-                todo="Correct the data, or agree on a method that handles this case.",
+                f"The method's result for {fence(self._name)} cannot be proven on these data.",
+                why=error.what,
+                todo=error.todo,
             )
-        why = _error_text(error)
-        with suppress(ZkpError):
-            steps = first_difference(agreed.plan, self.find_template().plan)
-            why = (
-                "The first step that differs is agreed as: {} The code has: {}".format(*steps)
-                if any(steps)
-                else why
-            )
-        return OutputDiffers(
-            f"{fence(self._name)} is not what the method gives on these data.",
-            why=why,
-            todo="Run the agreed code, or agree on a new method.",
-        )
+        return self.difference_error(_error_text(error))
 
     def _refuse_leaking_choices(self, planned: Planned) -> None:
         """Refuses a proof whose choices were to be withheld, but reveal something."""
@@ -325,6 +341,15 @@ class OutputStep:
                     f"The proof of {fence(self._name)} would name a rare value of {rule.name} that the table lacks.",
                     todo="Use a group-by in place of the pivot, or accept that with ZKP_NB_PUBLISH=values.",
                 )
+
+
+def unmet_condition_error(output: str, condition: str) -> MethodError:
+    """The error for data on which an output has no result."""
+    return MethodError(
+        f"The data do not meet a condition of the method for {fence(output)}.",
+        why=condition,
+        todo="Correct the data, or agree on a method that handles this case.",
+    )
 
 
 def fit_plan(plan: op.Plan, sources: Mapping[str, BoundTable], output: Table) -> Planned:

@@ -36,7 +36,7 @@ _CONDITIONS_VERSION: Final = 4
 _OTHER_STEPS: Final = (
     "Its code differs, or it was published without the method under another version of pandas or zkp-nb."
 )
-_RUN_AGAIN: Final = "Ask the sender to run `zkp run --method FILE SCRIPT`."
+_RUN_AGAIN: Final = "Ask the sender to run `zkp run --method FILE`."
 
 
 def check_approval(rule: MethodRule, endorsements: Collection[Endorsement]) -> Iterator[Finding]:

@@ -1,0 +1,169 @@
+"""A run publishes the method's own values, with or without a script, and `make` rehearses that."""
+
+import re
+import runpy
+import sys
+from pathlib import Path
+
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.custody.conftest import sign
+from tests.methods.conftest import staff_table
+from tests.methods.running import LENIENT
+from zkp_nb.circuits.plans import circuit
+from zkp_nb.formats.methods.document import Method, MethodSource
+from zkp_nb.methods.checking import evaluation
+from zkp_nb.methods.making import ScriptRefused, make_method
+from zkp_nb.methods.script import Script
+from zkp_nb.notebook import session
+from zkp_nb.notebook.scripts import run
+from zkp_nb.verification.verdict import read_receipt
+
+OUT = Path("out/t.csv")
+TOTALS = "t = staff.groupby('sex').pay.sum()"
+COUNTS = "t = staff.groupby('sex').pay.count()"
+JOBS = {
+    "means": "t = staff.groupby('sex').pay.agg(['mean', 'median', 'std']).round(2)",
+    "pivot": "t = pd.crosstab(staff.team, staff.pay > 5000)",
+    "times": "day = pd.to_datetime(staff.day)\n"
+    "t = staff.assign(day=day, wait=day - day.min()).groupby('sex')[['day', 'wait']].max()",
+    "no rows": "t = staff[staff.pay < 0].groupby('sex').pay.sum()",
+    "regression": "import statsmodels.formula.api as smf\nfit = smf.ols('pay ~ grade + sex', staff).fit()\n"
+    "t = pd.DataFrame({'b': fit.params, 'p': fit.pvalues}).round(3)",
+}
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
+    # A script takes these over.
+    monkeypatch.setitem(sys.modules, "__main__", sys.modules["__main__"])
+    monkeypatch.setattr(sys, "argv", [*sys.argv])
+    monkeypatch.setattr(sys, "path", [*sys.path])
+    OUT.parent.mkdir()
+    staff_table().assign(day=pd.date_range("2024-01-01", periods=60)).to_csv("staff.csv", index=False)
+    yield
+    session.close()
+
+
+def write_script(code, writing="t.to_csv('out/t.csv')"):
+    Path("job.py").write_text(f"import pandas as pd\nstaff = pd.read_csv('staff.csv')\n{code}\n{writing}\n")
+
+
+def agree(*code, check=False, **options):
+    write_script(*code)
+    return make_method(Script("job.py", Path.cwd()), check=check, **options).method
+
+
+def adopt(method):
+    zkp.adopt(sign(Path("signed/staff.csv").absolute(), Path("staff.csv").read_text(), method).file)
+
+
+def attempt(method, script=None, **options):
+    return run(script, method=method.save("job.method"), quiet=True, **options)
+
+
+def publish(method, script=None, **options):
+    done = attempt(method, script, **options)
+    assert done.code == 0, done
+    audit = zkp.audit("out", LENIENT, method=method)
+    assert audit.ok, audit
+    return done.trouble
+
+
+@pytest.mark.parametrize("job", JOBS)
+def test_a_method_writes_the_values_of_its_script(job):
+    if job == "regression":
+        pytest.importorskip("statsmodels")
+    method = agree(JOBS[job])
+    runpy.run_path("job.py")
+    expected = OUT.read_text()
+    adopt(method)
+    assert publish(method, "job.py") == ""
+    assert OUT.read_text() == expected
+    with_script = read_receipt(Path("out/t.csv.zkp")).published.rows
+    for file in (*OUT.parent.iterdir(), Path("job.py")):
+        file.unlink()
+    publish(method)
+    assert read_receipt(Path("out/t.csv.zkp")).published.rows == with_script
+
+
+def test_a_query_without_an_order_is_sorted_by_its_values():
+    Path("job.sql").write_text("COPY (SELECT count(*) AS n, team FROM staff GROUP BY team) TO 'out/t.csv'")
+    method = make_method(Script("job.sql", Path.cwd(), ("staff.csv",)), check=False).method
+    adopt(method)
+    publish(method)
+    assert pd.read_csv(OUT).n.tolist() == staff_table().groupby("team").size().tolist()
+
+
+def test_version_1_writes_a_csv_file():
+    outputs = {"t": agree(TOTALS).outputs["t"].model_copy(update={"notes": ()})}
+    sources = {"staff": MethodSource(columns={"sex": "string", "pay": "number"})}
+    adopt(method := Method(version=1, name="old", sources=sources, outputs=outputs))
+    publish(method)
+    assert pd.read_csv(OUT).pay.sum() == staff_table().pay.sum()
+
+
+def test_a_table_that_breaks_the_rule_is_not_written(monkeypatch):
+    monkeypatch.setenv("ZKP_NB_OUTPUTS_ONLY", "1")
+    adopt(method := agree(COUNTS, rule="acro"))
+    assert "does not meet the output rule" in attempt(method, rule="threshold=40").outputs[0].reasons[0]
+    assert not [*OUT.parent.iterdir()]
+    publish(method, rule="acro")
+    assert "output rule is proven" in str(zkp.audit("out", LENIENT))
+
+
+def test_a_tie_of_floats_gets_the_value_of_the_method():
+    Path("staff.csv").write_text("sex,pay\nF,17.75\nM,20\n")
+    method = agree("t = ((1 - staff.groupby('sex').pay.median() / 20) * 100).round(1)", check=True)
+    runpy.run_path("job.py")
+    assert "11.3" in OUT.read_text()
+    assert "t.csv was rewritten" in publish(method, "job.py")
+    assert "11.2" in OUT.read_text()
+
+
+def test_an_unstable_sort_gets_the_order_of_the_method():
+    method = agree("t = staff.sort_values('grade', kind='heapsort').head(5).set_index('team').pay")
+    done = attempt(method, "job.py")
+    assert done.code == 0
+    assert "unstable sort" in done.trouble
+    assert {*pd.read_csv(OUT).pay} == {*staff_table().query("grade == 1").pay.head(5)}
+
+
+@pytest.mark.parametrize(
+    ("change", "words"),
+    [
+        ("t['M'] += 1", r"row 2, column pay\. The method computes that column in .*step 2 \(job.py:3\)"),
+        ("t = t.head(1)", r"number of rows\. Its rows come from .*job.py:3"),
+        ("t = t.rename('wage')", r"the columns\. The method outputs pay and sex in step"),
+    ],
+)
+def test_a_difference_names_its_place_and_no_value(change, words):
+    method = agree(TOTALS)
+    write_script(f"{TOTALS}\n{change}")
+    (reason,) = attempt(method, "job.py").outputs[0].reasons
+    assert re.search(f"`t` is not what the method gives.*{words}", reason)
+    assert not re.search(r"\d\d", reason)
+    assert session.project().ledger.size == 0
+
+
+def test_the_rule_is_rehearsed_without_the_check():
+    with pytest.raises(ScriptRefused, match=r"job.py:4.*does not meet the output rule"):
+        agree(COUNTS, rule="opensafely")
+
+
+def test_constraints_are_counted_without_the_check(monkeypatch):
+    monkeypatch.setattr(circuit, "MAX_SHARED_CONSTRAINTS", 3)
+    with pytest.raises(ScriptRefused, match="more than 3 constraints"):
+        agree(TOTALS)
+
+
+def test_the_shortcut_for_large_tables_gives_the_same_result(monkeypatch):
+    template = agree("t = staff.groupby(['sex', 'team']).pay.median().groupby('sex').max()").outputs["t"]
+    tables = evaluation.bind_frames({"staff": staff_table()})
+    monkeypatch.setattr(evaluation, "LARGE", 0)
+    quick = evaluation.evaluate_plan(template.plan, tables, evaluation.QuickLowering)
+    assert quick.cells == evaluation.evaluate_plan(template.plan, tables).cells

@@ -1,0 +1,51 @@
+"""Gives a step the result of its method as its output. What a script computed is only compared with that."""
+
+from __future__ import annotations
+
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.methods.checking.comparison import mismatch_with
+from zkp_nb.methods.checking.evaluation import ConditionFailed, QuickLowering, evaluate_plan
+from zkp_nb.methods.checking.origins import describe_columns, describe_origin
+from zkp_nb.proving.project.outputs import OutputStep, unmet_condition_error
+from zkp_nb.table import from_frame
+
+
+def compute_output(step: OutputStep, method: Method, name: str, frame: object | None) -> None:
+    """Evaluates an output's plan once, and has the step prove that result.
+
+    Args:
+        frame: the script's table, if there is one.
+
+    Raises:
+        MethodError: a condition fails, or the frame differs by more than rounding errors and ties. It names no value.
+    """
+    template = method.outputs[name]
+    spellings = _names_in_pandas(method, name) if frame is None else from_frame(frame).names
+    # With one name too many, they spell the categories but do not order the columns.
+    plan, tables = step.agreed_plan((*spellings, ""))
+    try:
+        result = evaluate_plan(plan, tables, QuickLowering)
+    except ConditionFailed as error:
+        raise unmet_condition_error(name, error.describe(template)) from None
+    if frame is not None and (mismatch := mismatch_with(result, plan, tables, frame)) and not mismatch.is_tie:
+        if {*spellings} == {*result.columns}:
+            origin = describe_origin(template, mismatch.column)
+        else:
+            origin = describe_columns(template)
+        raise step.difference_error(f"They differ in {mismatch.place}. {origin}")
+    step.use_result(result.table)
+
+
+def _names_in_pandas(method: Method, name: str) -> tuple[str, ...]:
+    """The names that pandas gives to the columns of boolean categories; none if polars writes the output."""
+    template = method.outputs[name]
+    if any(
+        file.library == "polars" for file in method.files for table in file.tables if table.output == name
+    ):
+        return ()
+    return tuple(
+        column.name.replace(rule.token, spelling)
+        for rule in template.categories
+        for column in template.plan.columns
+        for spelling in ("True", "False")
+    )
