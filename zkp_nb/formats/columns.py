@@ -99,7 +99,6 @@ def _type_letter(column: ColumnRecord, number: int) -> str:
 
 
 def _list_or_string_schema(source: object, handler: GetCoreSchemaHandler) -> core_schema.CoreSchema:
-    # A union, because a validator in front of the tuple would get Python lists, which strict mode refuses.
     listed = handler(source)
     compact = core_schema.no_info_after_validator_function(CompactColumns.parse, core_schema.str_schema())
     return core_schema.union_schema(

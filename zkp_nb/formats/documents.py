@@ -9,10 +9,11 @@ from datetime import UTC, datetime
 from functools import cached_property
 from typing import Final, Self
 
-from pydantic import BaseModel, ConfigDict, ValidationError
+from pydantic import ConfigDict, ValidationError
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.formats.canonical import canonical_json
+from zkp_nb.formats.parsing import FailFastModel
 from zkp_nb.util.text import UNPRINTABLE
 
 _TIME: Final = "%Y-%m-%dT%H:%M:%SZ"
@@ -54,7 +55,7 @@ def utc_now() -> str:
     return datetime.now(UTC).strftime(_TIME)
 
 
-class Frozen(BaseModel):
+class Frozen(FailFastModel):
     """Base of documents and their parts: frozen, no unknown fields, no silent conversion.
 
     Derived values are cached on the instance (`cached_property`), and are not carried over to modified
@@ -89,5 +90,4 @@ def first_error_text(error: ValidationError) -> str:
     """
     first = error.errors(include_input=False, include_url=False, include_context=False)[0]
     where = ".".join(str(part)[:40] for part in first["loc"]) or "the document"
-    more = error.error_count() - 1
-    return f"At {where}: {first['msg']}" + (f" (and {more} more)." if more else ".")
+    return f"At {where}: {first['msg']}."

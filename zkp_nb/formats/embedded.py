@@ -14,6 +14,7 @@ from zkp_nb.errors import ReceiptError
 from zkp_nb.util.files import beginning
 
 MAX_HTML_BYTES: Final = 2**28
+_MAX_RECEIPTS: Final = MAX_HTML_BYTES // 1024  # No receipt is shorter in base64.
 
 _EMBEDDED: Final = re.compile(rb' data-receipt="([^"]*)"(?:>| href="data:[^,"]*,)([^<"]*)')
 """The content of a script element in a page, or the address of a download link in a report."""
@@ -33,9 +34,13 @@ def embedded_receipts(path: str | PathLike[str]) -> list[tuple[str, bytes]]:
     html = beginning(path, MAX_HTML_BYTES, "The report")
     if len(html) > MAX_HTML_BYTES:
         raise ReceiptError(f"{path} is longer than {MAX_HTML_BYTES // 2**20} MiB.")
+    if html.count(b' data-receipt="') > _MAX_RECEIPTS:
+        raise ReceiptError(
+            f"{path} is damaged.", why="It lists more receipts than it can hold.", todo="Ask for it again."
+        )
     receipts = [
-        (unescape(name.decode(errors="replace")), _decode_or_empty(data))
-        for name, data in _EMBEDDED.findall(html)
+        (unescape(match[1].decode(errors="replace")), _decode_or_empty(match[2]))
+        for match in _EMBEDDED.finditer(html)
     ]
     if not receipts:
         raise ReceiptError(

@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Annotated, BinaryIO, Final, NamedTuple
 
-from pydantic import TypeAdapter
+from pydantic import FailFast, TypeAdapter
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.formats.merkle import leaf_hash, node_hash
 from zkp_nb.formats.note import Checkpoint, VerifierKey
+from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import Entry
 
 _MAX_BYTES: Final = 2**30
+_MAX_LINE_BYTES: Final = 2**26
 
 
 class LogExport(NamedTuple):
@@ -40,9 +42,12 @@ class LogExport(NamedTuple):
         try:
             if not path.is_file() or path.stat().st_size > _MAX_BYTES:
                 raise LedgerError(f"{path} is missing, or is not a file of at most 1 GiB.", todo=todo)
-            header, *lines = path.read_bytes().strip().splitlines()
-            notes = TypeAdapter(list[str]).validate_json(header)
-            entries = [*map(TypeAdapter[Entry](Entry).validate_json, lines)]
+            with path.open("rb") as file:
+                lines = _lines(file)
+                notes = TypeAdapter[list[str]](Annotated[list[str], FailFast()]).validate_json(
+                    next(lines, b"")
+                )
+                entries = [*map(TypeAdapter[Entry](Entry).validate_json, lines)]
         except (OSError, ValueError):
             raise LedgerError(f"{path} cannot be read as a log.", todo=todo) from None
         heads = [Checkpoint.open(note.encode(), VerifierKey.parse(key)) for note in notes]
@@ -50,6 +55,13 @@ class LogExport(NamedTuple):
         if not hashes or {(head.size, head.root) for head in heads} != {(len(hashes), _merkle_root(hashes))}:
             raise LedgerError(f"The entries in {path} are not those of its checkpoint.", todo=todo)
         return cls(notes, entries)
+
+
+def _lines(file: BinaryIO) -> Iterator[bytes]:
+    while (line := file.readline(_MAX_LINE_BYTES)).strip():
+        yield check_weight(line)
+    if file.read(_MAX_LINE_BYTES).strip() or file.read(1):
+        raise ValueError("a line is empty")
 
 
 def _merkle_root(hashes: Sequence[bytes]) -> bytes:

@@ -22,6 +22,7 @@ from zkp_nb.errors import LedgerError, ReceiptError
 from zkp_nb.formats.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp, TableSignature
 from zkp_nb.formats.merkle import leaf_hash, verify_inclusion
 from zkp_nb.formats.note import Checkpoint, VerifierKey, check_local_name, decode_base64
+from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.published import PublishedValues
 from zkp_nb.formats.records import (
     AssertedEntry,
@@ -201,7 +202,11 @@ class ReceiptFile(Document):
             raise ReceiptError(f"The receipt is longer than {MAX_RECEIPT_BYTES:,} bytes.", todo=_SAY_AGAIN)
         data = data.removeprefix(BOM_UTF8).removesuffix(b"\n")
         try:
-            content = from_json(data, allow_inf_nan=False)
+            content = from_json(check_weight(data), allow_inf_nan=False)
+        except ValidationError as error:
+            raise ReceiptError(
+                "The receipt is malformed.", why=first_error_text(error), todo=_SAY_AGAIN
+            ) from None
         except (ValueError, RecursionError):
             raise ReceiptError(
                 "The file is damaged, or it is no receipt.", why="It is not JSON.", todo=_SAY_AGAIN

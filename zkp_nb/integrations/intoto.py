@@ -10,6 +10,7 @@ from typing import Any, Final
 
 from zkp_nb.errors import ReceiptError
 from zkp_nb.formats.note import VerifierKey
+from zkp_nb.formats.parsing import check_weight
 from zkp_nb.integrations.evidence import AnyPath, Evidence
 from zkp_nb.integrations.extras import needs
 from zkp_nb.integrations.summary import table_document
@@ -93,7 +94,9 @@ def read_attestation(path: AnyPath, *, signers: Sequence[str]) -> list[bytes]:
             "No signer is named.", todo="Ask the maker of the attestation for their public key."
         )
     try:
-        envelope = Envelope.from_dict(json.loads(beginning(path, _MAX_BYTES, "The attestation")))
+        envelope = Envelope.from_dict(
+            json.loads(check_weight(beginning(path, _MAX_BYTES, "The attestation")))
+        )
         envelope.verify(keys, 1)
         statement = json.loads(envelope.payload)
         types = envelope.payload_type, statement["_type"], statement["predicateType"]

@@ -9,11 +9,12 @@ from typing import Any, Final
 
 import httpx
 import httpx_sse
-from pydantic_core import from_json
+from pydantic_core import ValidationError, from_json
 from socksio import SOCKSError
 from tenacity import RetryCallState, Retrying, retry_if_exception_type, stop_after_delay
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ProofRejected, SetupError, StatementError, ZkpError
+from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import UnreadableEntry
 from zkp_nb.ledger.connections import client_for, is_loopback, proxy_for
 
@@ -39,6 +40,10 @@ class Refused(LedgerError):
 
 class Unreachable(LedgerError):
     """The server could not be reached before the timeout."""
+
+
+class AnswerTooLarge(LedgerError):
+    """An answer has too many bytes or values. A request for less may succeed."""
 
 
 class _Again(Exception):
@@ -83,7 +88,11 @@ class Http:
         if not data and missing:
             return {}
         try:
-            document = from_json(data)
+            document = from_json(check_weight(data))
+        except ValidationError:
+            raise AnswerTooLarge(
+                f"The answer of {self._url} has too many values.", todo="Tell its operator."
+            ) from None
         except ValueError:
             document = None
         if not isinstance(document, dict):
@@ -148,7 +157,9 @@ class Http:
                 for chunk in response.iter_bytes():
                     data += chunk
                     if len(data) > MAX_ANSWER:
-                        raise LedgerError(f"The answer of {self._url} is longer than {MAX_ANSWER:,} bytes.")
+                        raise AnswerTooLarge(
+                            f"The answer of {self._url} is longer than {MAX_ANSWER:,} bytes."
+                        )
         except (httpx.TransportError, SOCKSError) as error:
             raise self._failure(error) from None
         if response.is_success:
@@ -200,7 +211,7 @@ def _seconds(text: str) -> float | None:
 def _refusal(status: int, data: bytes) -> ZkpError:
     """Converts a problem document to an error of this package."""
     try:
-        document = from_json(data)
+        document = from_json(check_weight(data))
     except ValueError:
         document = {}
     fields = document if isinstance(document, dict) else {}

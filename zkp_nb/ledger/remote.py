@@ -32,7 +32,7 @@ from zkp_nb.formats.records import (
     canonical_object,
     wrap_entry_errors,
 )
-from zkp_nb.ledger.http import Http, Refused, nonsense, safe_url
+from zkp_nb.ledger.http import AnswerTooLarge, Http, Refused, nonsense, safe_url
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, Lineage, LoggedEntry, UnknownDataset, Verifier
 from zkp_nb.ledger.remote_records import RecordCache
@@ -198,8 +198,8 @@ class RemoteLedger:
         unreadable, complete = set[int](), True
         for start in range(0, len(datasets), MAX_DATASETS):
             part = datasets[start : start + MAX_DATASETS]
-            found = self._http.json("/api/v1/lineage", missing=True, params={"dataset": list(part)})
-            if not found:  # an older server: only what names them
+            found = self._fetch_together("/api/v1/lineage", part)
+            if not found:  # only what names them
                 entries |= {logged.index: logged for each in part for logged in self.find(each)}
             for document in _list(found, "entries"):
                 try:
@@ -215,7 +215,7 @@ class RemoteLedger:
     def dataset(self, dataset: str) -> DatasetRecord:
         """The record of a dataset id, checked against that id; `LedgerError` if the log does not hold it."""
         if self._records.get(dataset) is None and len(wanted := self._records.to_fetch(dataset)) > 1:
-            listed = self._http.json("/api/v1/records", missing=True, params={"dataset": wanted})
+            listed = self._fetch_together("/api/v1/records", wanted)
             for record in _list(listed, "records"):
                 with suppress(UnreadableEntry):  # reported if that one is asked for
                     self._records.note([_dataset_entry(record)])
@@ -357,12 +357,26 @@ class RemoteLedger:
                 todo="Do not rely on it; tell its operator.",
             ) from None
 
+    def _fetch_together(self, path: str, datasets: Sequence[str]) -> dict[str, Any]:
+        """One answer about several datasets. It is empty if it is too large, or if an older server lacks the route."""
+        try:
+            return self._http.json(path, missing=True, params={"dataset": list(datasets)})
+        except AnswerTooLarge:
+            return {}
+
     def _pages(self, path: str, query: Mapping[str, Any], start: int, limit: int | None) -> list[LoggedEntry]:
         found: list[LoggedEntry] = []
         cursor: int | None = start
+        page_size = _PAGE
         while cursor is not None and (limit is None or len(found) < limit):
-            wanted = _PAGE if limit is None else min(_PAGE, limit - len(found))
-            page = self._http.json(path, missing=True, params={**query, "start": cursor, "limit": wanted})
+            wanted = page_size if limit is None else min(page_size, limit - len(found))
+            try:
+                page = self._http.json(path, missing=True, params={**query, "start": cursor, "limit": wanted})
+            except AnswerTooLarge:
+                if wanted == 1:
+                    raise
+                page_size = max(1, wanted // 10)
+                continue
             listed = _list(page, "entries")
             if page.get("unreadable"):
                 raise UnreadableEntry(why="The server's version cannot read it.")

@@ -14,9 +14,9 @@ import uuid
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Annotated, Any, Final
 
-from pydantic import TypeAdapter, ValidationError
+from pydantic import FailFast, TypeAdapter, ValidationError
 from pydantic_core import from_json
 from tenacity import retry, retry_if_exception_type, stop_after_attempt
 
@@ -28,6 +28,7 @@ from zkp_nb.errors import (
     StatementFalse,
     ZkpError,
 )
+from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import ProofEntry, canonical_json
 from zkp_nb.ledger.http import Http, nonsense, safe_url
 from zkp_nb.progress import Progress
@@ -83,7 +84,7 @@ class RemoteJob:
         return self.state in _OVER
 
 
-_JOBS: Final = TypeAdapter(list[RemoteJob])
+_JOBS: Final = TypeAdapter[list[RemoteJob]](Annotated[list[RemoteJob], FailFast()])
 
 
 class RemoteProver:
@@ -329,7 +330,7 @@ def _tell_of(name: str, data: str, task: str, report: Progress) -> None:
 def _numbers(text: str, *names: str) -> tuple[int, ...]:
     """Numbers of an event."""
     try:
-        document = from_json(text)
+        document = from_json(check_weight(text.encode()))
     except ValueError:
         document = None
     found = [document.get(name) for name in names] if isinstance(document, dict) else []

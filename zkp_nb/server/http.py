@@ -13,6 +13,7 @@ from fastapi.security import HTTPAuthorizationCredentials, HTTPBearer
 from pydantic import BaseModel, ValidationError
 
 from zkp_nb.errors import LedgerError
+from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import first_error_text
 from zkp_nb.server.auth import Caller, Role
 from zkp_nb.server.namespaces import Access
@@ -249,7 +250,7 @@ def json_body(*models: type[BaseModel]) -> dict[str, Any]:
 def parse_body(validate: Callable[[bytes], Parsed], body: bytes) -> Parsed:
     """A validated JSON body. Raises `Problem` if it is malformed or invalid."""
     try:
-        return validate(body)
+        return validate(check_weight(body))
     except ValidationError as error:
         first = error.errors(include_input=False, include_url=False)[0]
         raise Problem(

@@ -29,6 +29,7 @@ from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.steps import check_notes, condition_sentences, step_sentences
 from zkp_nb.formats.methods.template import Template, as_method_error
 from zkp_nb.formats.note import Signer, VerifierKey, decode_base64
+from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.plan.conditions import conditions_of
 from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.formats.plan.sharing import check_extent, from_shared, from_tree, to_shared
@@ -292,7 +293,11 @@ def _parse_fields(data: bytes, path: str) -> dict[str, object]:
     if len(data) > MAX_BYTES:
         raise MethodError(f"The method {path} is larger than 16 MiB.", todo="Check the path.")
     try:
-        fields = json.loads(decode_text(data), object_pairs_hook=reject_repeated_keys)
+        fields = json.loads(
+            check_weight(decode_text(data).encode()).decode(), object_pairs_hook=reject_repeated_keys
+        )
+    except ValidationError:
+        raise MethodError(f"The method {path} has too many values.", todo="Get the original file.") from None
     except (ValueError, RecursionError):
         fields = None
     if not isinstance(fields, dict) or fields.get("kind") != "method":

@@ -10,9 +10,10 @@ from datetime import date, datetime
 from decimal import Decimal
 from typing import Annotated, Any, Final, TypeAlias, TypeVar, cast
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import ConfigDict, Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.formats.parsing import FailFastModel
 from zkp_nb.formats.plan.functions import FUNCTIONS, UNKNOWN, Function
 
 
@@ -20,7 +21,7 @@ class Unsupported(StatementError):
     """A query or plan uses something that cannot be proven. The message names it, and holds no literal."""
 
 
-class Node(BaseModel):
+class Node(FailFastModel):
     """A part of a plan: immutable, and equal to any other with the same content.
 
     Nodes are compared by a cached SHA-256 of their content, since plans share parts and are far larger as trees.

@@ -8,6 +8,7 @@ from fastapi import APIRouter, Path, Query, Request
 from fastapi.responses import Response
 from pydantic import BaseModel, ConfigDict, Field, field_validator
 
+from zkp_nb.formats.parsing import FailFastModel
 from zkp_nb.formats.records import check_time, is_printable
 from zkp_nb.server.auth import Role, new_api_key
 from zkp_nb.server.http import (
@@ -30,7 +31,7 @@ _MAX_BODY = 16_384
 _TIME = r"^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$"
 
 
-class KeyRequest(BaseModel):
+class KeyRequest(FailFastModel):
     """An API key to be made; its roles count in the caller's namespace."""
 
     model_config = ConfigDict(extra="forbid", strict=True)

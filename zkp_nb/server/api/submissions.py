@@ -13,6 +13,7 @@ from pydantic import BaseModel, ConfigDict, Field, ValidationError
 from zkp_nb.errors import LedgerError, SetupError
 from zkp_nb.formats.merkle import leaf_hash
 from zkp_nb.formats.note import NoteError, decode_base64
+from zkp_nb.formats.parsing import FailFastModel
 from zkp_nb.formats.records import DatasetEntry, Entry, ProofEntry, first_error_text
 from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, UnknownDataset
 from zkp_nb.server.http import (
@@ -35,7 +36,7 @@ MAX_VERIFICATION_KEY: Final = 65_536
 """Longest verification key that is kept, in bytes."""
 
 
-class _Body(BaseModel):
+class _Body(FailFastModel):
     model_config = ConfigDict(extra="forbid")
 
     verification_key: str | None = None

@@ -13,8 +13,9 @@ from dataclasses import dataclass, field
 from io import BufferedReader
 from typing import Annotated, Any, Final, Literal, TypeAlias
 
-from pydantic import BaseModel, ConfigDict, Field, JsonValue, SecretStr, field_serializer, field_validator
+from pydantic import ConfigDict, Field, JsonValue, SecretStr, field_serializer, field_validator
 
+from zkp_nb.formats.parsing import FailFastModel
 from zkp_nb.formats.records import DatasetRecord
 
 State = Literal["waiting", "queued", "running", "succeeded", "failed", "cancelled"]
@@ -31,7 +32,7 @@ UNLIMITED: Final = 2**62
 Hex32 = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
 
 
-class _Strict(BaseModel):
+class _Strict(FailFastModel):
     model_config = ConfigDict(extra="forbid", frozen=True, strict=True)
 
 

@@ -18,7 +18,6 @@ from typing import Annotated, Any, Final, Literal, Self, TypeAlias
 from cryptography import x509
 from pydantic import (
     AfterValidator,
-    BaseModel,
     BeforeValidator,
     ConfigDict,
     Field,
@@ -35,6 +34,7 @@ from zkp_nb.formats.endorsements import WitnessKey
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.note import VerifierKey
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
+from zkp_nb.formats.parsing import FailFastModel
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.verification.auditing.claim_names import STATED_AS
 
@@ -42,6 +42,11 @@ PUBLIC: Final = "public"
 """In `trust.setups`: every setup that builds on the Perpetual Powers of Tau."""
 
 _MAX_BYTES: Final = 1024 * 1024
+_DEEP_KEY: Final = re.compile(
+    r"""(?:^[ \t\[]*+|[{,])(?:[ \t]*+(?:[\w-]++|"(?:[^"\\\n]|\\.)*+"|'[^'\n]*+')[ \t]*+\.){16}""",
+    re.MULTILINE,
+)
+_MAX_DOTS: Final = 100_000
 _MAX_EXPONENT: Final = 400
 _KINDS: Final = " `zkp verify --json` prints those of a receipt."
 _TYPOGRAPHIC: Final = "\u201c\u201d\u201e\u2018\u2019\u00a0"
@@ -237,7 +242,7 @@ Count: TypeAlias = Annotated[int, Field(ge=0)]
 Certificates: TypeAlias = Annotated[tuple[Any, ...], PlainValidator(_load_certificates)]
 
 
-class _Section(BaseModel):
+class _Section(FailFastModel):
     model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
 
 
@@ -558,6 +563,9 @@ def _read_toml(path: Path) -> dict[str, Any]:
         if len(data) > _MAX_BYTES:
             raise PolicyError(f"The policy {path} is larger than 1 MiB.", todo="Check the path.")
         text = re.sub("\r\n?", "\n", decode_text(data))
+        # tomllib takes a kilobyte for each part of a dotted key, and quadratic space for a long one.
+        if text.count(".") > _MAX_DOTS or _DEEP_KEY.search(text):
+            raise PolicyError(f"The keys of the policy {path} have too many parts.", todo="Check the path.")
         document = tomllib.loads(text, parse_float=Decimal)
     except OSError as error:
         raise PolicyError(
