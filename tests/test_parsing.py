@@ -11,8 +11,11 @@ from pydantic import BaseModel, ValidationError
 
 import zkp_nb
 from zkp_nb.circuits.statement import kinds
+from zkp_nb.errors import ZkpError
 from zkp_nb.formats.documents import Frozen
+from zkp_nb.formats.embedded import embedded_receipts
 from zkp_nb.formats.parsing import MAX_WEIGHT, FailFastModel, check_weight
+from zkp_nb.verification.auditing.policy import AuditPolicy
 
 PACKAGE = Path(zkp_nb.__file__).parent
 COLLECTIONS = {"list", "tuple", "dict", "set", "frozenset"}
@@ -107,3 +110,18 @@ def test_the_weight_is_that_of_the_marks_outside_strings(text):
     assert check_weight(document(MAX_WEIGHT - 5))
     with pytest.raises(ValidationError, match="too many values"):
         Tree.model_validate_json(document(MAX_WEIGHT - 4))
+
+
+@pytest.mark.parametrize("line", ["%s = 1", "[[ %s ]]", "a = {b = 1, %s = 1}"])
+def test_a_policy_with_a_very_deep_key_is_refused_before_parsing(line, tmp_path):
+    path = tmp_path / "policy.toml"
+    path.write_text(line % ".".join(["a", ' "b\\"" ', "'c'"] * 6))
+    with pytest.raises(ZkpError, match="too many parts"):
+        AuditPolicy.read(path)
+
+
+def test_a_report_of_countless_empty_receipts_is_refused_at_once(tmp_path):
+    path = tmp_path / "report.html"
+    path.write_text('<a data-receipt="">' * 300_000)
+    with pytest.raises(ZkpError, match="more receipts than it can hold"):
+        embedded_receipts(path)

@@ -63,3 +63,13 @@ def test_version_1_spells_out_its_checks_and_has_no_notes():
 def test_a_misplaced_or_unprintable_note_is_refused(fields):
     with pytest.raises(MethodError, match="note"):
         method_of(note(**fields))
+
+
+@pytest.mark.parametrize("limit", ["MAX_OUTPUTS", "MAX_PLANS_BYTES"])
+def test_a_method_beyond_a_limit_is_neither_read_nor_made(limit, tmp_path, monkeypatch):
+    path = method_of().save(tmp_path / "m.method")
+    monkeypatch.setattr(f"zkp_nb.formats.methods.document.{limit}", 0)
+    with pytest.raises(MethodError, match="at most 0"):
+        Method.read(path)
+    with pytest.raises(MethodError, match="at most 0"):
+        method_of()

@@ -291,3 +291,17 @@ def test_listings_continue_past_an_entry_of_a_newer_version(
         assert (first, type(second), third) == ("a", Unreadable, "c")
         with pytest.raises(LedgerError, match="server's version cannot read it"):
             ledger.entry(1)
+
+
+def test_a_page_with_too_many_values_is_fetched_in_parts(served, connect, monkeypatch):
+    ledger, entries = connect(served), [dataset(f"table{number}") for number in range(20)]
+    for entry in entries:
+        ledger.append(entry, verifier=accept)
+    monkeypatch.setattr("zkp_nb.formats.parsing.MAX_WEIGHT", 500)
+    assert [logged.entry for logged in ledger.entries()] == entries
+    lineage = ledger.lineage([entry.record.id for entry in entries])
+    assert [logged.entry for logged in lineage.entries] == entries
+    assert not lineage.complete
+    monkeypatch.setattr("zkp_nb.formats.parsing.MAX_WEIGHT", 10)
+    with pytest.raises(LedgerError, match="too many values"):
+        ledger.entries()

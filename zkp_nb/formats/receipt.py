@@ -225,6 +225,7 @@ class ReceiptFile(Document):
         digest = content.pop("digest", None)
         try:
             members, written = _canonical_members(content)
+            del content  # The garbage collector would scan it throughout the next two parses.
             canonical = canonical_object(members)
             in_form = canonical_object(members | {"digest": canonical_json(digest)}) == data
             if digest != sha256_hex(canonical) or not (in_form or _has_unique_keys(data)):

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 from os import PathLike
 from pathlib import Path
-from typing import Annotated, Any, Final, Literal, Self, TypeAlias
+from typing import Annotated, Any, Final, Literal, NamedTuple, Self, TypeAlias
 
 from pydantic import (
     Field,
@@ -41,6 +41,8 @@ from zkp_nb.util.text import printable
 SUFFIX: Final = ".method"
 VERSION: Final = 2
 MAX_BYTES: Final = 16 * 1024 * 1024
+MAX_OUTPUTS: Final = 10_000
+MAX_PLANS_BYTES: Final = 3 * 1024 * 1024
 
 _FAMILIES: Final = {
     "int": "number", "decimal": "number", "float64": "number", "text": "string", "date": "time", "timestamp": "time",
@@ -86,6 +88,21 @@ class Approval(Frozen):
     signature: Annotated[str, Field(max_length=100)]
 
 
+class _ParsedOutputs(NamedTuple):
+    """The bulk of a file, passed beside its JSON: parsing it again would double the memory."""
+
+    forms: object
+
+
+def _check_plans_size(forms: Mapping[str, object]) -> None:
+    size = len(json.dumps(forms, ensure_ascii=False, separators=(",", ":")).encode(errors="replace"))
+    if size > MAX_PLANS_BYTES:
+        raise MethodError(
+            f"The plans of the method take {size:,} bytes, and at most {MAX_PLANS_BYTES:,} are allowed.",
+            todo="Split it into several methods with fewer outputs.",
+        )
+
+
 class Method(Document):
     """An agreed computation from named sources to named outputs. `zkp method make` writes one.
 
@@ -112,8 +129,14 @@ class Method(Document):
     @field_validator("outputs", mode="before")
     @classmethod
     def _read_outputs(cls, outputs: object, info: ValidationInfo) -> object:
+        if isinstance(info.context, _ParsedOutputs):
+            outputs = info.context.forms
         if not isinstance(outputs, dict):
             return outputs
+        if len(outputs) > MAX_OUTPUTS:
+            raise MethodError(f"A method has at most {MAX_OUTPUTS:,} outputs.", todo="Split it into several.")
+        if info.mode == "json" and info.data["version"] > 1:
+            _check_plans_size(outputs)
         read = from_tree if info.data.get("version") == 1 else from_shared
         return {
             name: form if isinstance(form, Template) else read(form, Template)
@@ -132,7 +155,7 @@ class Method(Document):
         return {name: to_shared(template) for name, template in outputs.items()}
 
     @model_validator(mode="after")
-    def _check(self) -> Self:
+    def _check(self, info: ValidationInfo) -> Self:
         templates = self.outputs.values()
         if self.version > 1:
             # Many outputs, each within the limits, would still take too long to print.
@@ -141,6 +164,8 @@ class Method(Document):
                 check_extent(
                     [it.predicate for template in templates for it in conditions_of(*template.plans)]
                 )
+            if info.mode != "json":
+                _check_plans_size({name: to_shared(template) for name, template in self.outputs.items()})
         rules = [rule for template in templates for rule in template.categories]
         if not all(
             map(is_printable, (self.name, *self.sources, *self.outputs, *(rule.name for rule in rules)))
@@ -266,7 +291,8 @@ class Method(Document):
         fields = _parse_fields(data, str(source))
         stated = fields.pop("id", None), fields.pop("steps", None)
         try:
-            method = cls.model_validate_json(json.dumps(fields))
+            outputs = _ParsedOutputs(fields.get("outputs"))
+            method = cls.model_validate_json(json.dumps(fields | {"outputs": None}), context=outputs)
             if stated == (method.id, method.steps):
                 return method
             why = "Its id or its steps do not match the rest of it, so it was edited."
