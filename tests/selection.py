@@ -95,6 +95,8 @@ RULES: dict[str, dict[str, int]] = {
         "custody/test_reading.py::test_a_source*": 3,
         "methods/test_alone.py::test_a_method_writes*": 2,
         "methods/test_dishonest.py": NONE,
+        "methods/test_output_files.py::test_the_audit*": NONE,
+        "methods/test_output_files.py::test_variables*": NONE,
         "methods/test_manual.py": NONE,
         "methods/test_plain_run.py::test_a_notebook*": ALL,
         "methods/test_plain_run.py": NONE,

@@ -36,6 +36,10 @@ method.add_command(check)
     help="An output: a file, a folder or a pattern. Repeatable. Default: every table that SCRIPT writes.",
 )  # fmt: skip
 @click.option(
+    "--variable", "variables", multiple=True, metavar="NAME",
+    help="A global variable as an output: a frame, a series, a number or a fitted model. Repeatable.",
+)  # fmt: skip
+@click.option(
     "--custodian", "custodians", multiple=True, metavar="[SOURCE=]KEY",
     help="The public key that must have signed the sources, or one of them. Repeatable.",
 )  # fmt: skip
@@ -50,6 +54,7 @@ def make(
     script: str, arguments: Sequence[str], module: bool, out: Path | None, name: str | None, publish: Sequence[str],
     custodians: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,
     rule: str | None,
+    variables: Sequence[str],
 ) -> None:  # fmt: skip
     """Compile a script into a method. Its dummy data give the columns and their types.
 
@@ -67,6 +72,7 @@ def make(
     if misplaced := {argument.partition("=")[0] for argument in arguments} & {
         "--custodian",
         "--publish",
+        "--variable",
         "--no-check",
         "--rule",
     }:
@@ -75,9 +81,10 @@ def make(
     out = out if out.suffix else out.with_suffix(SUFFIX)
     if not (quiet or no_check):
         say(f"Running {script} several times to check its method. --no-check skips that.", err=True)
+    job = Script(script, Path.cwd(), tuple(arguments), module, variables=(*dict.fromkeys(variables),))
     with progress_bar(quiet) as progress:
         agreed, report = make_method(
-            Script(script, Path.cwd(), tuple(arguments), module), name, publish, new_names, signers,
+            job, name, publish, new_names, signers,
             check=not no_check, progress=progress, rule=rule,
         )  # fmt: skip
     if force or not out.exists():

@@ -40,10 +40,17 @@ def init(paths: Sequence[Path], out: Path, method: Path | None, force: bool, ver
     keys and ids, and marks those that you must get by another channel.
     """
     from zkp_nb.formats.methods.document import SUFFIX, Method
+    from zkp_nb.util.files import is_apple_double
     from zkp_nb.verification.auditing.draft import draft_policy
     from zkp_nb.verification.provenance import trace
 
-    sent = [file for path in paths if path.is_dir() for file in path.rglob(f"*{SUFFIX}")]
+    sent = [
+        file
+        for path in paths
+        if path.is_dir()
+        for file in path.rglob(f"*{SUFFIX}")
+        if not is_apple_double(file)
+    ]
     method = method or (sent[0] if len(sent) == 1 else None)
     agreed = Method.read(method) if method else None
     place = Path(os.path.relpath(method, out.parent)).as_posix() if method else ""

@@ -6,6 +6,7 @@ from collections.abc import Container, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.methods.running.written import Frame
@@ -46,12 +47,20 @@ class SourceFile:
 
 @dataclass(frozen=True)
 class CompiledOutput:
-    """A table that a script writes. It has a template or problems."""
+    """A table that a script writes. It has a template or problems.
+
+    Attributes:
+        path: as in `OutputFile.table_paths`.
+        file: the record of its file, without the other tables in it.
+        report: that file, if it may be a by-product: any but CSV, Parquet or Arrow that is written to a constant path.
+    """
 
     path: Path
     location: Location
     template: Template | None
     problems: tuple[Problem, ...] = ()
+    file: OutputFile | None = None
+    report: Path | None = None
 
 
 @dataclass(frozen=True)
@@ -67,6 +76,7 @@ class Compilation:
             whose failure is a condition of just the outputs that use their result.
         assumptions: sentences on what else the method takes from this folder, or leaves out.
         answers: what the user typed when the script asked.
+        variables: the global ones that may depend on the data.
     """
 
     sources: Mapping[str, SourceFile] = field(default_factory=dict)
@@ -77,3 +87,4 @@ class Compilation:
     fallible: frozenset[Location] = frozenset()
     assumptions: tuple[str, ...] = ()
     answers: tuple[str, ...] = ()
+    variables: tuple[str, ...] = ()

@@ -20,6 +20,7 @@ from zkp_nb.formats.plan.expressions import columns_of
 from zkp_nb.methods.checking import check_method
 from zkp_nb.methods.checking.rehearsal import rehearse
 from zkp_nb.methods.checking.report import CheckReport
+from zkp_nb.methods.choosing import Selection, joined_files, variable_advice
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler import compile_script
 from zkp_nb.methods.script import Script
@@ -65,29 +66,37 @@ def make_method(
     """
     output_rule = None if rule is None else OutputRule.read(rule)
     compilation, title = compilation_of(script), name or output_name(script.path)
-    outputs = chosen_outputs(script, compilation, publish)
-    problems, report = [*problem_lines(script, compilation, outputs)], CheckReport()
-    compiled = [] if compilation.problems else [output for output in outputs if output.template]
-    if compiled:
-        # The options may name a source that only a refused output reads.
-        renames, signers = (None, ()) if problems else (renames, signers)
+    selection = Selection(script, compilation, publish)
+    problems, report = [*problem_lines(script, compilation, selection.outputs)], CheckReport()
+    # The options may name a source that only a refused output reads.
+    renames, signers = (None, ()) if problems else (renames, signers)
+    while compiled := [
+        output for output in selection.outputs if output.template and not compilation.problems
+    ]:
         method = assemble_method(title, compilation, compiled, renames, signers)
-        if check:
-            report = check_method(method, script, compilation, renames, progress)
+        report = check_method(method, script, compilation, renames, progress) if check else CheckReport()
         report = report.with_differences(rehearse(method, compilation, renames or {}, output_rule))
         if not (problems or report.differences):
-            return MadeMethod(
-                method, [*report.lines(), *(f"Note: {note}" for note in _notes(method, compilation))]
-            )
+            notes = (*selection.notes, *_notes(method, compilation))
+            return MadeMethod(method, [*report.lines(), *(f"Note: {note}" for note in notes)])
+        causes = {difference.output: next(difference.lines()) for difference in report.differences}
+        if not selection.drop_reports(
+            {it.path: cause for it in compiled if (cause := causes.get(output_name(it.path)))}
+        ):
+            break
     places = {output_name(output.path): output.location for output in compiled}
     for difference in report.differences:
         first, *example = difference.lines()
         problems += [f"✗ {places.get(difference.output, script.path)}: {first}", *example]
     has_others = bool(report.outcomes) if check else len(places) > len(report.differences)
+    advice = "" if compiled else variable_advice(script, compilation)
     raise ScriptRefused(
         f"{script.path} has no method.",
         problems,
-        todo="Change the script" + ", or name only its other outputs with --publish" * has_others + ".",
+        todo="Change the script"
+        + ", or name only its other outputs with --publish" * has_others
+        + "."
+        + advice,
     )
 
 
@@ -107,29 +116,6 @@ def compilation_of(script: Script) -> Compilation:
     return compile_queries(script)
 
 
-def chosen_outputs(script: Script, compilation: Compilation, patterns: Sequence[str]) -> list[CompiledOutput]:
-    """The outputs that some paths or patterns name; without any, all.
-
-    Raises:
-        MethodError: the script ran to its end without writing one.
-    """
-    outputs = compilation.outputs
-    missing = [
-        pattern for pattern in patterns if not any(script.matches(output.path, pattern) for output in outputs)
-    ]
-    if (missing or not outputs) and not compilation.problems:
-        raise MethodError(
-            f"{script.path} writes no table{f' to {missing[0]}' if missing else ''}.",
-            why=" ".join(compilation.assumptions),
-            todo="Write each output as a DataFrame, with to_csv, to_parquet or their polars forms.",
-        )
-    return [
-        output
-        for output in outputs
-        if not patterns or any(script.matches(output.path, pattern) for pattern in patterns)
-    ]
-
-
 def problem_lines(
     script: Script, compilation: Compilation, outputs: Sequence[CompiledOutput]
 ) -> Iterator[str]:
@@ -145,7 +131,7 @@ def problem_lines(
 
 
 def assemble_method(
-    name: str, compilation: Compilation, outputs: Iterable[CompiledOutput], renames: Mapping[str, str] | None = None,
+    name: str, compilation: Compilation, outputs: Sequence[CompiledOutput], renames: Mapping[str, str] | None = None,
     signers: Sequence[tuple[str, str]] = (),
 ) -> Method:  # fmt: skip
     """The method of the outputs that have a template.
@@ -191,7 +177,7 @@ def assemble_method(
             f"There is no source {fence(min(unknown))}.", todo=f"Use {listed(map(fence, sources), 'or')}."
         )
     try:
-        return Method(name=name, sources=sources, outputs=templates)
+        return Method(name=name, sources=sources, outputs=templates, files=joined_files(outputs))
     except ValidationError as error:
         raise MethodError(
             "The method cannot be written.", why=first_error_text(error), todo="Change that name."

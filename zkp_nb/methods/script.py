@@ -27,13 +27,18 @@ _TEXT_CELLS: Final = re.compile(r"%%(html|markdown|latex|javascript|js|svg)\b", 
 
 @dataclass(frozen=True)
 class Script:
-    """What `python PATH ARGUMENTS`, or `python -m PATH ARGUMENTS`, runs in a folder, given the answers to `input`."""
+    """What `python PATH ARGUMENTS`, or `python -m PATH ARGUMENTS`, runs in a folder, given the answers to `input`.
+
+    Attributes:
+        variables: those that are outputs, with the values that they have at its end.
+    """
 
     path: str
     folder: Path
     arguments: tuple[str, ...] = ()
     is_module: bool = False
     answers: tuple[str, ...] = ()
+    variables: tuple[str, ...] = ()
 
     @property
     def is_query(self) -> bool:

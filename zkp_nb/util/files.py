@@ -97,6 +97,11 @@ def save(path: str | os.PathLike[str], suffix: str, data: bytes, what: str, *, p
     return target
 
 
+def is_apple_double(path: Path) -> bool:
+    """Whether it is a `._NAME` file, in which macOS keeps the attributes of another."""
+    return path.name.startswith("._") and path.is_file() and beginning(path, 3, "The file") == b"\0\5\x16\7"
+
+
 def beginning(path: str | os.PathLike[str], most: int, what: str) -> bytes:
     """What a file begins with, one byte more than it may have: somebody else sent it, and it may be of any length.
 

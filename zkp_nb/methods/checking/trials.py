@@ -117,7 +117,9 @@ class Trials:
     def _run(self, replacements: Mapping[ReadCall, Frame]) -> Run:
         if self._script.is_query:
             return _run_queries(self._script, replacements, self._worker.scratch)
-        run = self._worker.run(Request(self._script, replacements, self.unreached), self._time_limit)
+        run = self._worker.run(
+            Request(self._script, replacements, self.unreached, self._method.files), self._time_limit
+        )
         self._worker_seconds += run.seconds
         self.unreached -= run.reached
         return run

@@ -75,6 +75,8 @@ def attribute(owner: Value, name: str) -> Value:
     """`owner.name`."""
     if isinstance(owner, Choice):
         return flow.for_option(owner, lambda option: attribute(option, name))
+    if isinstance(owner, files.OpenFile) and (method := files.attribute_of_file(owner, name)):
+        return method
     if isinstance(owner, Unknown):
         if writers.is_writer(name) or name == "zkp":
             return _special_attribute(owner, name)
@@ -111,7 +113,7 @@ def _special_attribute(owner: Value, name: str) -> Value:
     if method := list_method(owner, name):
         return method
     if writers.is_writer(name) and not (name == "to_string" and polars_values.is_polars(owner)):
-        return Bound(owner, name, partial(writers.write, owner, name))
+        return partial(writers.write, owner, name)
     if name == "zkp":
         return writers.Accessor(owner)
     if name == "pipe":

@@ -22,12 +22,13 @@ from zkp_nb.methods.compiler import flow, hooks, substitutes
 from zkp_nb.methods.compiler.context import CompilerContext
 from zkp_nb.methods.compiler.environment import ask, from_environment
 from zkp_nb.methods.compiler.exceptions import exit_script
-from zkp_nb.methods.compiler.files import open_file
+from zkp_nb.methods.compiler.files import open_file, print_text
 from zkp_nb.methods.compiler.flow import Join
 from zkp_nb.methods.compiler.imports import compile_code, find_local, run_module
 from zkp_nb.methods.compiler.modules import display
 from zkp_nb.methods.compiler.session import SESSION, Session, Stop, current
 from zkp_nb.methods.compiler.values import HOOKS, Value
+from zkp_nb.methods.compiler.variables import write_variables
 
 _RECURSION_LIMIT: Final = 6_000
 """Each block of the script takes several frames."""
@@ -55,6 +56,7 @@ def executed(session: Session, spreads: Spreads) -> Iterator[None]:
             if not end.parked:
                 session.stop("The script fails on any data.", "Check that it runs in plain Python.")
             flow.resume(end)
+            write_variables()
         yield
 
 
@@ -86,7 +88,7 @@ def _forget_modules(session: Session, main: Value) -> None:
 def _builtins() -> dict[str, Value]:
     return {
         **vars(builtins),
-        **dict.fromkeys(("print", "display", "help", "breakpoint"), lambda *_, **__: None),
+        **dict.fromkeys(("display", "help", "breakpoint"), lambda *_, **__: None),
         **dict.fromkeys(("exit", "quit"), exit_script),
         **dict.fromkeys(("eval", "exec"), _refuse_code),
         **{name: lambda *_, name=name: from_environment(name) for name in ("id", "hash", "dir")},
@@ -94,6 +96,7 @@ def _builtins() -> dict[str, Value]:
         "globals": lambda: next(current().frames()).f_globals,
         "locals": lambda: current().variables(with_globals=False),
         "input": ask,
+        "print": print_text,
         "open": open_file,
         HOOKS: hooks,
     }

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import glob
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from fnmatch import fnmatch
 from functools import partial
 from io import BytesIO, TextIOWrapper
@@ -13,13 +14,16 @@ from pathlib import Path, PurePath
 from typing import Final
 
 from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.methods.compiler.layouts import Layout
 from zkp_nb.methods.compiler.records import has_items
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.truth import flag_of
 from zkp_nb.methods.compiler.unknown_code import derive
 from zkp_nb.methods.compiler.values import Foreign, Value, is_constant
+from zkp_nb.methods.write_options import TABLE_FORMATS, recorded_options
 
 _MAX_SETTINGS_BYTES: Final = 2**20
+_OTHER_TEXT: Final = "The script puts more than its tables into this file.", "Write the rest to another file."
 
 
 class OpenFile(Foreign):
@@ -32,10 +36,90 @@ class OpenFile(Foreign):
         )
         super().__init__(reason, is_display="r" not in mode)
         self.path, self.mode, self.encoding = path, mode, encoding
+        self.has_other_text = False
         with suppress(OSError):
             if "r" in mode and path.stat().st_size <= _MAX_SETTINGS_BYTES:
                 data = BytesIO(path.read_bytes())
                 self.real = data if "b" in mode else TextIOWrapper(data, encoding)
+
+
+class TableText(Foreign):
+    """The text of some tables, such as that of `json.dumps`. It is unknown, but a file can hold it."""
+
+    def __init__(self, tables: Sequence[tuple[Layout, Value]]) -> None:
+        super().__init__(current().reason("The text of a table cannot be computed."), is_display=True)
+        self.tables = tables
+
+    def with_newline(self) -> TableText:
+        """The text and a line end."""
+        return TableText([(layout.with_options(end="\n"), table) for layout, table in self.tables])
+
+
+def store(file: Value, layout: Layout, table: Value, mode: Value = "w") -> None:
+    """Notes that a table is written to a path or an open file."""
+    session, path = current(), path_of(file)
+    if path is None:
+        path, table = (
+            session.script.folder / f"the file of line {session.location().line}",
+            unknown_path(file),
+        )
+    layout = replace(
+        layout, file=path, is_optional=layout.format not in TABLE_FORMATS or isinstance(file, Unknown)
+    )
+    if isinstance(file, OpenFile):
+        mode = "a" if layout.path in session.written else file.mode
+        encoded, ignored = recorded_options({"encoding": file.encoding})
+        layout = layout.with_options(encoding=encoded.encoding) if file.encoding else layout
+        layout = replace(layout, ignored=(*layout.ignored, *ignored))
+        table = session.unknown(*_OTHER_TEXT) if file.has_other_text else table
+    else:
+        remove_file(path)
+    if (not isinstance(mode, str) or "a" in mode) and not isinstance(table, Unknown):
+        table = session.unknown(
+            "The table is appended to a file.", "Use `concat`, and write the result once."
+        )
+    if layout.places and layout.path in session.layouts:  # Another branch may have other keys.
+        layout = replace(layout, places={**session.layouts[layout.path].places, **layout.places})
+    session.written[layout.path], session.layouts[layout.path] = table, layout
+    session.write_locations[layout.path] = session.location()
+
+
+def write_text(file: OpenFile, text: Value) -> Foreign:
+    """`file.write`."""
+    session, paths = current(), _tables_at(file.path)
+    if isinstance(text, TableText) and not paths:
+        for layout, table in text.tables:
+            store(file, layout, table)
+    elif isinstance(text, str) and text == "\n" and paths:
+        session.layouts |= {path: session.layouts[path].with_options(end=text) for path in paths}
+    else:
+        file.has_other_text = True
+        session.written.update(dict.fromkeys(paths, session.unknown(*_OTHER_TEXT)))
+    return derive([file], is_text=True)
+
+
+def print_text(*values: Value, file: Value = None, end: Value = "\n", **_: Value) -> None:
+    """`print`."""
+    if isinstance(file, OpenFile):
+        for text in values if isinstance(end, str) and not end else (*values, end):
+            write_text(file, text)
+
+
+def attribute_of_file(file: OpenFile, name: str) -> Value:
+    """What changes an open file or an `ExcelWriter`; None for any other attribute."""
+    if name in ("book", "sheets"):
+        write_text(file, name)
+    return partial(write_text, file) if name in ("write", "writelines") else None
+
+
+def _tables_at(path: Path | None) -> list[Path]:
+    """The keys in `Session.written` of the tables in a file or below a folder."""
+    session = current()
+    return [table for table in session.written if path and session.layouts[table].file.is_relative_to(path)]
+
+
+def _write_whole(path: Path, data: Value, encoding: str | None = None, **_: Value) -> Value:
+    return write_text(open_file(path, "w", encoding=encoding), data)
 
 
 def path_of(file: Value) -> Path | None:
@@ -63,8 +147,12 @@ def open_file(
     """`open`."""
     if (path := path_of(file)) is None:
         return unknown_path(file)
-    if mode.strip("bt") != "r" and path in current().written:
-        current().written[path] = current().unknown("The script changes this file after it wrote the table.")
+    session = current()
+    for table in _tables_at(path) if mode.strip("bt") != "r" else ():
+        if "w" in mode and session.layouts[table].format not in TABLE_FORMATS:
+            del session.written[table]
+        else:
+            session.written[table] = session.unknown("The script changes this file after it wrote the table.")
     return OpenFile(path, mode, encoding)
 
 
@@ -91,22 +179,20 @@ def make_folder(path: Value, *_: Value, **__: Value) -> None:
 def move_file(src: Value, dst: Value) -> Value:
     """`rename`, `replace` and `move`."""
     session, before, after = current(), path_of(src), path_of(dst)
-    for path in [*session.written]:
-        if before and after and path.is_relative_to(before):
-            moved = after / path.relative_to(before)
-            session.written[moved], session.write_locations[moved] = (
-                session.written.pop(path),
-                session.location(),
+    if before and after:
+        for path in _tables_at(before):
+            moved = replace(
+                session.layouts[path], file=after / session.layouts[path].file.relative_to(before)
             )
+            session.written[moved.path], session.layouts[moved.path] = session.written.pop(path), moved
+            session.write_locations[moved.path] = session.location()
     return dst
 
 
 def remove_file(path: Value, *_: Value, **__: Value) -> None:
     """`remove`, `unlink` and `rmtree`."""
-    session, removed = current(), path_of(path)
-    for file in [*session.written]:
-        if removed and file.is_relative_to(removed):
-            del session.written[file]
+    for table in _tables_at(path_of(path)):
+        del current().written[table]
 
 
 def list_files(function: Callable[..., Value], *args: Value, **options: Value) -> Value:
@@ -135,7 +221,7 @@ _PATH_METHODS: Final[dict[str, Callable[..., Value]]] = {
     "open": open_file,
     "read_text": partial(_read_whole, "r"),
     "read_bytes": partial(_read_whole, "rb"),
-    **dict.fromkeys(("write_text", "write_bytes"), lambda path, *_, **__: open_file(path, "w")),
+    **dict.fromkeys(("write_text", "write_bytes"), _write_whole),
     **dict.fromkeys(("rename", "replace"), move_file),
     **dict.fromkeys(("unlink", "rmdir"), remove_file),
     **{name: partial(list_files, getattr(Path, name)) for name in ("glob", "rglob", "iterdir")},
@@ -151,6 +237,7 @@ FUNCTIONS: Final[dict[str, Callable[..., Value]]] = {
     **dict.fromkeys(("os.remove", "os.unlink", "shutil.rmtree"), remove_file),
     **dict.fromkeys(("glob.glob", "glob.iglob"), partial(list_files, glob.glob)),
     "os.listdir": partial(list_files, os.listdir),
+    "pandas.ExcelWriter": lambda path, *_, mode="w", **__: open_file(path, mode),
     "io.open": open_file,
     "argparse.FileType": lambda mode="r", encoding=None: partial(open_file, mode=mode, encoding=encoding),
 }

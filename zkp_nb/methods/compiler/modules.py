@@ -13,7 +13,7 @@ from typing import Final
 from zkp_nb.formats.methods.reading import READERS
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
 from zkp_nb.frontends.symbolic import CONTEXT, Unknown
-from zkp_nb.methods.compiler import files, readers
+from zkp_nb.methods.compiler import documents, files, readers
 from zkp_nb.methods.compiler.environment import Environment, from_environment, get_variable
 from zkp_nb.methods.compiler.exceptions import exit_script
 from zkp_nb.methods.compiler.session import current
@@ -28,8 +28,8 @@ def _any_of(names: str) -> re.Pattern[str]:
 _DISPLAY: Final = _any_of(r"""
     matplotlib mpl_toolkits pylab seaborn plotly altair bokeh plotnine folium missingno IPython ipywidgets logging
     loguru structlog warnings traceback pprint rich tabulate colorama termcolor tqdm gc time/sleep sys/std(out|err)
-    pandas/(options|plotting|reset_option|ExcelWriter) polars/Config numpy/(set_printoptions|seterr|errstate)
-    (click|typer)/s?echo \w+/__version__ json/dump""")
+    pandas/(options|plotting|reset_option) polars/Config numpy/(set_printoptions|seterr|errstate)
+    (click|typer)/s?echo \w+/__version__""")
 _ENVIRONMENT: Final = _any_of(r"time/(time|strftime) sys/(version|executable)")
 _IMPURE: Final = _any_of(r"""
     numpy/(random|load\w*|save\w*|genfromtxt|from(file|regex)|memmap|empty\w*|lib|ctypeslib|testing) os/path/get\w+
@@ -147,6 +147,8 @@ _REPLACED: Final[dict[str, Value]] = {
     **files.FUNCTIONS,
     **readers.FUNCTIONS,
     **dict.fromkeys(("pandas.set_option", "pandas.option_context"), _set_option),
+    "json.dump": documents.dump,
+    "json.dumps": documents.dumps,
     "sys.exit": exit_script,
     "os.getenv": get_variable,
     "os.environ": Environment(),

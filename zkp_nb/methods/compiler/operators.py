@@ -19,6 +19,7 @@ from zkp_nb.methods.compiler import dictionaries, flow, heap, polars_values
 from zkp_nb.methods.compiler.categories import unknown_probe
 from zkp_nb.methods.compiler.containers import add_pairs, collect, entries_of, pairs_of
 from zkp_nb.methods.compiler.control import logic, logical_not
+from zkp_nb.methods.compiler.files import TableText
 from zkp_nb.methods.compiler.library_calls import in_library, settle
 from zkp_nb.methods.compiler.merging import is_scalar
 from zkp_nb.methods.compiler.session import current
@@ -57,6 +58,8 @@ def as_single_scalar(value: Value) -> Value:
 
 def _operate(name: str, *operands: Value) -> Value:
     function, left, right = getattr(operator, f"__{name}__"), operands[0], operands[-1]
+    if name == "add" and isinstance(left, TableText) and isinstance(right, str) and right == "\n":
+        return left.with_newline()
     if any(isinstance(operand, Unknown) for operand in operands):
         return derive(
             operands, function, is_part=isinstance(left, list | dict) or isinstance(right, list | dict)

@@ -27,6 +27,7 @@ class Draft:
     location: Location
     plan: op.Project | None = None
     problems: tuple[Problem, ...] = ()
+    table: Value = None
 
 
 def draft_outputs() -> dict[Path, Draft]:
@@ -66,7 +67,7 @@ def _draft(tables: Sequence[tuple[Guard, Value]], location: Location) -> Draft:
         return Draft(
             location, None, session.causes.get(error.what) or (Problem(location, error.what, error.todo),)
         )
-    return Draft(location, None if problems else needed, problems)
+    return Draft(location, None if problems else needed, problems, table)
 
 
 def _position(problem: Problem) -> tuple[str, int, int]:

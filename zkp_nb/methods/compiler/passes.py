@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache, cached_property
 from pathlib import Path
 
@@ -20,11 +20,13 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of
 from zkp_nb.frontends.categories import Spread, Spreads
+from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler.execution import executed
 from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
 from zkp_nb.methods.compiler.session import Session
 from zkp_nb.methods.compiler.sources import DummyFiles, compile_with_sources
+from zkp_nb.methods.compiler.variables import computed_variables
 from zkp_nb.methods.script import Script, read_source
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template
 
@@ -45,6 +47,7 @@ class _Run:
     session: Session
     spreads: Sequence[Spread]
     drafts: Mapping[Path, Draft]
+    variables: tuple[str, ...]
 
     def plan_of(self, path: Path) -> op.Project | None:
         return self.drafts[path].plan if path in self.drafts and not self.session.problems else None
@@ -63,7 +66,7 @@ class _Passes:
         return Compilation(
             self._files.files, outputs, tuple(session.problems), frozenset(session.constants),
             frozenset(session.branches), frozenset(session.fallible), tuple(dict.fromkeys(self._assumptions())),
-            tuple(self._answers),
+            tuple(self._answers), self._first.variables,
         )  # fmt: skip
 
     def _run(self, is_written: Callable[[object], bool] | None, only: int | None = None) -> _Run:
@@ -82,7 +85,7 @@ class _Passes:
 
         spreads = Spreads(values_of, is_written, only)
         with executed(session, spreads):
-            return _Run(session, spreads.all, draft_outputs())
+            return _Run(session, spreads.all, draft_outputs(), tuple(computed_variables()))
 
     def _canonical(self, plan: op.Project) -> op.Project:
         return canonical_plan(plan, self._files.schemas)
@@ -95,6 +98,39 @@ class _Passes:
         return self._run(lambda label: label in constants or str(label) in words)
 
     def _output(self, path: Path) -> CompiledOutput:
+        session, draft = self._first.session, self._first.drafts[path]
+        layout = session.layouts[path]
+        output = replace(self._compiled(path), report=layout.file if layout.is_optional else None)
+        if not (output.template and draft.plan):
+            return output
+        if layout.is_renumbered:
+            session.assumptions.append(
+                f"{draft.location}: The unnamed integer index is not part of the output, whose rows count from 0. "
+                "If it holds data, name it with `rename_axis`."
+            )
+        try:
+            if not isinstance(draft.table, DataFrame):
+                raise Unsupported("The value is no frame or series.", todo="Make a frame of it.")
+            file = layout.record(draft.table, draft.plan, output.template.plan, self._script.folder)
+            output = replace(output, file=file)
+            if layout.places and any(
+                column.name not in layout.places for column in output.template.plan.columns
+            ):
+                raise Unsupported("The keys of the JSON are the columns of a pivot.", todo="Use `to_json`.")
+            if layout.ignored:
+                raise Unsupported(
+                    f"A method cannot write with this `{layout.ignored[0]}`.", todo="Leave it out."
+                )
+        except ZkpError as error:
+            # The default format of dates could show what the script hides.
+            if output.report or any("_format" in name for name in layout.ignored):
+                return replace(
+                    output, template=None, problems=(Problem(draft.location, error.what, error.todo),)
+                )
+            session.assumptions.append(f"{draft.location}: {error.what} The method uses its default instead.")
+        return output
+
+    def _compiled(self, path: Path) -> CompiledOutput:
         draft = self._first.drafts[path]
         if draft.plan is None:
             return CompiledOutput(path, draft.location, None, draft.problems)

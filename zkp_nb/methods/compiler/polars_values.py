@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.polars.series import Series
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.methods.compiler.values import Bound, Value
@@ -41,9 +40,6 @@ def as_iterable(value: Value) -> Value:
     return value.to_list() if isinstance(value, Series) else value
 
 
-def as_written(value: Value, float_precision: int | None) -> Value:
+def as_written(value: Value) -> Value:
     """As `as_pandas`, with the values that a file gets."""
-    if not isinstance(value, Table):
-        return value
-    frame = Table.to_pandas(value)
-    return frame if float_precision is None else frame.each(arithmetic.rounded, float_precision)
+    return Table.to_pandas(value) if isinstance(value, Table) else value

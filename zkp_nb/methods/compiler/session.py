@@ -24,6 +24,7 @@ from zkp_nb.methods.script import Location, Script, SourceText
 
 if TYPE_CHECKING:
     from zkp_nb.methods.compiler.flow import Join
+    from zkp_nb.methods.compiler.layouts import Layout
     from zkp_nb.methods.compiler.merging import Alias
     from zkp_nb.methods.compiler.sources import DummyFiles
     from zkp_nb.methods.compiler.twins import Watch
@@ -54,6 +55,8 @@ class Session:
         stack: where paths will meet again, the outermost first.
         texts: the script's files, by their names in code objects.
         written: the table in each file. It is part of the script's state, so branches apply to it.
+        layouts: of the tables in `written`, by the same keys.
+        assignments: where each name was last given a value of the data.
         tested_files: where the script asked whether they exist.
         parameters: the names of the columns that stand for the values of a loop.
         is_in_library: a stand-in is running, so a function of the script is its callback.
@@ -78,6 +81,8 @@ class Session:
     modules: dict[str, ModuleType] = field(default_factory=dict)
     texts: dict[str, SourceText] = field(default_factory=dict)
     written: dict[Path, Value] = field(default_factory=dict)
+    layouts: dict[Path, Layout] = field(default_factory=dict)
+    assignments: dict[str, Location] = field(default_factory=dict)
     write_locations: dict[Path, Location] = field(default_factory=dict)
     tested_files: dict[Path, Location] = field(default_factory=dict)
     aliases: list[Alias] = field(default_factory=list)
@@ -134,7 +139,8 @@ class Session:
         while frame and HOOKS not in frame.f_builtins:
             frame = frame.f_back
         if frame and frame.f_code.co_filename in self.texts:
-            self.origins.add_name(name, value, self.location())
+            self.assignments[name] = self.location()
+            self.origins.add_name(name, value, self.assignments[name])
 
     def location(self, line: int | None = None) -> Location:
         """The line that is running, or another of its file."""

@@ -7,7 +7,7 @@ import os
 import re
 import threading
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
 from functools import wraps
@@ -18,11 +18,14 @@ from unittest.mock import patch
 import pandas as pd
 import polars as pl
 
+from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.methods.running.reads import ReadCall as ReadCall
 from zkp_nb.methods.running.reads import describe_call, reader_targets, replay, tables_read
+from zkp_nb.methods.running.reports import Reports
 from zkp_nb.methods.running.written import Frame, frame_as_written
 
 _WRITERS: Final = re.compile(r"(to|write|sink)_(csv|parquet|feather|ipc)")
+_REPORT_WRITERS: Final = re.compile(r"(to|write)_(excel|json|ndjson|latex|markdown)")
 
 Function: TypeAlias = Callable[..., object]
 
@@ -47,16 +50,19 @@ class Capture:
     Args:
         replacements: the frames that some calls return in place of what their files hold.
         locate: the path under which a file is noted.
+        files: those of the method. Only these are captured as `Reports`.
     """
 
     def __init__(
         self,
         replacements: Mapping[ReadCall, Frame] | None = None,
         locate: Callable[[str], str] = os.path.abspath,
+        files: Sequence[OutputFile] = (),
     ) -> None:
         self.frames = Captured()
         self._replacements, self._locate = replacements or {}, locate
         self._thread = threading.local()
+        self._reports = Reports(files, self._path)
 
     @contextmanager
     def installed(self) -> Iterator[None]:
@@ -67,13 +73,20 @@ class Capture:
                 (type_, _WRITERS, self._write)
                 for type_ in (pd.DataFrame, pd.Series, pl.DataFrame, pl.LazyFrame)
             ),
+            *(
+                (type_, _REPORT_WRITERS, self._reports.write)
+                for type_ in (pd.DataFrame, pd.Series, pl.DataFrame)
+                if self._reports.files
+            ),
             (os, re.compile("rename|replace"), self._rename),
         ]
         with ExitStack() as patches:
             for owner, names, handle in targets:
                 for name in filter(names.fullmatch, dir(owner)):
                     patches.enter_context(patch.object(owner, name, self._wrap(getattr(owner, name), handle)))
-            yield
+            with self._reports.installed():
+                yield
+        self.frames.written.update(self._reports.tables())
 
     def _wrap(
         self, function: Function, handle: Callable[[str, dict[str, object], Function], object]
@@ -121,6 +134,8 @@ class Capture:
     def _rename(self, _: str, arguments: dict[str, object], call: Function) -> object:
         result = call()
         before, after = self._path(arguments["src"]), self._path(arguments["dst"])
+        if before and after:
+            self._reports.rename(before, after)
         for path in [*self.frames.written]:
             if before and after and path.is_relative_to(before):
                 self.frames.written[after / path.relative_to(before)] = self.frames.written.pop(path)

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final, Literal
 
+from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.methods.running.capture import Captured, ReadCall
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Location, Script
@@ -29,13 +30,14 @@ class Request:
     """One run.
 
     Attributes:
-        replacements: as in `Capture`.
+        replacements, files: as in `Capture`.
         watched: the lines of which to tell whether they ran.
     """
 
     script: Script
     replacements: Mapping[ReadCall, Frame] = field(default_factory=dict)
     watched: frozenset[Location] = frozenset()
+    files: tuple[OutputFile, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -28,6 +28,7 @@ from polars.exceptions import ColumnNotFoundError
 from zkp_nb.methods.running.capture import Capture
 from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
 from zkp_nb.methods.running.overlay import Overlay
+from zkp_nb.methods.running.reports import write_variables
 from zkp_nb.methods.running.runs import Failure, Request, Run
 from zkp_nb.methods.running.showing import only_shows
 from zkp_nb.methods.running.sorting import stable_sorts
@@ -72,7 +73,7 @@ def serve(scratch: Path) -> None:
 
 def _answer(request: Request, overlay: Overlay) -> bytes:
     script, start, failure = request.script, time.process_time(), None
-    capture, modules = Capture(request.replacements, overlay.original), {*sys.modules}
+    capture, modules = Capture(request.replacements, overlay.original, request.files), {*sys.modules}
     overlay.reset(script.folder)
     _source.cache_clear()
     _location.cache_clear()
@@ -85,7 +86,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
         _watch(request) as reached,
     ):
         try:
-            _execute(script, files)
+            write_variables(request.files, _execute(script, files), script.folder)
         except BaseException as error:  # noqa: BLE001 - whatever ends a script
             failure = _failure(error, script)
     for name in sorted(sys.modules.keys() - modules):
@@ -105,8 +106,8 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
         )
 
 
-def _execute(script: Script, files: list[str]) -> None:
-    """Runs the script as `__main__`. The file of a module is added to `files`."""
+def _execute(script: Script, files: list[str]) -> dict[str, object]:
+    """Runs the script as `__main__`, and returns its variables. The file of a module is added to `files`."""
     path = Path(os.path.abspath(script.folder / script.path))
     first = script.folder if script.is_module else path.resolve().parent
     main, runner = ModuleType("__main__"), sys.modules["__main__"]
@@ -114,8 +115,7 @@ def _execute(script: Script, files: list[str]) -> None:
         if script.is_module:
             if (spec := find_spec(script.path)) and spec.origin:
                 files += [spec.origin, os.path.join(os.path.dirname(spec.origin), "__main__.py")]
-            runpy.run_module(script.path, run_name="__main__", alter_sys=True)
-            return
+            return runpy.run_module(script.path, run_name="__main__", alter_sys=True)
         main.__file__ = str(path)
         if path.suffix == ".ipynb":
             vars(main).update(notebook_names())
@@ -124,6 +124,7 @@ def _execute(script: Script, files: list[str]) -> None:
             exec(compile(_source(path, script.folder).code, path, "exec", dont_inherit=True), vars(main))  # noqa: S102
         finally:
             sys.modules["__main__"] = runner
+    return vars(main)
 
 
 @cache

@@ -41,7 +41,7 @@ CURRENT_RUN: Final = ContextVar[PlainRun | None]("plain_run", default=None)
 @contextmanager
 def plain_run(method: Method) -> Iterator[PlainRun]:
     """Captures the files of the code inside it, where `df.zkp.publish` also uses this method."""
-    capture = Capture()
+    capture = Capture(files=method.files)
     run = PlainRun(method, capture.frames)
     token = CURRENT_RUN.set(run)
     try:

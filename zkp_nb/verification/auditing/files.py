@@ -8,13 +8,14 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import ProofRejected, ZkpError
 from zkp_nb.formats.published import PublishedValues, output_name
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
+from zkp_nb.util.files import is_apple_double
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.openings import READ_AS_BEFORE, Opening
@@ -24,6 +25,9 @@ from zkp_nb.verification.strict_csv import ROW_NUMBERS
 from zkp_nb.verification.table_files import check_file
 from zkp_nb.verification.verdict import Verifier, output_ids
 from zkp_nb.verification.wording import rounding_note
+
+if TYPE_CHECKING:
+    from zkp_nb.formats.methods.files import OutputFile
 
 _TABLE: Final = re.compile(
     r"\.([ctp]sv|tab|parquet|pq|arrows?|feather|ipc|orc|avro|dta|sav|xls[xmb]?|ods|jsonl|ndjson)"
@@ -46,13 +50,19 @@ class FileCheck:
     Args:
         agreed: under a method, the ids of its sources and outputs by name; otherwise None.
         allows_unchecked: the policy accepts a file that cannot be checked. An output that differs always fails.
+        files: how the method writes its outputs.
     """
 
     def __init__(
-        self, trace: Trace, agreed: Mapping[str, str] | None, allows_unchecked: bool, verifier: Verifier
+        self,
+        trace: Trace,
+        agreed: Mapping[str, str] | None,
+        allows_unchecked: bool,
+        verifier: Verifier,
+        files: Sequence[OutputFile] = (),
     ) -> None:
         self._trace, self._agreed, self._verifier = trace, agreed, verifier
-        self._allows_unchecked = allows_unchecked
+        self._allows_unchecked, self._files = allows_unchecked, files
         self._receipts = {Path(receipt.name): receipt.file for receipt in trace.receipts if receipt.file}
         self._keys = {
             setup: base64.b64decode(file.verification_key)
@@ -70,7 +80,9 @@ class FileCheck:
         for file in dict.fromkeys(file for path in paths for file in _companion_files(path)):
             if self._agreed is None and not covered.isdisjoint(file.parents):
                 continue
-            if not self._is_table(file):
+            if recorded := [*self._check_as_recorded(file)]:
+                yield max(recorded, key=lambda finding: finding.ok)
+            elif not self._is_table(file):
                 others += [file] if file.is_file() and not file.name.startswith(".") else []
             elif finding := self._check_against_receipts(file):
                 covered.add(file)
@@ -85,6 +97,31 @@ class FileCheck:
         if others and self._agreed is not None:
             yield self._unchecked_finding(others, "Only tables are checked.", "", False)
         yield from self._check_stale_receipts()
+
+    def _check_as_recorded(self, path: Path) -> Iterator[Finding]:
+        """A finding for each file of the method that has this name. Its folder may have been renamed."""
+        for file in (file for file in self._files if file.name == path.name):
+            # Imported on first use, since only methods record files.
+            from zkp_nb.verification.output_files.check import check_output_file, needs_data_library
+
+            tables = {table.output: (self._agreed or {}).get(table.output, "") for table in file.tables}
+            called, has_values = listed(map(fence, tables)), {*tables.values()} <= self._values.keys()
+            if needs_data_library(file) or (file.format == "csv" and not has_values):
+                continue
+            try:
+                if not has_values:
+                    raise ProofRejected("No valid receipt publishes the values.")
+                values = {
+                    name: (self._trace.records[table], self._values[table].rows)
+                    for name, table in tables.items()
+                }
+                note = check_output_file(path, file, values)
+            except ZkpError as error:
+                yield Finding("file", False, f"{path} does not hold {called}. {error.what}")
+            else:
+                rounding = "".join(rounding_note(record) for record, _ in values.values())
+                detail = f"{path} holds {called}.{rounding} {note}".strip()
+                yield Finding("unchecked" if ROW_NUMBERS in note else "file", True, detail)
 
     def _is_table(self, file: Path) -> bool:
         receipt = self._receipts.get(Path(f"{file}{SUFFIX}"))
@@ -226,5 +263,7 @@ def _companion_files(path: Path) -> list[Path]:
     return sorted(
         file
         for file in path.rglob("*")
-        if file.suffix not in _OWN_SUFFIXES and ".ipynb_checkpoints" not in file.relative_to(path).parts
+        if file.suffix not in _OWN_SUFFIXES
+        and ".ipynb_checkpoints" not in file.relative_to(path).parts
+        and not is_apple_double(file)
     )

@@ -230,7 +230,10 @@ class _Auditor:
         if self._policy.output_rule and not rule:  # A file without a receipt could hold the suppressed cells.
             agreed = {split_version(table.record.name)[0]: table.id for table in self._trace.tables}
         is_strict = rule or self._policy.output_rule
-        return FileCheck(self._trace, agreed if is_strict else None, allowed, self._verifier).findings(paths)
+        files = rule.file.files if rule else ()
+        return FileCheck(self._trace, agreed if is_strict else None, allowed, self._verifier, files).findings(
+            paths
+        )
 
     def _check_splits(self) -> Iterator[Finding]:
         if self._policy.splits or self._graph.has_plans:

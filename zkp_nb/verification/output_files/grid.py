@@ -34,13 +34,21 @@ class Time(NamedTuple):
         return datetime.fromisoformat(self.text).replace(tzinfo=None)
 
     def format(self, pattern: str | None) -> str:
-        """As `strftime`, in any locale."""
-        month = _MONTHS[self.value.month - 1]
-        return (
-            self.value.strftime(pattern.replace("%B", month).replace("%b", month[:3]))
-            if pattern
-            else self.text
-        )
+        """As `strftime`, in any locale. Raises `TableError` if the receipt would disclose more than this shows."""
+        if not pattern:
+            return self.text
+        time, codes = self.value, {*re.findall("%(.)", pattern)}
+        parts = {
+            "Yy": time.year, "mbB": time.month - 1, "d": time.day - 1, "H": time.hour, "M": time.minute,
+            "S": time.second, "f": time.microsecond,
+        }  # fmt: skip
+        if any(part and codes.isdisjoint(names) for names, part in parts.items()):
+            raise TableError(
+                "The date_format leaves out a part of a time.",
+                todo="Use `dt.strftime` or `dt.floor` in the script.",
+            )
+        month = _MONTHS[time.month - 1]
+        return time.strftime(pattern.replace("%B", month).replace("%b", month[:3]))
 
 
 Cell: TypeAlias = str | bool | int | float | Decimal | Time | None

@@ -147,8 +147,8 @@ def _text_of(element: Element) -> str:
 def _number_formats(styles: Element) -> dict[str, str]:
     codes = {it.get("numFmtId"): it.attrib["formatCode"] for it in styles.iter(f"{_MAIN}numFmt")}
     if any(
-        it.attrib["formatCode"].upper() not in (TIME_FORMAT, "YYYY-MM-DD H:MM:SS")
-        for it in styles.iter(f"{_MAIN}numFmt")
+        entry.attrib["formatCode"].upper() not in (TIME_FORMAT, "YYYY-MM-DD H:MM:SS")
+        for entry in styles.iter(f"{_MAIN}numFmt")
     ):
         raise ProofRejected("It has a number format, which could show another value.")
     codes.setdefault("0", "General")

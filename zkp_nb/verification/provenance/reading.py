@@ -12,7 +12,7 @@ from zkp_nb.errors import ReceiptError
 from zkp_nb.formats.embedded import embedded_receipts, is_html
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, SUFFIX, ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.util.files import beginning
+from zkp_nb.util.files import beginning, is_apple_double
 from zkp_nb.verification.edges import order_edges, read_edges
 from zkp_nb.verification.provenance.tables import Checked, Trace
 from zkp_nb.verification.verdict import AnyReceipt, Verifier, read_receipt, verify_together
@@ -99,7 +99,7 @@ def receipt_files(path: Path) -> list[Path]:
     """
     if not path.is_dir():
         return [path]
-    matches = (file for file in path.rglob(f"*{SUFFIX}") if file.is_file())
+    matches = (file for file in path.rglob(f"*{SUFFIX}") if file.is_file() and not is_apple_double(file))
     # Jupyter keeps stale copies there.
     files = sorted(file for file in matches if ".ipynb_checkpoints" not in file.relative_to(path).parts)
     if not files:

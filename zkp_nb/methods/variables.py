@@ -1,0 +1,19 @@
+"""The tables of variables that are chosen as outputs. The same code runs on stand-ins and on real values."""
+
+from __future__ import annotations
+
+from typing import Any
+
+
+def variable_path(name: str) -> str:
+    """The file of a variable."""
+    return f"out/{name}.csv"
+
+
+def model_table(results: Any) -> Any:
+    """The coefficients of a fitted model of statsmodels, with the digits of its summary."""
+    limits = results.conf_int()
+    columns = {"std_err": results.bse, "statistic": results.tvalues, "p_value": results.pvalues}
+    columns |= {"ci_lower": limits[0], "ci_upper": limits[1]}
+    table = results.params.round(4).to_frame("coef")
+    return table.assign(**{name: column.round(3) for name, column in columns.items()}).rename_axis("term")
