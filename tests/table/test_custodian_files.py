@@ -14,6 +14,7 @@ import pyreadstat
 import pytest
 
 from tests.table.test_readers import ROWS, TABLE, refusal, saved, told, workbook
+from zkp_nb.cli import run
 from zkp_nb.errors import TableError
 from zkp_nb.table import DataFile, read_file
 
@@ -259,6 +260,37 @@ def test_a_pattern_of_sheets():
     assert "'m3', 'notes'" in notes
     assert "In sheet 'notes'" in refusal(name, "--sheet *")
     assert "no sheet 'x*'" in refusal(name, "--sheet x*")
+
+
+@pytest.mark.parametrize(
+    ("write", "flags"),
+    [
+        (lambda x: export("sav", {"x": [1, x]}, variable_value_labels={"x": {1: "a"}}), ["--labels", "text"]),
+        (
+            lambda x: database(f"DROP TABLE IF EXISTS t; CREATE TABLE t AS SELECT {x} AS x"),
+            ["--db-table", "t"],
+        ),
+        (lambda x: saved(f"011\n12{x}\n", "a.dat"), ["--fixed-width", "m=2,x=1"]),
+        (
+            lambda x: saved("x\n1\n", "a_1.csv") and saved(f"x\n{x}\n", "a_2.csv") and "a_*.csv",
+            ["--source-column", "f"],
+        ),
+    ],
+    ids=["spss", "sqlite", "fixed width", "pattern"],
+)
+def test_a_handover_is_adopted_and_verified(write, flags, tmp_path, monkeypatch, capsys):
+    monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / "data"))
+    monkeypatch.delenv("ZKP_NB_PROJECT", raising=False)
+    assert run(["key", "create", "hr@example.org"]) == 0
+    name = write(2)
+    assert run(["commit", name, *flags]) == 0
+    assert "`a` is committed" in capsys.readouterr().out
+    assert run(["handover", name, *flags]) == 0
+    assert run(["adopt", name, "--project", "analyst"]) == 0
+    verify = ["verify", "a.signed.zkp", "--table", name, "--opening", "a.signed.opening", *flags]
+    assert run(verify) == 0
+    write(3)
+    assert run(verify) == 1
 
 
 def test_unset_options_leave_the_identity_of_partitions_alone():

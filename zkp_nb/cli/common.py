@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 
 from zkp_nb.cli.output import say, tell
 from zkp_nb.notebook.views.words import SHAPES, grade_of, origin_words, seconds
-from zkp_nb.util.addresses import base_name
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project import Project
@@ -22,8 +21,9 @@ def open_project(folder: Path) -> Project:
 
 def table_name(file: Path | str) -> str:
     """A file's name without its suffixes: what its record calls the table."""
-    name = base_name(file)
-    return name.split(".")[0] or name
+    from zkp_nb.table.recorded.names import commit_name
+
+    return commit_name(file)
 
 
 def print_receipt(receipt: Receipt) -> None:

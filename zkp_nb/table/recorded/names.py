@@ -11,6 +11,7 @@ from typing import Final
 
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.table.sources.patterns import is_pattern
+from zkp_nb.util.addresses import base_name
 
 _SUFFIXES: Final = re.compile(r"(?<=.)\.([A-Za-z]+|sas7bdat|sqlite3|db3)(\.(gz|bz2|xz|zst|zip))?$")
 _WILDCARDS: Final = re.compile(r"[-_ .]*([*?]|\[[^]]*\])+")
@@ -38,6 +39,12 @@ def source_name(path: Path) -> str:
     """The name of a file without the suffixes of its format, and that of a pattern also without its wildcards."""
     stem = _SUFFIXES.sub("", path.name)
     return (_WILDCARDS.sub("", stem).strip("-_ .") or "files") if is_pattern(path) else stem
+
+
+def commit_name(path: str | os.PathLike[str]) -> str:
+    """What `commit` calls a file: its name up to the first dot. It also names receipts, so it has no wildcards."""
+    name = source_name(Path(path)) if is_pattern(path) else base_name(path)
+    return name.split(".")[0] or name
 
 
 def distinct_tail(path: Path, others: Sequence[Path]) -> Path:

@@ -334,8 +334,9 @@ def file_name(frame: object) -> str | None:
     if not is_stored(source):
         return None
 
-    name = data_file(source).name
-    return name.split(".")[0] or name
+    from zkp_nb.table.recorded.names import commit_name
+
+    return commit_name(data_file(source))
 
 
 def _referenced_columns(plans: Sequence[tuple[Plan, Mapping[str, DatasetRecord]]]) -> set[str]:
