@@ -105,6 +105,11 @@ SOURCES = {
     "pattern": (MONTHLY + "d = pd.concat(frames, ignore_index=True)", months, {"pay-*.csv": ["pay"]}),
     "pattern in polars": ("d = pl.read_csv('pay-*.csv')" + IN_POLARS, months, {"pay-*.csv": ["pay"]}),
     "stata": ("d = pd.read_stata('staff.dta')", stata, {"staff.dta": ["staff"]}),
+    "unused column with some labels": (
+        "d = pd.read_stata('staff.dta')",
+        lambda d: d.to_stata("staff.dta", write_index=False, value_labels={"id": {0: "none"}}),
+        {"staff.dta": ["staff"]},
+    ),
     "pyreadstat": (
         "import pyreadstat\nd, _ = pyreadstat.read_sav('staff.sav', apply_value_formats=True)", spss,
         {"staff.sav": ["staff"]},
@@ -131,10 +136,16 @@ def test_a_source_passes_the_route(route, case):
     assert not route.failures(route.prove())
 
 
-@pytest.mark.parametrize("case", ["pattern", "all sheets", "sqlite"])
+@pytest.mark.parametrize("case", ["pattern", "all sheets", "sqlite", "pyreadstat"])
 def test_the_self_check_replaces_a_source(route, case):
     code, write, files = SOURCES[case]
     assert [sorted(route.make(code, write, check=True).sources)] == [*files.values()]
+
+
+def test_a_column_with_some_labels_is_refused_with_a_fix(route):
+    with pytest.raises(MethodError, match="convert_categoricals=False"):
+        route.make("d = pd.read_stata('staff.dta')", lambda d: stata(d, "M"))
+    route.make("d = pd.read_stata('staff.dta', convert_categoricals=False)", lambda d: stata(d, "M"))
 
 
 def test_the_self_check_finds_a_changed_source(route):

@@ -74,6 +74,10 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
 def for_any_data(col: Col, rows: Rows) -> Col:
     """A source's column, without trust in the parts of its dtype that follow from its values."""
     if col.categories is not None:
+        if len({isinstance(label, str) for label in col.categories}) > 1:
+            return c.opaque(
+                "The column has labels for only some of its codes. Read it with `convert_categoricals=False`."
+            )
         if [*col.categories] == sorted(col.categories):
             return replace(col, categories=None, dtype=pd.CategoricalDtype(), domain=(rows, col.expr, ()))
         return c.require(arithmetic.is_in(col, [*c.categories(col), None]), col)

@@ -83,7 +83,7 @@ def _write_without_proof(accessor: object, path: str | Path, **_: object) -> Non
 class _Patcher:
     """An import hook."""
 
-    names = (*_SKIPPED, "duckdb")
+    names = (*_SKIPPED, "duckdb", "pyreadstat")
 
     def __init__(self, overlay: Overlay) -> None:
         self._overlay = overlay
@@ -106,6 +106,9 @@ class _Patcher:
     def patch(self, module: ModuleType) -> None:
         if module.__name__ == "duckdb":
             self._confine_duckdb(module)
+        if module.__name__ == "pyreadstat":  # It opens its files in native code.
+            self._overlay.redirect(module, r"read_(?!file_)\w+", 0, self._overlay.readable)
+            self._overlay.redirect(module, r"write_\w+", 1, self._overlay.writable)
         for target in _SKIPPED.get(module.__name__, ()):
             owner, _, name = target.rpartition(".")
             _skip(getattr(module, owner) if owner else module, name)
