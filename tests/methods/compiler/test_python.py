@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.methods.compiler.conftest import OTHERS, staff
+from tests.methods.compiler.conftest import DUMMY, OTHERS, staff
 
 CODE = """
 ## alias
@@ -133,6 +133,9 @@ if (out < 6).any():
     out[out < 6] = np.nan
 ## column chosen by the data
 out = df["pay" if len(df) > 10 else "hours"].sum()
+## column named by the data
+wide = df.assign(**{f"pay_{sex}": df.pay * factor for factor, sex in enumerate("FMX")})
+out = pd.DataFrame([(sex, wide[f"pay_{sex}"].sum()) for sex in df.sex.unique()], columns=["sex", "total"])
 ## match and walrus
 match df.sex.nunique():
     case 1 | 2 if (count := len(df)) > 5:

@@ -15,12 +15,15 @@ import pandas as pd
 
 from zkp_nb.frontends.numpy.arrays import with_item
 from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import Values
 from zkp_nb.frontends.python import libraries
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler import files, flow, polars_values, writers
 from zkp_nb.methods.compiler.categories import unknown_probe
+from zkp_nb.methods.compiler.chosen_columns import chosen_column
 from zkp_nb.methods.compiler.containers import add_pairs, call_method, entries_of, item_of_list, value_for
 from zkp_nb.methods.compiler.environment import Environment, from_environment
 from zkp_nb.methods.compiler.exceptions import explicit
@@ -151,6 +154,8 @@ def item(owner: Value, key: Value) -> Value:
         return derive(
             [owner, key], operator.getitem, is_part=isinstance(owner, Unknown) or not is_stand_in(owner)
         )
+    if isinstance(owner, DataFrame) and isinstance(key, Scalar) and key.col.kind == "string":
+        return item(owner, chosen_column(owner, key))
     if is_stand_in(owner):
         return in_library("Indexing", lambda: owner[settle(key)], given=[owner, key])
     if isinstance(owner, dict):
