@@ -152,7 +152,7 @@ def kinds() -> Iterator[Kind]:
         records.MAX_LARGE_ENTRY_BYTES,
         lambda path: statement.parse(json.loads(path.read_bytes())),
         '{"kind":"plan","version":1,"inputs":[@],"parameters":{},"results":{}}',
-        nodes[:-1],
+        [*nodes[:2], Damage("valid, then bad", f'"{"0" * 58}#",'), *nodes[4:6]],
     )
     yield Kind("ledger entry", MAX_RECEIPT_BYTES, read_stored_entry, record, columns)
     yield Kind(
@@ -188,7 +188,8 @@ def kinds() -> Iterator[Kind]:
         embedded.MAX_HTML_BYTES,
         lambda path: [ReceiptFile.read(data) for _, data in embedded.embedded_receipts(path)],
         "@",
-        [Damage(f"receipts of {size:,} B", f' data-receipt="">{"A" * size}<') for size in (0, 1024, 2**27)],
+        [Damage(f"receipts of {size:,} B", f' data-receipt="">{"A" * size}<') for size in (0, 1024)]
+        + [Damage("one endless receipt", "A", ' data-receipt="">')],
         is_json=False,
     )
 

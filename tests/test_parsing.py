@@ -122,6 +122,8 @@ def test_a_policy_with_a_very_deep_key_is_refused_before_parsing(line, tmp_path)
 
 def test_a_report_of_countless_empty_receipts_is_refused_at_once(tmp_path):
     path = tmp_path / "report.html"
+    path.write_text('<a data-receipt="a">YQ==</a><a data-receipt="b" href="data:,YmI=">')
+    assert embedded_receipts(path) == [("a", b"a"), ("b", b"bb")]
     path.write_text('<a data-receipt="">' * 300_000)
     with pytest.raises(ZkpError, match="more receipts than it can hold"):
         embedded_receipts(path)

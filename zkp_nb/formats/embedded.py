@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import ReceiptError
+from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES
 from zkp_nb.util.files import beginning
 
 MAX_HTML_BYTES: Final = 2**28
@@ -38,10 +39,15 @@ def embedded_receipts(path: str | PathLike[str]) -> list[tuple[str, bytes]]:
         raise ReceiptError(
             f"{path} is damaged.", why="It lists more receipts than it can hold.", todo="Ask for it again."
         )
-    receipts = [
-        (unescape(match[1].decode(errors="replace")), _decode_or_empty(match[2]))
-        for match in _EMBEDDED.finditer(html)
+    spans = [
+        (unescape(match[1].decode(errors="replace")), *match.span(2)) for match in _EMBEDDED.finditer(html)
     ]
+    del html  # Holding it beside its receipts would double the memory.
+    receipts = []
+    with Path(path).open("rb") as file:
+        for name, start, end in spans:
+            file.seek(start)
+            receipts.append((name, _decode_or_empty(file.read(min(end - start, 2 * MAX_RECEIPT_BYTES)))))
     if not receipts:
         raise ReceiptError(
             f"There are no receipts in {path}.",
