@@ -7,14 +7,17 @@ from tempfile import mkdtemp
 
 import pandas as pd
 import pytest
+from click.testing import CliRunner
 from hypothesis import HealthCheck, given, reject, settings
 from hypothesis import strategies as st
 
 import zkp_nb as zkp
-from tests.custody.route import Route
-from zkp_nb.errors import MethodError, ReceiptError, TableError
+from tests.custody.route import Route, staff
+from zkp_nb.cli import main
+from zkp_nb.errors import MethodError, ReceiptError, SetupError, TableError
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.proving.project.handover import adopt_file
+from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import DataFile
 
 pytestmark = pytest.mark.filterwarnings("ignore:The default engine for reading", "ignore:ExcelFile.parse")
@@ -203,6 +206,25 @@ def test_unfit_data_are_not_signed(route, code, write, file, cause):
     assert "secret" not in str(refusal.value)
     with route.project("custodian") as project:
         assert project.log() == []
+
+
+def test_slips_show_the_values_that_the_method_reads(route):
+    route.sign("staff.csv", route.make(CODED, csv()))
+    slips = zkp.make_slips(
+        route.folder / "custodian/staff.csv", by="id", only=["3"], out=route.folder, quiet=True
+    )
+    assert zkp.check_slip(slips.files["3"], custodian=route.key).values == {"id": 3, "sex": "M", "pay": None}
+
+
+def test_a_setup_that_is_too_small_is_refused(route, monkeypatch):
+    method = route.make(PLAIN, csv())
+    monkeypatch.setenv("ZKP_NB_CACHE", str(route.folder / "cache"))
+    powers = str(route.folder / "setup.powers")
+    for words in (["begin", powers, "--name", "Union", "--rows", "100"], ["use", powers]):
+        assert CliRunner().invoke(main, ["ceremony", *words]).exit_code == 0
+    staff(2 * MAX_SMALL_ROWS).to_csv(route.folder / "custodian/staff.csv")
+    with pytest.raises(SetupError, match="nothing is signed"):
+        route.sign("staff.csv", method)
 
 
 def test_each_sheet_keeps_its_signed_files(route):

@@ -14,6 +14,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, walk
+from zkp_nb.methods.running.reads import rehearse_reading
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.adopted import AdoptedTable, differing_columns
 from zkp_nb.proving.project.outputs import Input, OutputStep
@@ -105,6 +106,11 @@ class MethodSources:
                         else SIGN_FOR_METHOD,
                     )
                 return signed
+        source = self._method.sources[name]
+        if adopted is None and source.reading and source.reading.changing_options:
+            rehearse_reading(
+                source, self.files[name], frame
+            )  # Its record will say that it was read in this way.
         return frame
 
     def templates(self, step: OutputStep) -> Iterator[Template]:

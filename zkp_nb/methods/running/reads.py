@@ -125,7 +125,7 @@ def calls_by_source(read: Mapping[ReadCall, Frame], method: Method) -> dict[str,
 
 
 def rehearse_reading(source: MethodSource, path: Path, frame: Frame) -> None:
-    """Raises `MethodError` unless a handover of the dummy file would sign what the script has read from it."""
+    """Raises `MethodError` unless a handover of the file would sign what the script has read from it."""
     if source.reading is None:
         return
     ours, theirs = (
