@@ -92,6 +92,7 @@ RULES: dict[str, dict[str, int]] = {
         "safe_outputs/test_routes.py::test_padding_changes": 3,
         "methods/generated/test_cases.py": 4,
         "custody/test_reading.py::test_the_self_check*": NONE,
+        "custody/test_reading.py::test_a_setup*": NONE,
         "custody/test_reading.py::test_a_source*": 3,
         "methods/test_alone.py::test_a_method_writes*": 2,
         "methods/test_dishonest.py": NONE,

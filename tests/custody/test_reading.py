@@ -7,13 +7,12 @@ from tempfile import mkdtemp
 
 import pandas as pd
 import pytest
-from click.testing import CliRunner
 from hypothesis import HealthCheck, given, reject, settings
 from hypothesis import strategies as st
 
 import zkp_nb as zkp
 from tests.custody.route import Route, staff
-from zkp_nb.cli import main
+from zkp_nb.cli import run
 from zkp_nb.errors import MethodError, ReceiptError, SetupError, TableError
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.proving.project.handover import adopt_file
@@ -221,7 +220,7 @@ def test_a_setup_that_is_too_small_is_refused(route, monkeypatch):
     monkeypatch.setenv("ZKP_NB_CACHE", str(route.folder / "cache"))
     powers = str(route.folder / "setup.powers")
     for words in (["begin", powers, "--name", "Union", "--rows", "100"], ["use", powers]):
-        assert CliRunner().invoke(main, ["ceremony", *words]).exit_code == 0
+        assert run(["ceremony", *words]) == 0
     staff(2 * MAX_SMALL_ROWS).to_csv(route.folder / "custodian/staff.csv")
     with pytest.raises(SetupError, match="nothing is signed"):
         route.sign("staff.csv", method)

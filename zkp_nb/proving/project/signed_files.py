@@ -54,9 +54,8 @@ def default_name(file: DataFile) -> str:
 def signed_tables(file: DataFile) -> list[SignedTable]:
     """Those of a file, or of its chosen sheet. Raises `ReceiptError` if there is none."""
     tables = [*map(SignedTable.load, _receipt_paths(file) or [_receipt_path(file, 1)])]
-    tables = [
-        it for it in tables if not it.reading or it.reading.suffix == format_suffix(file.name)
-    ] or tables
+    suffix = format_suffix(file.name)
+    tables = [table for table in tables if not table.reading or table.reading.suffix == suffix] or tables
     return [it for it in tables if it.reading and it.reading.part == chosen_part(file)] or tables
 
 

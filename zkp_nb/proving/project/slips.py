@@ -86,7 +86,7 @@ def make_slips(
     table = cast_to_record(rows, record)
     names = [column.name for column in record.data_columns]
     shown = table.select(dict.fromkeys([by, *(columns or names), *[PRESENT] * record.is_padded])).names
-    keys = _require_unique_keys(pa.table({by: column_of(rows, by)}), by)
+    keys = _require_unique_keys(_column_table(rows, by), by)
     wanted = {*map(str, only)} or {*keys}
     if not wanted <= {*keys}:
         raise TableError(
@@ -121,7 +121,7 @@ def make_slips(
         f"The table is sorted by {quoted(name)}, and a slip shows its row's position: people who pool slips can bound "
         "that column in the rows between theirs. If that matters, shuffle the rows and hand the table over again."
         for name in names
-        if name != by and _is_sorted(rows, name)
+        if name != by and _is_sorted(_column_table(rows, name), name)
     )
     return Slips(files, kept, tuple(warnings))
 
@@ -135,6 +135,15 @@ def file_names(keys: Sequence[str]) -> list[str]:
         is_plain = stem == key and spellings[key.lower()] == 1
         names.append((stem if is_plain else f"{stem}~{sha256_hex(key.encode())[:16]}") + SUFFIX)
     return names
+
+
+def _column_table(frame: object, name: str) -> pa.Table:
+    """One column of a frame of any library; as strings if Arrow has no type for its values."""
+    cells = frame[name] if isinstance(frame, pa.Table) else column_of(frame, name)
+    try:
+        return pa.table({name: cells})
+    except (pa.ArrowException, OverflowError):
+        return pa.table({name: [None if cell is None else str(cell) for cell in cells]})
 
 
 def _require_unique_keys(rows: pa.Table, by: str) -> list[str]:
