@@ -50,6 +50,7 @@ WRITERS = [
     "staff.groupby(['team', 'sex']).agg({'pay': ['min', 'max']}).to_csv('out/t.csv')",
     "pd.crosstab(staff.team, staff.sex).to_csv('out/t.csv')",
     f"{DAYS}.to_csv('out/t.csv', date_format='%d %b %Y')",
+    f"({DAYS} - staff.day.min()).to_csv('out/t.csv')",
     "with open('out/t.csv', 'w', encoding='latin-1', newline='') as f: t.to_csv(f)",
     f"{POLARS}.write_csv('out/t.csv', separator=';', float_precision=1, decimal_comma=True)",
     f"{POLARS}.write_json('out/t.json')",

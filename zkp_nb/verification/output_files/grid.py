@@ -149,6 +149,8 @@ def _typed_cells(texts: Sequence[str | None], kind: str, style: NumberStyle, lib
     elif kind in ("date", "timestamp"):
         are_days = all(text.endswith(" 00:00:00") for text in present)
         cells = [Time(text[:10] if are_days else text.replace("Z", "+00:00")) for text in present]
+    elif kind == "duration" and all(text.endswith("00:00:00") for text in present):
+        cells = [text.rpartition(" ")[0] for text in present]
     elif style == "mixed":
         cells = [*map(_number_or_word, present)]
     typed = dict(zip(present, cells, strict=True))
