@@ -19,7 +19,6 @@ from zkp_nb.methods.making import ScriptRefused, make_method
 from zkp_nb.methods.script import Script
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts import run
-from zkp_nb.verification.verdict import read_receipt
 
 OUT = Path("out/t.csv")
 TOTALS = "t = staff.groupby('sex').pay.sum()"
@@ -28,7 +27,7 @@ JOBS = {
     "means": "t = staff.groupby('sex').pay.agg(['mean', 'median', 'std']).round(2)",
     "pivot": "t = pd.crosstab(staff.team, staff.pay > 5000)",
     "times": "day = pd.to_datetime(staff.day)\n"
-    "t = staff.assign(day=day, wait=day - day.min()).groupby('sex')[['day', 'wait']].max()",
+    "t = staff.assign(day=day, wait=day - pd.Timestamp('2023-01-01 12:30')).groupby('sex')[['day', 'wait']].max()",
     "no rows": "t = staff[staff.pay < 0].groupby('sex').pay.sum()",
     "regression": "import statsmodels.formula.api as smf\nfit = smf.ols('pay ~ grade + sex', staff).fit()\n"
     "t = pd.DataFrame({'b': fit.params, 'p': fit.pvalues}).round(3)",
@@ -75,7 +74,7 @@ def publish(method, script=None, **options):
 
 
 @pytest.mark.parametrize("job", JOBS)
-def test_a_method_writes_the_values_of_its_script(job):
+def test_a_method_writes_the_bytes_of_its_script(job):
     if job == "regression":
         pytest.importorskip("statsmodels")
     method = agree(JOBS[job])
@@ -84,11 +83,21 @@ def test_a_method_writes_the_values_of_its_script(job):
     adopt(method)
     assert publish(method, "job.py") == ""
     assert OUT.read_text() == expected
-    with_script = read_receipt(Path("out/t.csv.zkp")).published.rows
     for file in (*OUT.parent.iterdir(), Path("job.py")):
         file.unlink()
     publish(method)
-    assert read_receipt(Path("out/t.csv.zkp")).published.rows == with_script
+    assert OUT.read_text() == expected
+
+
+def test_a_workbook_has_a_receipt_for_each_sheet():
+    sheets = """with pd.ExcelWriter('out/b.xlsx') as book:
+        t.to_excel(book, sheet_name='one')
+        (2 * t).to_excel(book, sheet_name='two')"""
+    adopt(method := agree(TOTALS, sheets))
+    publish(method)
+    assert len([*OUT.parent.glob("*.zkp")]) == 2
+    assert pd.read_excel("out/b.xlsx", "two", engine="openpyxl").pay.sum() == 2 * staff_table().pay.sum()
+    assert publish(method, "job.py") == ""
 
 
 def test_a_query_without_an_order_is_sorted_by_its_values():

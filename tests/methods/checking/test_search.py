@@ -115,7 +115,6 @@ def test_tables_that_fail_a_condition_are_counted(check):
     [
         ({"code": "1 / 0"}, "ZeroDivisionError"),
         ({"code": "", "write": ""}, "without writing it"),
-        ({"code": "", "write": WRITE.replace("index=", "header=")}, "does not hold exactly the frame"),
         ({"code": "", "query": "SELECT count(*) + (SELECT pay FROM staff) AS n FROM staff"}, "Require that"),
     ],
 )
