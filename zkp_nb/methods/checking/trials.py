@@ -92,7 +92,7 @@ class Trials:
         return {source: (call, read[call]) for source, call in calls.items()}
 
     def dummy_problems(self) -> dict[str, str]:
-        """Why outputs differ on the dummy data. Call it before `verdicts`, which replaces their files."""
+        """Why outputs differ on the dummy data."""
         tables = self._bind({source: frame for source, (_, frame) in self.dummies.items()})
         problems = {output: self._dummy_problem(output, tables) for output in self._method.outputs}
         return {output: problem for output, problem in problems.items() if problem}
@@ -116,7 +116,7 @@ class Trials:
 
     def _run(self, replacements: Mapping[ReadCall, Frame]) -> Run:
         if self._script.is_query:
-            return _run_queries(self._script, replacements, self._worker.scratch)
+            return _run_queries(self._script, replacements)
         run = self._worker.run(
             Request(self._script, replacements, self.unreached, self._method.files), self._time_limit
         )
@@ -202,7 +202,7 @@ class Trials:
         )
 
 
-def _run_queries(script: Script, replacements: Mapping[ReadCall, Frame], scratch: Path) -> Run:
+def _run_queries(script: Script, replacements: Mapping[ReadCall, Frame]) -> Run:
     """Queries have no side effects, so they need no worker."""
     from zkp_nb.methods.queries import Queries  # The SQL parser is slow to import.
 
@@ -215,9 +215,4 @@ def _run_queries(script: Script, replacements: Mapping[ReadCall, Frame], scratch
         written = queries.run({str(call.path): frame for call, frame in read.items()})
     except StatementError as error:
         return Run(Captured(read), Failure(f"fails ({error.what})", "accident"))
-    files = {} if replacements else {path: scratch / path.name for path in written}
-    for path, file in files.items():
-        (written[path].write_parquet if path.suffix.lower() == ".parquet" else written[path].write_csv)(file)
-    return Run(
-        Captured(read, written={**written}), files=files, code=tuple(map(repr, queries.text.splitlines()))
-    )
+    return Run(Captured(read, written={**written}), code=tuple(map(repr, queries.text.splitlines())))

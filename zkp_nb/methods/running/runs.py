@@ -66,14 +66,12 @@ class Run:
     """What a script did.
 
     Attributes:
-        files: where each written table really is, until the next run.
         code: the text of the script and of the local modules that it imported.
         seconds: of processor time.
     """
 
     frames: Captured = field(default_factory=Captured)
     failure: Failure | None = None
-    files: Mapping[Path, Path] = field(default_factory=dict)
     reached: frozenset[Location] = frozenset()
     code: tuple[str, ...] = ()
     seconds: float = 0

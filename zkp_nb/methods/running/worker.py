@@ -94,7 +94,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
             files.append(file)
             del sys.modules[name]  # Its state must not outlive the run.
     run = Run(
-        capture.frames, failure, {path: overlay.mirror(path) for path in capture.frames.written}, frozenset(reached),
+        capture.frames, failure, frozenset(reached),
         tuple(_source(Path(file), script.folder).code for file in files if _is_local(file)),
         time.process_time() - start,
     )  # fmt: skip
