@@ -75,11 +75,9 @@ def variable_advice(script: Script, compilation: Compilation) -> str:
     """A further sentence that lists the variables which compile as outputs, or ""."""
     if compilation.problems or not compilation.variables:
         return ""
-    outputs = compile_script(
-        replace(script, variables=compilation.variables, answers=compilation.answers)
-    ).outputs
-    names = [name for it in outputs if it.file and (name := it.file.tables[0].variable)]
-    names = [name for name in names if name not in compilation.sources]
+    trial = compile_script(replace(script, variables=compilation.variables, answers=compilation.answers))
+    names = [name for it in trial.outputs if it.file and (name := it.file.tables[0].variable)]
+    names = [name for name in names if name not in trial.sources]
     return f" Or choose outputs with --variable NAME, from {listed(map(fence, names))}." if names else ""
 
 
