@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import base64
 import hashlib
 import json
@@ -319,11 +320,15 @@ def _parse_fields(data: bytes, path: str) -> dict[str, object]:
     if len(data) > MAX_BYTES:
         raise MethodError(f"The method {path} is larger than 16 MiB.", todo="Check the path.")
     try:
-        fields = json.loads(
-            check_weight(decode_text(data).encode()).decode(), object_pairs_hook=reject_repeated_keys
-        )
+        text = decode_text(data)
+        if os.environ.get("ZKP_NB_LARGE_METHODS") != "1":  # Version 1 had no such limit.
+            check_weight(text.encode())
+        fields = json.loads(text, object_pairs_hook=reject_repeated_keys)
     except ValidationError:
-        raise MethodError(f"The method {path} has too many values.", todo="Get the original file.") from None
+        raise MethodError(
+            f"The method {path} has too many values.",
+            todo="Get the original file. If it is one of version 1 that you trust, set ZKP_NB_LARGE_METHODS=1.",
+        ) from None
     except (ValueError, RecursionError):
         fields = None
     if not isinstance(fields, dict) or fields.get("kind") != "method":
