@@ -86,3 +86,17 @@ def test_an_unset_variable_and_an_answer_are_listed(job, monkeypatch):
     assert "pay >= 27 AND pay <= 41" in str(method)
     assert "variable LOW" in report[-2]
     assert "your answer" in report[-1]
+
+
+@pytest.mark.parametrize(
+    ("test", "is_pattern"),
+    [("name.endswith('.csv')", True), ("'draft' not in name", False), ("int(name[4]) < 7", False)],
+)
+def test_a_filter_on_file_names_makes_no_pattern(job, test, is_pattern):
+    for month in "12":
+        (job.folder / f"pay_{month}.csv").write_text("pay\n1\n")
+    frames = f"[pd.read_csv(name) for name in sorted(glob.glob('pay_*.csv')) if {test}]"
+    method = job.make(f"import glob\nout = pd.concat({frames}, ignore_index=True).pay.sum()").method
+    assert [source.reading.is_pattern for source in method.sources.values()] == (
+        [True] if is_pattern else [False] * 2
+    )

@@ -136,6 +136,9 @@ out = df["pay" if len(df) > 10 else "hours"].sum()
 ## column named by the data
 wide = df.assign(**{f"pay_{sex}": df.pay * factor for factor, sex in enumerate("FMX")})
 out = pd.DataFrame([(sex, wide[f"pay_{sex}"].sum()) for sex in df.sex.unique()], columns=["sex", "total"])
+## counters of columns
+from collections import Counter
+out = df[["sex", "team"]].T.apply(Counter, axis=1).apply(pd.Series)[["F", "a"]].fillna(0)
 ## match and walrus
 match df.sex.nunique():
     case 1 | 2 if (count := len(df)) > 5:

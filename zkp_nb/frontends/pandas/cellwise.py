@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any, Final
@@ -20,6 +20,7 @@ from zkp_nb.frontends.pandas.numbering import as_rank
 from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, is_columns, listed
+from zkp_nb.frontends.pandas.tallies import Tallies
 from zkp_nb.frontends.pandas.values import Values, by_cases, elementwise, invoked, method
 from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore, literal
 
@@ -310,6 +311,10 @@ def apply(
 ) -> Any:
     if isinstance(func, str | list | dict):
         return self.agg(func, axis, *args, **options)
+    if func is Counter and not (args or options or raw or result_type):
+        cols, levels, original = vars(self).get("transposed", (None,) * 3)
+        if not is_columns(axis) or (cols is self.cols and levels is self.levels):
+            return Tallies(original if is_columns(axis) else self)
     call = partial(invoked, func)
     if not is_columns(axis):
         return _of_results(self, [attempted(call, each, *args, **options) for _, each in self.items()])

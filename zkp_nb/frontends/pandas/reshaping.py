@@ -373,7 +373,10 @@ def transpose(self: Table) -> Any:
     records = [
         [only(self.over(), c.case([(it, each)], constant(None))) for it in tests] for each in self.cols
     ]
-    return of_cells(self.columns, index, records)
+    result = of_cells(self.columns, index, records)
+    # An operation along its rows can use the original's columns, and then needs no label.
+    vars(result)["transposed"] = result.cols, result.levels, self.but()
+    return result
 
 
 Table.T = property(transpose)  # type: ignore[attr-defined]

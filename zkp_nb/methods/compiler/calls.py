@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import operator
+import re
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from enum import EnumType
@@ -64,6 +65,9 @@ _HOLDERS: Final = frozenset(
 )
 """Functions that store or pass on their arguments, and do not look at them."""
 
+_TESTS: Final = re.compile(
+    r"\w*(swith|match|search|find)\w*|is\w+|int|float|count|filter|strptime|fromisoformat"
+)
 _TIME_PARSERS: Final = ("Timestamp", "Period", "to_datetime", "datetime64", "date_range")
 _UNKNOWN_KEYWORDS: Final = f"{HOOKS}keywords__"
 
@@ -223,6 +227,8 @@ def _call_natively(
     for value in (owner, *args):
         if isinstance(value, Iterator | IOBase) or (value is owner and is_in_place(options)):
             require_fresh(value)
+    if _TESTS.fullmatch(getattr(function, "__name__", "")):
+        current().files.note_test(owner, args)
     try:
         return function(*args, **options)
     except Unsupported as error:  # A function of the script gave it a value of the data.

@@ -142,6 +142,7 @@ def compare(names: Sequence[str], left: Value, right: Value, *others: Thunk) -> 
         first = partial(compare, names[:1], left, right)
         return logic(False, first, lambda: compare(names[1:], right, others[0](), *others[1:]))
     (name,) = names
+    current().files.note_test(left, right)
     if name in _COMPARISONS:
         return operate(name, left, right)
     result = flow.distribute(_is_same if name.startswith("is") else _is_in, left, right)

@@ -16,7 +16,7 @@ from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.methods.checking.evaluation import bind_frames
 from zkp_nb.methods.compilation import Compilation, SourceFile
-from zkp_nb.methods.compiler.values import Value
+from zkp_nb.methods.compiler.values import Value, parts_of
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Location, Script
 from zkp_nb.proving.planner.sources import Layout, general_source
@@ -52,6 +52,8 @@ class DummyFiles:
     def __init__(self, copies: int = 1, *, has_patterns: bool = True) -> None:
         self._copies, self._has_patterns = copies, has_patterns
         self.listings: dict[Path, Location] = {}
+        self._names: dict[Path, list[str]] = {}
+        self._inspected: set[Path] = set()
         self.untouched: dict[int, tuple[object, dict[str, object], str]] = {}
         self._tables: dict[str, _Dummy] = {}
         self._values: dict[op.Project, list[Literal]] = {}
@@ -82,7 +84,18 @@ class DummyFiles:
     def note_listing(self, pattern: Path, names: list[Value], location: Location) -> list[Value]:
         """Returns the names that the script is to see."""
         self.listings.setdefault(pattern, location)
+        self._names[pattern] = [Path(name).name.lower() for name in names]
         return [name for name in names for _ in range(self._copies)]
+
+    def note_test(self, *operands: Value) -> None:
+        """Notes a test on constants. One on a part of a listed name may leave out other files than the dummy ones."""
+        parts = parts_of(operands) if self._names else ()
+        texts = {Path(part).name.lower() for part in parts if isinstance(part, str | Path)} - {""}
+        for pattern, names in self._names.items():
+            if not any(format_suffix(name) in texts for name in names) and any(
+                text in name for text in texts for name in names
+            ):
+                self._inspected.add(pattern)
 
     def source_for(self, reader: str, path: Path, options: Mapping[str, Value]) -> Source:
         """Reads a file as a handover will. Each way to read it is a source of its own."""
@@ -103,7 +116,7 @@ class DummyFiles:
             "row_index_name",
         }:
             return None
-        for listing in self.listings:
+        for listing in (listing for listing in self.listings if listing not in self._inspected):
             pattern = listing.with_name(f"*{format_suffix(first.file)}") if listing.name == "*" else listing
             if not (is_pattern(pattern) and files[0].path.match(pattern.name)):
                 continue
