@@ -7,10 +7,11 @@ from datetime import date, datetime
 from decimal import Decimal
 from io import BytesIO
 from pathlib import Path
+from typing import Any
 
 import pandas as pd
 import pyarrow as pa
-from pandas.io.common import get_handle
+from pandas.io.common import get_handle  # type: ignore[import-not-found]
 from pyarrow import feather, parquet
 
 from zkp_nb.errors import MethodError, ZkpError
@@ -99,6 +100,8 @@ def _arrow_bytes(file: OutputFile, published: Published) -> bytes:
     record, rows = published[table.output]
     grid = Grid(table.model_copy(update={"index": (), "row_numbers": False}), published, "polars")
     arrays = {}
+    array: Any
+    unit: Any
     for number, (column, cells) in enumerate(zip(record.columns, grid.columns, strict=True)):
         texts, unit = [row[number] for row in rows], column.type.get("unit")
         match column.type["kind"]:

@@ -95,7 +95,7 @@ class MethodSources:
         needed = self._method.sources[name].columns
         frame = committable_part(self._frames[name], needed)
         refuse_nan(frame, needed, self.files[name].name)
-        for file in filter(None, (str(self.files[name]), adopted and adopted.file)):
+        for file in filter(None, (str(self.files[name]), adopted.file if adopted else "")):
             if adopted and (signed := _signed_frame(adopted, file)) is not None:
                 if columns := differing_columns(from_frame(signed), frame, needed):
                     raise MethodError(

@@ -139,6 +139,8 @@ out = pd.DataFrame([(sex, wide[f"pay_{sex}"].sum()) for sex in df.sex.unique()],
 ## counters of columns
 from collections import Counter
 out = df[["sex", "team"]].T.apply(Counter, axis=1).apply(pd.Series)[["F", "a"]].fillna(0)
+## date as text
+out = str((pd.Timestamp("2024-01-01") + pd.to_timedelta(df.pay, unit="D")).max().date())
 ## match and walrus
 match df.sex.nunique():
     case 1 | 2 if (count := len(df)) > 5:

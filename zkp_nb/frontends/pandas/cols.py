@@ -64,6 +64,7 @@ class Col:
         number_kind: that of the numbers in a `mixed` column.
         domain: the rows and the expression whose values are its categories, if the code does not list them,
             and the categories that it added.
+        is_date: a `time` is printed without its time of day.
         is_recoded: it is `mixed` because numbers replaced strings, which is meant to leave none.
     """
 
@@ -80,6 +81,7 @@ class Col:
     is_python: bool | None = False
     null_is_none: bool = False
     is_recoded: bool = False
+    is_date: bool = False
     whole_if: tuple[Expr, ...] = ()
     int_if: tuple[Expr, ...] = ()
     number_kind: Kind = "float"

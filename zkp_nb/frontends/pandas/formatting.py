@@ -25,6 +25,8 @@ _SIDES: Final = {"<": "right", ">": "left", "^": "both"}
 def formatted(col: Col, spec: str = "") -> Col:
     """`format(value, spec)`."""
     if col.kind == "time" or c.holds_dates(col):
+        if col.is_date and not spec:
+            return c.filled(times.strftime(col, "%Y-%m-%d"), constant("NaT"))
         return times.strftime(col, spec) if spec else c.filled(times.isoformat(col, " "), constant("NaT"))
     if not (found := _SPEC.fullmatch(spec)):
         raise Unsupported("This format is not supported.")

@@ -278,7 +278,7 @@ PROPERTIES: Final[dict[str, Callable[[Col], Col]]] = {
     **{f"is_{unit}_start": partial(_is_edge, _start, unit) for unit in _MONTHS},
     **{f"is_{unit}_end": partial(_is_edge, _last_day, unit) for unit in _MONTHS},
     "is_leap_year": lambda col: a.compare("=", _part("day_of_year", _last_day("year", col)), constant(366)),
-    "date": partial(_start, "day"),
+    "date": lambda col: replace(_start("day", col), is_date=True),
     "start_time": partial(_as_kind, "time"),
     "days": lambda col: whole_steps(col, pd.Timedelta(days=1)),
     "seconds": lambda col: _as_kind("int", a.whole("floor", _floor_mod(col, constant(_DAY)))),

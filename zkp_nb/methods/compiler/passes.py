@@ -111,11 +111,10 @@ class _Passes:
         try:
             if not isinstance(draft.table, DataFrame):
                 raise Unsupported("The value is no frame or series.", todo="Make a frame of it.")
-            file = layout.record(draft.table, draft.plan, output.template.plan, self._script.folder)
+            plan = output.template.plan
+            file = layout.record(draft.table, draft.plan, plan, self._script.folder)
             output = replace(output, file=file)
-            if layout.places and any(
-                column.name not in layout.places for column in output.template.plan.columns
-            ):
+            if layout.places and any(column.name not in layout.places for column in plan.columns):
                 raise Unsupported("The keys of the JSON are the columns of a pivot.", todo="Use `to_json`.")
             if layout.ignored:
                 raise Unsupported(

@@ -167,7 +167,7 @@ def is_open(value: Value) -> bool:
 
 def is_script_function(value: Value) -> bool:
     """Whether the script defined it with `def` or `lambda`."""
-    return isinstance(value, FunctionType) and HOOKS in value.__builtins__
+    return isinstance(value, FunctionType) and HOOKS in getattr(value, "__builtins__", ())
 
 
 def is_instance(value: Value) -> bool:

@@ -52,7 +52,7 @@ def describe_call(
     reader: str, arguments: Mapping[str, object], locate: Callable[[object], Path | None]
 ) -> ReadCall | None:
     """None if it reads no table from a file."""
-    options, texts = {**arguments}, {}
+    options, texts = {**arguments}, dict[str, str]()
     file = options.pop(next(iter(options), ""), None)
     if "con" in options:
         query, file = file, None

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import wraps
+from typing import Any
 from unittest.mock import patch
 
 import pandas as pd
@@ -25,7 +26,7 @@ def stable_sorts(on_tie: Callable[[], None] | None = None) -> Iterator[None]:
             if options.get("kind") in ("stable", "mergesort"):
                 return sort(frame, *args, **options)
             copying = {name: value for name, value in options.items() if name != "inplace"}
-            unstable = sort(frame, *args, **copying) if on_tie else None
+            unstable: Any = sort(frame, *args, **copying) if on_tie else None
             result = sort(frame, *args, **options | {"kind": "stable"})
             if on_tie and not (frame if options.get("inplace") else result).equals(unstable):
                 on_tie()

@@ -68,6 +68,11 @@ class WholeCode:
                 todo="Assign the frame to a variable in a notebook, or run the script with `zkp run`.",
             )
         code = self._with_sources(step)
+        # Tracking takes a frame of scalars from a function for a source, though the code may compute it.
+        others = [anchor for anchor in code.anchors if not step.is_output(anchor.source.table)]
+        if len(others) < len(code.anchors):
+            with suppress(StatementError):
+                yield from self._templates_with_arguments(replace(code, anchors=others), step)
         # The plan of a method comes first. The data may fail its conditions, and still fit a guess.
         with suppress(StatementError):
             yield from self._templates_with_arguments(code, step)

@@ -107,6 +107,10 @@ class OutputStep:
         """Whether the user accepts constants that are not written in the code."""
         return "values" in self._workspace.gate.policy.publish
 
+    def is_output(self, source: str) -> bool:
+        """Whether a source has exactly the output's columns and values."""
+        return self.sources[source].content.table.digest == self._output_content({}).table.digest
+
     def distinct_values(self, plan: op.Project) -> list[Literal]:
         """The values of a plan's only column, ascending and without null."""
         if plan not in self._values:

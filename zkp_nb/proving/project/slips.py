@@ -141,7 +141,7 @@ def _column_table(frame: object, name: str) -> pa.Table:
     """One column of a frame of any library; as strings if Arrow has no type for its values."""
     cells = frame[name] if isinstance(frame, pa.Table) else column_of(frame, name)
     try:
-        return pa.table({name: cells})
+        return pa.table([cells], names=[name])
     except (pa.ArrowException, OverflowError):
         return pa.table({name: [None if cell is None else str(cell) for cell in cells]})
 

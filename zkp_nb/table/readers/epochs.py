@@ -6,7 +6,7 @@ pyreadstat's own conversion leaves many formats as numbers, such as Stata's mont
 from __future__ import annotations
 
 import re
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, cast
 
 import numpy as np
 import numpy.typing as npt
@@ -87,10 +87,11 @@ def to_times(numbers: npt.NDArray[np.float64], scale: TimeScale) -> Array | None
     else:
         elapsed = (whole * scale.unit + np.rint(fraction * scale.unit).astype(np.int64)).astype("m8[us]")
         if scale.kind == "duration":
-            return pa.array(elapsed, mask=is_null)
+            return cast("pa.Array[Any]", pa.array(elapsed, mask=is_null))
         times = epoch + elapsed
     days = times.astype("M8[D]")
     if ((days < np.datetime64("0001-01-01")) | (days > np.datetime64("9999-12-31")))[~is_null].any():
         return None
     # A date format may hide a time of day.
-    return pa.array(days if scale.kind != "timestamp" and (days == times).all() else times, mask=is_null)
+    is_date = scale.kind != "timestamp" and (days == times).all()
+    return cast("pa.Array[Any]", pa.array(days if is_date else times, mask=is_null))

@@ -60,7 +60,7 @@ def read_stacked(
             todo=f"Choose another name with {file.option('source_column', 'NAME')}.",
         )
     names = pa.chunked_array([pa.repeat(name, len(part)) for name, part in tables.items()])
-    sources = with_declared_types(reading, pa.table({file.source_column: names}))
+    sources = with_declared_types(reading, pa.table([names], names=[file.source_column]))
     return table.append_column(file.source_column, sources.column(0))
 
 

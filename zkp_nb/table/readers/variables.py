@@ -52,7 +52,7 @@ class Variable:
         """A value as its program prints it."""
         if self.storage == "float" and isinstance(value, float):
             value = float(str(np.float32(value)))
-        return f".{value}" if self.is_letter_code(value) else to_text(value)
+        return f".{to_text(value)}" if self.is_letter_code(value) else to_text(value)
 
 
 def convert_variables(reading: Reading, program: str, variables: Iterable[Variable]) -> pa.Table:

@@ -71,7 +71,7 @@ def library_arguments(reading: SourceReading) -> dict[str, Any]:
             case list(types):
                 arguments[name] = [*map(type_of, types)]
             case plain:
-                arguments[name] = type_of(plain)
+                arguments[str(name)] = type_of(plain)
     return arguments
 
 
@@ -100,7 +100,7 @@ def _plain(value: object, has_types: bool = False) -> object:
 
 def _plain_type(type_: object) -> object:
     match type_:
-        case pd.CategoricalDtype() if type_.categories is not None or type_.ordered:
+        case pd.CategoricalDtype() if type_.ordered or type_.categories is not None:
             return "category", _plain(type_.categories), type_.ordered
         case np.dtype() | pd.api.extensions.ExtensionDtype():
             return str(type_)

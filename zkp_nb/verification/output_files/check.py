@@ -37,5 +37,5 @@ def check_output_file(path: Path, file: OutputFile, published: Published) -> str
     # What a script writes also depends on dtypes, as in 20 and 20.0, and a method does not fix those.
     if file.format == "csv" and not table.options.model_dump(exclude_defaults=True, exclude=_SAME_CELLS):
         return check_rows(path, *published[table.output])
-    line = max(commonprefix([actual, text]).count(b"\n") for text in expected) + 1  # noqa: RUF071
+    line = max((commonprefix([actual, text]) or b"").count(b"\n") for text in expected) + 1  # noqa: RUF071
     raise ProofRejected(f"Line {line:,} is not what the method writes for the published values.")
