@@ -12,7 +12,7 @@ On one server, with Docker Compose. Export DB_PASSWORD, JWT_SECRET and GRAFANA_A
   add-secondary       Start one more node
   remove-secondary    Remove the node that was added last
   workers NUMBER      Prove large jobs on this many Dask workers; 0 removes the Dask cluster
-  restore OPTIONS     Restore the database: --restore-from=FOLDER|s3://BUCKET [--to-time TIME] [--backup LABEL]
+  restore OPTIONS     Restore the database: --restore-from=FOLDER|s3://BUCKET [--to-time TIME] [--backup LABEL] [--timeline N]
   status              List the services and their health
   token SUBJECT ...   Issue a JWT; takes the options of `zkp token`
   zkp ...             Run a `zkp` command with the settings of a node, such as `zkp keys list`
@@ -24,7 +24,7 @@ On one server, with Docker Compose. Export DB_PASSWORD, JWT_SECRET and GRAFANA_A
 On the Kubernetes cluster of the current kubectl context.
   kubernetes          Apply k8s/. ZKP_REGISTRY names the registry that holds the images.
                       ZKP_DASK_WORKERS=MIN-MAX adds Dask workers with an autoscaler; 0 removes them.
-  kubernetes restore --restore-from=s3://BUCKET|pvc://CLAIM [--to-time TIME] [--backup LABEL]
+  kubernetes restore --restore-from=s3://BUCKET|pvc://CLAIM [--to-time TIME] [--backup LABEL] [--timeline N]
   kubernetes export-secrets | import-secrets
 
 Optional variables, such as S3_BUCKET or SLACK_WEBHOOK_URL, are kept once they are given.

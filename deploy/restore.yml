@@ -9,6 +9,7 @@
     location: "{{ lookup('ansible.builtin.env', 'RESTORE_FROM') }}"
     time: "{{ lookup('ansible.builtin.env', 'RESTORE_TO_TIME') }}"
     label: "{{ lookup('ansible.builtin.env', 'RESTORE_BACKUP') }}"
+    timeline: "{{ lookup('ansible.builtin.env', 'RESTORE_TIMELINE') }}"
     data: "{{ state }}/patroni/data"
   tasks:
     - name: Know the role's defaults
@@ -20,6 +21,7 @@
         /opt/zkp-ledger/bin/zkp backups restore --config {{ etc }}/backup.toml --into {{ data }}.restored --replace
         --restore-from {{ location | quote }} {{ '--to-time ' ~ time | quote if time else '' }}
         {{ '--backup ' ~ label | quote if label else '' }}
+        {{ '--timeline ' ~ timeline | quote if timeline else '' }}
         {{ '--wal-from ' ~ wal_from | quote if wal_from is defined else '' }}
       when: inventory_hostname == first
       register: restored

@@ -6,11 +6,12 @@ read -ra zkp <<<"${ZKP:-zkp}"
 
 usage() {
     cat <<'END'
-Usage: disaster-recovery.sh --restore-from=LOCATION [--to-time TIME] [--backup LABEL] [WHERE]
+Usage: disaster-recovery.sh --restore-from=LOCATION [--to-time TIME] [--backup LABEL] [--timeline N] [WHERE]
        disaster-recovery.sh --drill
 
 LOCATION is s3://BUCKET or a backup folder. TIME is like 2027-01-31T14:05:00Z; without it, everything is restored.
 LABEL names the backup to begin from, as `zkp backups list` prints it; without it, the newest that is whole.
+N is PostgreSQL's timeline; without it, the one with the longest logs.
 
 WHERE is one of:
   (nothing)                      the Compose stack of deploy.sh
@@ -25,7 +26,7 @@ END
 fail() { echo "disaster-recovery.sh: $1" >&2; exit 2; }
 need() { command -v "$1" >/dev/null || fail "$1 is missing. $2"; }
 
-location='' time='' inventory='' into='' drill='' backup='' kubernetes=''
+location='' time='' inventory='' into='' drill='' backup='' timeline='' kubernetes=''
 while [ $# -gt 0 ]; do
     option=${1%%=*}
     case $option in
@@ -33,7 +34,7 @@ while [ $# -gt 0 ]; do
         -h | --help) usage; exit ;;
         --drill) drill=1; shift; continue ;;
         --kubernetes) kubernetes=kubernetes; shift; continue ;;
-        --restore-from | --to-time | --backup | --inventory | --into) ;;
+        --restore-from | --to-time | --backup | --timeline | --inventory | --into) ;;
         *) fail "$1 is not an option. See --help." ;;
     esac
     if [ "$option" = "$1" ]; then shift; value=${1:-}; else value=${1#*=}; fi
@@ -43,13 +44,14 @@ while [ $# -gt 0 ]; do
         --restore-from) location=$value ;;
         --to-time) time=$value ;;
         --backup) backup=$value ;;
+        --timeline) timeline=$value ;;
         --inventory) inventory=$value ;;
         --into) into=$value ;;
     esac
 done
 
 if [ -n "$drill" ]; then
-    [ -z "$location$time$backup$inventory$into$kubernetes" ] || fail "--drill takes no other option."
+    [ -z "$location$time$backup$timeline$inventory$into$kubernetes" ] || fail "--drill takes no other option."
     need "${zkp[0]}" "Run in the repository: pip install '.[cluster]'"
     exec "${zkp[@]}" cluster drill "$@"
 fi
@@ -59,13 +61,15 @@ fi
 what=("--restore-from=$location")
 [ -z "$time" ] || what+=(--to-time "$time")
 [ -z "$backup" ] || what+=(--backup "$backup")
+[ -z "$timeline" ] || what+=(--timeline "$timeline")
 
 if [ -n "$into" ]; then
     need "${zkp[0]}" "Run in the repository: pip install '.[cluster]'"
     exec "${zkp[@]}" backups restore "${what[@]}" --into "$into" --replace "$@"
 elif [ -n "$inventory" ]; then
     need ansible-playbook "Run: pip install ansible-core"
-    RESTORE_FROM=$location RESTORE_TO_TIME=$time RESTORE_BACKUP=$backup exec ansible-playbook -i "$inventory" "$@" "$root/deploy/restore.yml"
+    RESTORE_FROM=$location RESTORE_TO_TIME=$time RESTORE_BACKUP=$backup RESTORE_TIMELINE=$timeline \
+        exec ansible-playbook -i "$inventory" "$@" "$root/deploy/restore.yml"
 else
     exec "$root/deploy.sh" ${kubernetes:+"$kubernetes"} restore "${what[@]}" "$@"
 fi

@@ -14,6 +14,7 @@ EXPECTED = (
     # No package ships the JSON schemas of OpenLineage.
     r"ZKP_NB_OPENLINEAGE_SPEC does not name",
     r"set ZKP_NB_TEST_PTAU to a genuine file",
+    r"set ZKP_NB_PREVIOUS to the Python",
     r"takes minutes: set ZKP_NB_DEEP=1",
 )
 """Patterns that match the beginning of a reason."""

@@ -123,6 +123,19 @@ def test_up_names_every_missing_program(
     assert not folder.exists()
 
 
+def test_the_hint_for_a_further_program_keeps_the_installed_ones(tmp_path, monkeypatch):
+    monkeypatch.setenv("HOME", str(tmp_path))
+    assert "micromamba create -p ~/zkp-programs" in programs.missing(["prometheus"]).todo
+    (tmp_path / "zkp-programs/conda-meta").mkdir(parents=True)
+    assert "micromamba install -p ~/zkp-programs" in programs.missing(["prometheus"]).todo
+
+
+def test_the_manual_lists_every_port_for_a_firewall():
+    manual = (Path(__file__).parents[1] / "docs/cluster.md").read_text("utf-8")
+    table = manual.partition("## Components")[2].partition("\n## ")[0]
+    assert set(PORTS.values()) <= set(map(int, re.findall(r"\d+", table)))
+
+
 @pytest.mark.parametrize(
     ("command", "name", "said"),
     [

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -25,6 +26,8 @@ from zkp_nb.server.backups.programs import environment, find, run
 from zkp_nb.server.cluster.log import ClusterStore
 from zkp_nb.server.cluster.postgres import PostgresDatabase
 from zkp_nb.server.deploy.drill.s3 import s3_server, variables_of
+from zkp_nb.server.deploy.local import layout
+from zkp_nb.server.deploy.local.cluster import LocalCluster
 
 SCHEMAS = ("public", "ns_team")
 
@@ -117,6 +120,31 @@ def running(data, parameters=None):
     finally:
         process.send_signal(signal.SIGQUIT)
         process.wait()
+
+
+@contextmanager
+def keeping_one_backup(folder):
+    """Meanwhile a full backup expires all others, as if the retention period had passed."""
+    config = folder / "pgbackrest.conf.local"
+    original = config.read_text()
+    config.write_text(re.sub(r"full=\d+", "full=1", original.replace("full-type=time", "full-type=count")))
+    try:
+        yield
+    finally:
+        config.write_text(original)
+
+
+def stored_files(location):
+    return {file: file.stat().st_mtime_ns for file in (location / "pgbackrest").rglob("*")}
+
+
+@pytest.fixture
+def home():
+    """For local clusters; with a short name, for PostgreSQL's socket."""
+    with tempfile.TemporaryDirectory(prefix="zkp-") as name:
+        yield Path(name)
+        for folder in filter(layout.exists, Path(name).iterdir()):
+            LocalCluster(folder).stop()
 
 
 @pytest.fixture(scope="module")

@@ -8,7 +8,6 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 import pytest
@@ -19,41 +18,55 @@ from zkp_nb.server.deploy.local import backups, layout, programs
 from zkp_nb.server.deploy.local.cluster import LocalCluster
 
 DOCS = Path(__file__).parents[2] / "docs"
-
-
-@pytest.fixture
-def home():
-    """With a short name, for PostgreSQL's socket."""
-    with tempfile.TemporaryDirectory(prefix="zkp-") as name:
-        yield Path(name)
-        for folder in filter(layout.exists, Path(name).iterdir()):
-            LocalCluster(folder).stop()
+PREVIOUS = os.environ.get("ZKP_NB_PREVIOUS")
 
 
 def shell_blocks(page):
     return re.findall(r"^```sh\n(.*?)^```", (DOCS / page).read_text(), re.M | re.S)
 
 
+def run_script(blocks, home, python=sys.executable):
+    variables = {name: os.environ[name] for name in ("ZKP_NB_PROGRAMS", "PYTHONPATH") if name in os.environ}
+    variables |= {"HOME": str(home), "PATH": f"{Path(python).parent}:{os.environ['PATH']}"}
+    script = "\n".join(blocks).replace(" && ", "\n")  # `bash -e` ignores a failure on the left of `&&`
+    subprocess.run(["bash", "-ec", script], cwd=home, env=variables, check=True)
+
+
+def pay_gap_on_the_cluster(*before_the_manual):
+    """The README's job, with the commands that cluster.md puts before its third step."""
+    prepare, agree, sign, prove, check = shell_blocks("../README.md")[2:7]
+    prepare = prepare.removeprefix(". .venv/bin/activate\n").replace("mktemp -d", "mktemp -d -p ~")
+    connect = shell_blocks("cluster.md")[2]
+    return [f"cd '{DOCS.parent}'", prepare, agree, sign, *before_the_manual, connect, prove, check]
+
+
 @pytest.mark.timeout(1800)  # it starts a cluster twice, beside the drill and other jobs
 def test_the_manual_restores_every_acknowledged_entry(home, capsys):
     failover, (back_up, restore, prove_on) = shell_blocks("cluster.md")[1], shell_blocks("backups.md")[:3]
+    too_early = "! zkp prove loans.csv --claim 'max(\"amount\")' 2> fenced.txt"
+    restore = restore.replace("zkp cluster resume", f"{too_early}\nzkp cluster resume")
     script = [
         failover, back_up, "zkp log --json > acknowledged.json",
         restore, "zkp log --json > restored.json",
         prove_on, "zkp log --json > final.json",
     ]  # fmt: skip
-    variables = {name: os.environ[name] for name in ("ZKP_NB_PROGRAMS", "PYTHONPATH") if name in os.environ}
-    variables |= {"HOME": str(home), "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
-    subprocess.run(["bash", "-ec", "\n".join(script)], cwd=home, env=variables, check=True)
+    run_script(script, home)
     acknowledged, restored, final = (
         json.loads((home / f"{name}.json").read_text()) for name in ("acknowledged", "restored", "final")
     )
     assert restored == acknowledged == final[-len(acknowledged) :]  # newest first
     assert len(final) > len(acknowledged) >= 4
+    assert "was restored from a backup and accepts no entries" in (home / "fenced.txt").read_text()
 
     cluster = LocalCluster(home / "zkp-cluster")
     metrics = backups.read_metrics(cluster.folder / cluster.require_primary())
     assert 'zkp_backup_drill_time_seconds{repository="local"}' in metrics
+
+    adopt = 'ZKP_NB_PROVER=remote zkp adopt payroll.csv --custodian "$KEY" 2> ~/other-setup.txt'
+    run_script(pay_gap_on_the_cluster(f"! (cd ../employer; . ~/zkp-cluster/client.env; {adopt})"), home)
+    assert "`zkp cluster setup FILE`" in (home / "other-setup.txt").read_text()
+    with cluster.connect() as session:
+        assert session.execute("SELECT DISTINCT state FROM jobs").fetchall() == [("succeeded",)]
 
     def refusal(*words, folder=cluster.folder):
         assert run(["cluster", *words, f"--folder={folder}"]) == 1
@@ -71,6 +84,26 @@ def test_the_manual_restores_every_acknowledged_entry(home, capsys):
     for machine in cluster.machines:
         shutil.rmtree(cluster.folder / machine)
     assert "an empty one would fork" in refusal("up")
+
+
+@pytest.mark.skipif(not PREVIOUS, reason="set ZKP_NB_PREVIOUS to the Python of the previous release")
+@pytest.mark.timeout(1800)
+def test_an_update_is_rolled_back_with_every_entry(home):
+    """The clients stay on the previous release, as the manual says."""
+    cluster = f"'{sys.executable}' -m zkp_nb.cli cluster"
+    back_up, _, prove_on = shell_blocks("backups.md")[:3]
+    script = [
+        back_up, "zkp cluster down",
+        f"{cluster} up", "zkp prove loans.csv --claim 'sum(\"amount\")'", f"{cluster} backup",
+        "zkp log --json > updated.json", f"{cluster} down",
+        "zkp cluster up", prove_on, "zkp cluster backup", "zkp log --json > final.json",
+    ]  # fmt: skip
+    run_script(
+        [block.replace("cluster up", "cluster up --no-monitoring") for block in script], home, PREVIOUS
+    )
+    updated, final = (json.loads((home / f"{name}.json").read_text()) for name in ("updated", "final"))
+    assert len(updated) == 4
+    assert final[1:] == updated  # newest first
 
 
 def test_a_postgresql_that_pgbackrest_does_not_know_is_named(home):

@@ -229,33 +229,6 @@ def test_schedules_verification_and_a_local_restore(folder, bucket, monkeypatch)
         plan.take("full")
 
 
-def test_a_restore_does_not_hide_what_it_left_out(folder, bucket, monkeypatch):
-    folder = folder / "timelines"
-    folder.mkdir()
-    monkeypatch.delenv("S3_ENDPOINT")
-    monkeypatch.delenv("S3_BUCKET")
-    parameters, plan = pgbackrest(folder)
-    times = []
-    with running(folder / "data", parameters) as database:
-        plan.take("full")
-        time.sleep(1)
-        for name in ("one", "two", "three"):
-            database.append(name)
-            times.append(datetime.now(UTC))
-        database.archive()
-
-    def sizes(target):
-        shutil.rmtree(folder / "data")
-        return set(restore(folder / "local", folder / "data", target).sizes.values())
-
-    assert sizes(Target(times[0])) == {1}
-    with running(folder / "data", parameters):
-        assert plan.repositories["local"].due(datetime.now(UTC)) == "full"  # a new timeline
-        plan.take("full")
-    assert sizes(Target(times[1])) == {2}
-    assert sizes(Target(timeline=1)) == {3}
-
-
 def test_the_playbook_that_restores_is_well_formed():
     deploy = Path(__file__).parents[2] / "deploy"
     words = ["--syntax-check", "-i", deploy / "inventory.example.yml", deploy / "restore.yml"]

@@ -34,6 +34,7 @@ from zkp_nb.server.deploy.configuration import Configuration
 from zkp_nb.server.deploy.drill.s3 import s3_server, variables_of
 from zkp_nb.server.deploy.topology import Topology
 from zkp_nb.server.settings import BackupSection
+from zkp_nb.verification.known import KnownLogs
 
 pytestmark = pytest.mark.anyio
 
@@ -231,6 +232,35 @@ def two_snapshots(data):
     return sorted((data / "backups").iterdir())
 
 
+@pytest.mark.parametrize("shortened", [".", "namespaces/team"])
+def test_a_node_restored_to_an_earlier_time_hides_and_expires_no_entry(data, capsys, shortened):
+    plan, labels = SinglePlan(BackupSection(), data), ["20200101T000000Z", "20200102T000000Z"]
+    for label in labels:
+        add(data / shortened, label)
+        plan.take("full")
+        max((data / "backups").iterdir()).rename(data / "backups" / label)
+    with (
+        closing(KnownLogs.open(data / "signed.sqlite")) as marks,
+        Ledger.open(data / shortened / "ledger.sqlite") as ledger,
+    ):
+        marks.observe(ledger)
+    restore = ["backups", "restore", f"--restore-from={data / 'backups'}", f"--into={data}", "--replace"]
+    assert run([*restore, "--to-time=2020-01-01T12:00Z"]) == 0
+    if shortened == ".":
+        with pytest.raises(BackupError, match="takes no backup"):
+            plan.take("full")
+        shutil.copytree(
+            data / "backups" / labels[0], data / "backups/20200103T000000Z"
+        )  # by an earlier release
+    else:
+        plan.take("full")
+    assert len(snapshots(data / "backups")) == 3
+    assert run(restore) == 1
+    assert f"Add --backup {labels[1]} to restore them" in capsys.readouterr().err
+    assert run(["backups", "check", restore[2], f"--backup={labels[1]}"]) == 0
+    assert "3 entries" in capsys.readouterr().out
+
+
 def contents(folder):
     return {file: file.read_bytes() for file in folder.rglob("*") if file.is_file()}
 
@@ -406,6 +436,7 @@ def test_a_cluster_keeps_30_days_locally_and_90_in_s3(tmp_path, monkeypatch):
             0,
             "--restore-from=a b --to-time T --into d --replace",
         ),
+        (["--restore-from=a", "--timeline=2", "--into=d"], 0, "--restore-from=a --timeline 2 --into d"),
         (["--into", "d"], 2, "--restore-from is missing"),
         (["--restore-from=a", "--to-time"], 2, "--to-time needs a value"),
         (["--restore-from=a", "--to-tim=T"], 2, "not an option"),

@@ -25,6 +25,7 @@ from zkp_nb.errors import (
     ZkpError,
 )
 from zkp_nb.formats.records import UnreadableEntry
+from zkp_nb.server.backups.config import Fenced
 
 MEDIA_TYPE: Final = "application/problem+json"
 """Media type of every error answer, RFC 9457 section 3."""
@@ -67,6 +68,9 @@ _ALL: Final = (
     Kind("internal", 500, "The server failed", "Try again; the server's log has the cause."),
     Kind("log-inconsistent", 500, "The log contradicts itself; nothing more is signed",
          "Tell its operator, and keep your checkpoints."),
+    Kind("log-fenced", 500, "The log was restored from a backup and accepts no entries",
+         "It may lack entries that were signed. Its operator must run `zkp backups resume`,"
+         " or `zkp cluster resume` for a local cluster."),
     Kind("entry-unreadable", 500, "This server's version cannot read the entry",
          "Ask its operator to upgrade it."),
     Kind("unavailable", 503, "The server cannot do this now", "Wait as long as Retry-After says."),
@@ -154,6 +158,8 @@ def of_error(error: ZkpError) -> Problem:
         return Problem("statement-rejected", str(error))
     if isinstance(error, LedgerInconsistent):
         return Problem("log-inconsistent")
+    if isinstance(error, Fenced):
+        return Problem("log-fenced")
     if isinstance(error, UnreadableEntry):
         return Problem("entry-unreadable")
     if isinstance(error, (LedgerError, ProvingInterrupted)):

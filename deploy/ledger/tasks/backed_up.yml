@@ -8,9 +8,10 @@
   register: is_primary
   when: backups
 - name: Wait for a verified backup in each repository, so that a wrong key shows; if none comes, read journalctl -u zkp-backup on the primary
-  ansible.builtin.command: {cmd: "grep -c '^zkp_backup_time_seconds{' {{ backup_metrics }}"}
+  ansible.builtin.command: {cmd: "grep -E '^zkp_backup_(time_seconds|fenced 1)' {{ backup_metrics }}"}
   register: backed_up
-  until: backed_up.stdout == ('2' if s3_bucket else '1')
+  # A fenced database takes no backup.
+  until: backed_up.stdout is search('fenced') or backed_up.stdout.count('time_seconds') == (2 if s3_bucket else 1)
   retries: 360
   delay: 10
   changed_when: false

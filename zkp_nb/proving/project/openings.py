@@ -24,6 +24,11 @@ SHARED_SETUP: Final = (
     "Both parties must run `zkp setup public`, or `zkp ceremony use FILE` with the same file. "
     "Then the custodian runs `zkp handover` again."
 )
+_SERVER_SETUP: Final = (
+    "Prove here with ZKP_NB_PROVER=local, or have the server's operator install the sender's ceremony: with "
+    "`zkp cluster setup FILE` on a local cluster, `zkp setup cluster FILE` on any other, or `zkp ceremony use FILE` "
+    "and a restart on a single node."
+)
 _ASK_AGAIN: Final = "Use the table, the receipt and the opening that were sent together, unchanged."
 
 
@@ -93,10 +98,14 @@ def verified_record(frame: object, receipt: ReceiptFile, opening: Opening, prove
         raise ReceiptError("The table cannot be imported.", why=verdict.failure, todo=_ASK_AGAIN)
     record, ours = opened_record(receipt, opening), srs_id_of(prover.verification_key())
     if record.srs_id != ours:
+        from zkp_nb.proving.remote import RemoteProver
+
+        is_remote = isinstance(prover, RemoteProver)
+        whose = "the server's" if is_remote else "yours"
         raise SetupError(
             f"`{record.name}` was committed under another setup, and a proof cannot combine setups.",
-            why=f"Its trusted setup is {record.srs_id[:16]}, and yours is {ours[:16]}.",
-            todo=_setup_advice(record.srs_id, verdict.origin),
+            why=f"Its trusted setup is {record.srs_id[:16]}, and {whose} is {ours[:16]}.",
+            todo=_SERVER_SETUP if is_remote else _setup_advice(record.srs_id, verdict.origin),
         )
     return record
 

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from itertools import pairwise
 from pathlib import Path
-from typing import Protocol, TypeVar
+from typing import Final, Protocol, TypeVar
 
 from zkp_nb.server.backups.config import Damaged
 
 _Result = TypeVar("_Result")
+
+WAL_NAME: Final = re.compile(r"[0-9A-F]{24}|[0-9A-F]{8}\.history")
 
 
 @dataclass(frozen=True)
@@ -24,6 +27,7 @@ class Backup:
     finished: datetime
     timeline: int = 0
     first_segment: str = ""
+    end_lsn: int = 0
 
 
 class Archive(Protocol):
@@ -42,8 +46,25 @@ class Archive(Protocol):
     def restore_command(self) -> str:
         """A shell command that copies the WAL file %f to %p. It exits with 1 only if there is no such file."""
 
-    def newest_segment(self, timeline: int | None) -> str:
-        """The name of the last WAL segment of a timeline, or of the newest; "" where there is none."""
+    def wal_files(self) -> set[str]:
+        """The names of all WAL segments and timeline histories."""
+
+    def read_history(self, name: str) -> str:
+        """The text of a timeline's history file."""
+
+    def segment_bytes(self) -> int:
+        """The size of a WAL segment, or an upper bound."""
+
+
+def parse_lsn(text: str) -> int:
+    """A position in the WAL, which PostgreSQL writes like 1/2A000028."""
+    high, low = text.split("/")
+    return int(high, 16) << 32 | int(low, 16)
+
+
+def segment_start(name: str, segment_bytes: int) -> int:
+    """The position at which a WAL segment begins."""
+    return (int(name[8:16], 16) << 32) + int(name[16:], 16) * segment_bytes
 
 
 def first_whole(

@@ -3,6 +3,8 @@
 With several repositories, pgBackRest's own `archive-push` fails if one does, and PostgreSQL then keeps all WAL. So
 each repository has its own configuration file, and a script acknowledges a WAL file once any of them holds it. One
 that failed is marked as behind and is skipped, until `copy_missing` has given it what the other took meanwhile.
+
+A fenced database archives nothing. The script cannot ask it, so a file in its data folder mirrors the fence.
 """
 
 from __future__ import annotations
@@ -15,6 +17,7 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.server.backups.config import BackupError, Bucket
+from zkp_nb.server.backups.database import Session, fence
 from zkp_nb.server.backups.pgbackrest import STANZA, Repository
 from zkp_nb.util.files import write_private
 
@@ -23,6 +26,9 @@ from zkp_nb.util.files import write_private
 _SCRIPT: Final = """\
 # Written by `zkp backups`. Usage: sh THIS pgbackrest WAL_FILE
 program=$1 file=$2 base={base} stored= skipped= owed=
+data=${{file%pg_wal/*}}
+[ ! -e "${{data}}{discard}" ] || exit 0
+if [ -e "${{data}}{hold}" ]; then echo "A restored database keeps its WAL until it is resumed." >&2; exit 1; fi
 push() {{
     if timeout -k 5 "${{1#*:}}" "$program" --config="$base.${{1%:*}}" --stanza={stanza} archive-push "$file"
     then stored=yes
@@ -47,6 +53,10 @@ done
 """
 _LOCAL_TIMEOUT_SECONDS: Final = 60
 
+# Once resumed, a copy needs all its WAL in the archive. One that can never be resumed would only fill its disk.
+_HOLD_WAL: Final = "zkp_hold_wal"
+_DISCARD_WAL: Final = "zkp_discard_wal"
+
 
 class SourceFailed(BackupError):
     """The repository from which WAL is copied cannot deliver it."""
@@ -59,8 +69,30 @@ def write_script(config: Path, repositories: Sequence[Repository]) -> None:
         location = repository.location
         seconds = location.timeout if isinstance(location, Bucket) else _LOCAL_TIMEOUT_SECONDS
         limits.append(f"{repository.config.suffix[1:]}:{seconds}")
-    script = _SCRIPT.format(stanza=STANZA, base=shlex.quote(str(config)), repositories=" ".join(limits))
+    script = _SCRIPT.format(
+        stanza=STANZA,
+        base=shlex.quote(str(config)),
+        repositories=" ".join(limits),
+        hold=_HOLD_WAL,
+        discard=_DISCARD_WAL,
+    )
     write_private(Path(f"{config}.archive"), script)
+
+
+def follow_fence(session: Session, data: Path) -> bool:
+    """Stop or continue the archiving of a primary or standby, as its fence says. Returns whether it is fenced."""
+    lacking = fence(session)
+    for name, applies in ((_HOLD_WAL, lacking is not None), (_DISCARD_WAL, bool(lacking))):
+        if applies:
+            (data / name).touch(mode=0o600)
+        elif (data / name).exists():
+            (data / name).unlink(missing_ok=True)
+    return lacking is not None
+
+
+def is_suspended(data: Path) -> bool:
+    """Whether the database was fenced at the last `follow_fence`."""
+    return (data / _HOLD_WAL).exists()
 
 
 def behind_mark(repository: Repository) -> Path:

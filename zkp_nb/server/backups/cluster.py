@@ -135,11 +135,15 @@ class _RepositoryPlan:
 
     def catch_up(self) -> None:
         """Copy the WAL that only the other repository has. A standby does it too: it may have been the primary."""
+        with suppress(psycopg.OperationalError), _connect(self._server) as session:
+            archiving.follow_fence(session, self._server.data)
+        if archiving.is_suspended(self._server.data):
+            return
         if self.is_behind or time.monotonic() >= self._compare_at:
             self._catch_up()
 
     def due(self, now: datetime) -> str | None:
-        """The kind of backup to take now; None on a standby, or while the server is down."""
+        """The kind of backup to take now; None on a standby, or while the server is down or fenced."""
         if (position := self._primary_position()) is None:
             return None
         last = self._read()
@@ -161,6 +165,12 @@ class _RepositoryPlan:
             with _connect(self._server) as session:
                 if (position := _position(session)) is None:
                     raise BackupError("This server is a standby.", todo="Run the command on the primary.")
+                if archiving.follow_fence(session, self._server.data):
+                    raise BackupError(
+                        "This database was restored and is fenced, so it takes no backup.",
+                        why="It may lack entries, and its backups would expire those that have them.",
+                        todo="Run `zkp backups resume` first.",
+                    )
                 with database_logs(session) as found:
                     signed = logs.heads(found)
             system, segment = position
@@ -201,7 +211,7 @@ class _RepositoryPlan:
     def _primary_position(self) -> tuple[int, str] | None:
         try:
             with _connect(self._server) as session:
-                return _position(session)
+                return _position(session) if fence(session) is None else None
         except psycopg.OperationalError as error:
             if "authentication" in str(error) or "password" in str(error):
                 raise BackupError("PostgreSQL refuses the user postgres.", todo="Set PGPASSWORD.") from None
@@ -288,7 +298,7 @@ class _RepositoryPlan:
         data = self._server.data
         local_works = self._is_local or not any(archiving.behind_mark(s).exists() for s in self._others)
         local = [self._folder] if local_works else []
-        beside = [data.parent, self._own.config.parent]  # under systemd, only the second is writable
+        beside = [data.parent, self._own.config.parent]
         parents = beside + local if self._own.encrypted else local + beside
         if not self._is_local:
             parents.append(Path(tempfile.gettempdir()))

@@ -22,6 +22,8 @@ RESUME_ADVICE = (
     " If etcd was lost, see `zkp backups resume --help`."
 )
 
+_READ_ONLY = "This database can be read, but never signs again, and leaves the backups as they are."
+
 _PATH = click.Path(path_type=Path, resolve_path=True, readable=False)
 
 _config = click.option("--config", type=_PATH, envvar="ZKP_CONFIG", help="Settings file (TOML).")
@@ -59,7 +61,9 @@ def _source(command: Callable[..., None]) -> Callable[..., None]:
             "--wal-from", type=_PATH, help="The pg_wal of a lost server, for WAL that it had not archived."
         ),
         click.option(
-            "--timeline", type=click.IntRange(1), help="PostgreSQL's timeline. Default: the newest."
+            "--timeline",
+            type=click.IntRange(1),
+            help="PostgreSQL's timeline. Default: that of the longest logs.",
         ),
         click.option("--to-time", metavar="TIME", help="Such as 2027-01-31T14:05:00Z. Default: everything."),
         click.option(
@@ -219,11 +223,7 @@ def _restore(
         target = module.Target(time, wal_from, timeline, label)
         restored = module.restore(place, into, target, database, click.echo, _warn)
         sizes, previous = restored.sizes, restored.previous
-        last = (
-            " ".join([*restored.missing, "This database can be read, but never signs again."])
-            if restored.missing
-            else RESUME_ADVICE
-        )
+        last = " ".join([*restored.missing, _READ_ONLY]) if restored.missing else RESUME_ADVICE
     _report(sizes)
     if previous is not None:
         click.echo(f"The former data is in {previous}")

@@ -13,12 +13,16 @@ from urllib.parse import urlsplit
 from cronsim import CronSim, CronSimError
 from pydantic import ValidationError
 
-from zkp_nb.errors import ZkpError
+from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.server.settings import BackupSection, SettingsError
 
 
 class BackupError(ZkpError):
     """A backup cannot be made, verified or restored."""
+
+
+class Fenced(LedgerError):
+    """A restored database refuses entries until it is resumed, so a retry is of no use."""
 
 
 class Damaged(BackupError):

@@ -21,6 +21,7 @@ from zkp_nb.formats.note import VerifierKey
 from zkp_nb.ledger.rows import LogRows
 from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.backups.logs import StoredLog
+from zkp_nb.server.cluster.mark import published
 from zkp_nb.storage.sql import Rows
 
 Session = psycopg.Connection[tuple[Any, ...]]
@@ -64,7 +65,7 @@ class _InSchema:
 
 
 @contextmanager
-def database_logs(session: Session) -> Iterator[list[StoredLog]]:
+def database_logs(session: Session, *, only_published: bool = False) -> Iterator[list[StoredLog]]:
     """A snapshot of the logs of all namespaces; none before the first node has started."""
     with session.transaction():
         session.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY")
@@ -73,8 +74,11 @@ def database_logs(session: Session) -> Iterator[list[StoredLog]]:
         query = "SELECT schemaname FROM pg_tables WHERE tablename = 'identity' ORDER BY 1"
         for (schema,) in session.execute(query).fetchall():
             connection = _InSchema(session, schema, current)
+            end = None
+            if only_published and connection.execute("SELECT to_regclass('published')").fetchone()[0]:
+                end = published(connection)
             for (vkey,) in connection.execute("SELECT vkey FROM identity").fetchall():
-                found.append(StoredLog(VerifierKey.parse(vkey), LogRows(connection, "in PostgreSQL")))
+                found.append(StoredLog(VerifierKey.parse(vkey), LogRows(connection, "in PostgreSQL", end)))
         yield found
 
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 import re
 import tempfile
 from collections.abc import Mapping
+from contextlib import suppress
 from datetime import datetime, timedelta
 from pathlib import Path
 
-from zkp_nb.server.backups.archive import Backup, quote
+from zkp_nb.server.backups.archive import WAL_NAME, Backup, parse_lsn, quote
 from zkp_nb.server.backups.config import Location
-from zkp_nb.server.backups.programs import Rclone, find, run
+from zkp_nb.server.backups.programs import ProgramFailed, Rclone, find, run
 
 
 class LegacyArchive:
@@ -27,11 +28,15 @@ class LegacyArchive:
     def backups(self) -> list[Backup]:
         """All complete backups, oldest first. The manifest was uploaded last, and the time is rounded down."""
         found = (re.fullmatch(r"([-\dT:]+Z)/backup_manifest", each) for each in self._rclone.files("base"))
-        return [
-            Backup(each[1], "full", datetime.fromisoformat(each[1]) + timedelta(seconds=1))
-            for each in found
-            if each
-        ]
+        return [self._describe(match[1]) for match in found if match]
+
+    def _describe(self, label: str) -> Backup:
+        finished = datetime.fromisoformat(label) + timedelta(seconds=1)
+        with suppress(ProgramFailed):  # `fetch` reports a damaged manifest
+            manifest = self._rclone.run("cat", f"{self._rclone.root}/base/{label}/backup_manifest")
+            if end := re.search(r'"Timeline": (\d+),.*"End-LSN": "([0-9A-F]+/[0-9A-F]+)"', manifest):
+                return Backup(label, "full", finished, int(end[1]), end_lsn=parse_lsn(end[2]))
+        return Backup(label, "full", finished)
 
     def fetch(self, backup: Backup, folder: Path) -> None:
         """Put the backup's files into an empty folder, and verify their checksums."""
@@ -51,7 +56,14 @@ class LegacyArchive:
         # rclone's 3 and 4 mean "not found", and 9 "nothing was copied".
         return f"{copy}; case $? in 0) ;; 3|4|9) exit 1;; *) exit 2;; esac"
 
-    def newest_segment(self, timeline: int | None) -> str:
-        """The name of the last WAL segment of a timeline, or of the newest; "" where there is none."""
-        name = re.compile("[0-9A-F]{24}" if timeline is None else f"{timeline:08X}[0-9A-F]{{16}}")
-        return max(filter(name.fullmatch, self._rclone.files("wal")), default="")
+    def wal_files(self) -> set[str]:
+        """The names of all WAL segments and timeline histories."""
+        return set(filter(WAL_NAME.fullmatch, self._rclone.files("wal")))
+
+    def read_history(self, name: str) -> str:
+        """The text of a timeline's history file."""
+        return self._rclone.run("cat", f"{self._rclone.root}/wal/{name}")
+
+    def segment_bytes(self) -> int:
+        """PostgreSQL's default, which that release used."""
+        return 16 * 2**20

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Final
 from urllib.parse import urlsplit
 
-from zkp_nb.server.backups.archive import Backup, quote
+from zkp_nb.server.backups.archive import Backup, parse_lsn, quote, segment_start
 from zkp_nb.server.backups.config import BackupError, Bucket, Location
 from zkp_nb.server.backups.encryption import NotEncrypted, wrong_passphrase
 from zkp_nb.server.backups.programs import environment, find, run
@@ -199,6 +199,7 @@ class Repository:
                 datetime.fromtimestamp(each["timestamp"]["stop"] + 1, UTC),  # it is rounded down
                 int(each["archive"]["stop"][:8], 16),
                 each["archive"]["start"],
+                parse_lsn(each["lsn"]["stop"]),
             )
             for each in self._info()["backup"]
         ]
@@ -212,17 +213,24 @@ class Repository:
         words = " ".join(map(quote, self._words()))
         return f'{words} --pg1-path="$(pwd -P)" archive-get %f "%p"'
 
-    def newest_segment(self, timeline: int | None) -> str:
-        """The name of the last WAL segment of a timeline, or of the newest; "" where there is none."""
-        archives = self._info()["archive"]
-        if not archives or timeline is None:
-            return (archives[-1]["max"] or "") if archives else ""
-        return max((name for name in self.wal_files() if re.match(rf"{timeline:08X}\w", name)), default="")
+    def read_history(self, name: str) -> str:
+        """The text of a timeline's history file."""
+        return self._run("repo-get", f"{self._wal_folder()}/{name}")
+
+    def segment_bytes(self) -> int:
+        """The largest size that fits where the backups began: pgBackRest does not report it."""
+        starts = {backup["archive"]["start"]: backup["lsn"]["start"] for backup in self._info()["backup"]}
+        size = 1 << 30
+        while any(segment_start(segment, size) > parse_lsn(lsn) for segment, lsn in starts.items()):
+            size //= 2
+        return size
 
     def wal_files(self) -> set[str]:
         """The names of all WAL segments and timeline histories."""
-        files = self._run("repo-ls", "--recurse", f"archive/{STANZA}")
-        names = re.findall(r"/(?:([0-9A-F]{24})-[0-9a-f]{40}(?:\.\w+)?|([0-9A-F]{8}\.history))$", files, re.M)
+        files = self._run("repo-ls", "--recurse", self._wal_folder())
+        names = re.findall(
+            r"\b(?:([0-9A-F]{24})-[0-9a-f]{40}(?:\.\w+)?|([0-9A-F]{8}\.history))$", files, re.M
+        )
         return {segment or history for segment, history in names}
 
     def get_wal(self, file: Path) -> None:
@@ -232,6 +240,10 @@ class Repository:
     def push_wal(self, file: Path) -> None:
         """Archive a WAL file."""
         self._run("archive-push", str(file))
+
+    def _wal_folder(self) -> str:
+        """That of the current database. An upgrade of PostgreSQL begins another, with timeline 1."""
+        return "/".join(["archive", STANZA, *(archive["id"] for archive in self._info()["archive"][-1:])])
 
     def _info(self) -> dict[str, Any]:
         found: dict[str, Any] = json.loads(self._run("info", "--output=json"), strict=False)[0]

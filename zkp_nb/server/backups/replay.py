@@ -18,10 +18,11 @@ from pathlib import Path
 
 import psycopg
 
-from zkp_nb.server.backups.archive import Archive, Backup, quote
+from zkp_nb.server.backups.archive import Archive, Backup, parse_lsn, quote, segment_start
 from zkp_nb.server.backups.config import BackupError, Damaged
 from zkp_nb.server.backups.database import Session
 from zkp_nb.server.backups.programs import ProgramFailed, environment, find
+from zkp_nb.server.backups.timelines import Branch
 
 
 @dataclass(frozen=True)
@@ -31,7 +32,7 @@ class Target:
     Attributes:
         time: the last moment whose transactions are kept; None for the end of the archive.
         more_wal: the `pg_wal` of a lost server, for files that it had not archived.
-        timeline: the one to follow; None for the newest. Each failover and each restore begins one.
+        timeline: the one to follow; None for the one with the longest logs.
         backup: the label of the one to begin with; None for the newest that is whole.
     """
 
@@ -47,7 +48,7 @@ class TargetNotReached(BackupError):
 
 @contextmanager
 def replayed(
-    archive: Archive, backup: Backup, folder: Path, target: Target, database: str
+    archive: Archive, backup: Backup, branch: Branch, folder: Path, target: Target, database: str
 ) -> Iterator[Session]:
     """Restore into the new `folder`, and connect to the result. Afterwards the server is stopped.
 
@@ -55,7 +56,6 @@ def replayed(
         Damaged: the backup itself cannot be used.
         BackupError: the WAL cannot be fetched or is damaged, or the target was not reached.
     """
-    newest = archive.newest_segment(target.timeline)  # first, as the archive may be growing
     folder.mkdir(mode=0o700)
     try:
         archive.fetch(backup, folder)
@@ -66,28 +66,44 @@ def replayed(
         raise Damaged(f"The backup {backup.label} is damaged.", why=str(error)) from None
     (folder / "standby.signal").unlink(missing_ok=True)
     (folder / "recovery.signal").touch()
+    # PostgreSQL takes the first number without a history file for the new timeline, and the archive may have gaps.
+    taken = [
+        folder / f"pg_wal/{number:08X}.history" for number in range(branch.timeline + 1, branch.next_timeline)
+    ]
+    for history in taken:
+        history.touch()
+    # A timeline that began before archiving did has no history file, and cannot be named by its number.
+    timeline = "current" if backup.timeline == branch.timeline else str(branch.timeline)
     with tempfile.TemporaryDirectory(prefix="zkp-") as name:
         private = Path(name)
-        process = _start(archive, folder, private, target)
+        process = _start(archive, folder, private, target, timeline)
         try:
             with _connect(process, private, database) as session:
                 if target.time is None:
-                    _check_end(session, folder, newest)
+                    _check_end(session, folder, branch.last_segment)
                 yield session
             process.send_signal(signal.SIGINT)
             if process.wait():
                 raise _failure(private)
+        except psycopg.Error as error:
+            why = f"PostgreSQL reports {type(error).__name__}."
+            raise BackupError(f"The database in the backup {backup.label} cannot be read.", why=why) from None
         finally:
             process.send_signal(signal.SIGQUIT)
             process.wait()
-    # The new timeline must reach the archive once this server is started for good.
+    for history in taken:
+        history.unlink()
+        (folder / f"pg_wal/archive_status/{history.name}.done").unlink(missing_ok=True)
+    # The new timeline must reach the archive once this server may sign.
     for history in folder.glob("pg_wal/*.history"):
         status = folder / "pg_wal/archive_status" / history.name
         Path(f"{status}.done").unlink(missing_ok=True)
         Path(f"{status}.ready").touch()
 
 
-def _start(archive: Archive, folder: Path, private: Path, target: Target) -> subprocess.Popen[bytes]:
+def _start(
+    archive: Archive, folder: Path, private: Path, target: Target, timeline: str
+) -> subprocess.Popen[bytes]:
     absent = "exit 1" if target.more_wal is None else f'cp {quote(target.more_wal)}/%f "%p"'
     (private / "postgresql.conf").touch()
     (private / "pg_hba.conf").write_text("local all all trust\n")  # only its owner can enter the folder
@@ -104,7 +120,7 @@ def _start(archive: Archive, folder: Path, private: Path, target: Target) -> sub
         "synchronous_standby_names": "",
         # An exit code above 125 aborts the recovery.
         "restore_command": f"({archive.restore_command()}); case $? in 0) ;; 1) {absent};; *) exit 255;; esac",
-        "recovery_target_timeline": target.timeline or "latest",
+        "recovery_target_timeline": timeline,
         "recovery_target_action": "promote",
         "recovery_target_time": "" if target.time is None else target.time.isoformat(" "),
     }
@@ -161,9 +177,8 @@ def _check_end(session: Session, folder: Path, newest: str) -> None:
     # The last line of the new timeline's history says where the old one was left.
     history = (folder / "pg_wal" / f"{current[:8]}.history").read_text().strip().splitlines()
     timeline, position = history[-1].split()[:2]
-    high, low = (int(part, 16) for part in position.split("/"))
-    start = (int(newest[:8], 16), int(newest[8:16], 16), int(newest[16:], 16) * length)
-    if (int(timeline), high, low) <= start:
+    high, low = divmod(parse_lsn(position), 2**32)
+    if parse_lsn(position) <= segment_start(newest, length):
         raise BackupError(
             "A WAL file is missing from the archive, or damaged.",
             why=f"The replay stopped at {int(timeline):08X}{high:08X}{low // length:08X},"

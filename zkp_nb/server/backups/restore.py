@@ -6,23 +6,22 @@ import os
 import shutil
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 
-import psycopg
-
-from zkp_nb.errors import ZkpError
-from zkp_nb.server.backups import logs
+from zkp_nb.server.backups import archiving, logs
 from zkp_nb.server.backups.archive import Archive, Backup, first_whole
 from zkp_nb.server.backups.config import BackupError, Bucket, Location
-from zkp_nb.server.backups.database import Session, database_logs, raise_fence
+from zkp_nb.server.backups.database import database_logs, fence, raise_fence
 from zkp_nb.server.backups.encryption import NotEncrypted, passphrase
 from zkp_nb.server.backups.legacy import LegacyArchive
 from zkp_nb.server.backups.pgbackrest import Repository, configure
 from zkp_nb.server.backups.replay import Target, TargetNotReached, replayed
+from zkp_nb.server.backups.survey import Tip, choose_tips, read_tip, required_checkpoints
+from zkp_nb.server.backups.timelines import Timelines
 
 
 @dataclass(frozen=True)
@@ -81,7 +80,8 @@ def restore(
     `warn` is told, and an older one is used with the WAL since. `signed` are checkpoints that it should contain.
 
     Raises:
-        BackupError: there is no backup, a file of it cannot be had, or the target was not reached.
+        BackupError: there is no backup, a file of it cannot be had, the target was not reached, or the target names
+            neither a time nor a timeline and the result would lack entries that the archive knows of.
         LedgerInconsistent: a restored log is damaged.
     """
     refuse_root()
@@ -97,35 +97,35 @@ def restore(
         archive, usable = _choose(archives, location, target)
         if isinstance(archive, LegacyArchive) and passphrase():
             warn("The backups of release 0.1.0 are not encrypted, so BACKUP_PASSPHRASE is not used.")
-        later = (
-            []
-            if target.time is None
-            else _last_signed(archive, usable[-1], Path(scratch), target, database, say)
-        )
+        tips = _survey(archive, target, Path(scratch), database, say)
         folder = Path(scratch) / "data"
 
-        def replay(backup: Backup, timeline: int | None) -> Restored:
+        def attempt(tip: Tip, required: Sequence[bytes], backup: Backup) -> Restored:
+            say(f"Restoring the backup {backup.label} and replaying its WAL.")
             shutil.rmtree(folder, ignore_errors=True)
-            with _replayed(archive, backup, folder, replace(target, timeline=timeline), database) as session:
-                with database_logs(session) as found:
-                    sizes, missing = logs.check_all(found), logs.missing(found, [*later, *signed])
+            with replayed(archive, backup, tip.branch, folder, target, database) as session:
+                known = [*required, *(fence(session) or ())]
+                with database_logs(session) as stored:
+                    sizes, missing = logs.check_all(stored), logs.missing(stored, known)
+                    if missing and target.time is None and target.timeline is None:
+                        raise _incomplete(tips, tip, list(missing.values()))
+                    missing |= logs.missing(stored, signed)
                 raise_fence(session, list(missing))
+                archiving.follow_fence(session, folder)
             return Restored(backup, sizes, list(missing.values()), None)
 
-        # The newest timeline may be that of an earlier restore, which left out what is wanted now. So a time
-        # is first looked for on the timeline of the last backup before it, which only a failover ends.
-        guess = usable[-1].timeline if target.time is not None and target.timeline is None else 0
+        def follow(tip: Tip) -> Restored:
+            required = required_checkpoints(tips, tip, target, warn)
+            backups = list(filter(tip.branch.includes, usable))
+            return first_whole(backups, partial(attempt, tip, required), warn)
 
-        def attempt(backup: Backup) -> Restored:
-            say(f"Restoring the backup {backup.label} and replaying its WAL.")
-            try:
-                return replay(backup, guess or target.timeline)
-            except TargetNotReached:
-                if not guess or archive.newest_segment(None).startswith(f"{guess:08X}"):
-                    raise
-                return replay(backup, None)
-
-        restored = first_whole(usable, attempt, warn)
+        *earlier, last = _reachable(choose_tips(tips, target), usable)
+        for tip in earlier:
+            with suppress(TargetNotReached):
+                restored = follow(tip)
+                break
+        else:
+            restored = follow(last)
         previous = None
         if into.exists() and any(into.iterdir()):
             previous = into.rename(f"{into}.before-{datetime.now(UTC):%Y%m%dT%H%M%SZ}")
@@ -149,9 +149,10 @@ def verify(
         The number of entries of each log, by name.
     """
     refuse_root()
+    branch = Timelines(archive).branch(backup.timeline)
     with (
         tempfile.TemporaryDirectory(prefix=".verifying-", dir=scratch) as folder,
-        _replayed(archive, backup, Path(folder) / "data", Target(), database) as session,
+        replayed(archive, backup, branch, Path(folder) / "data", Target(), database) as session,
         database_logs(session) as found,
     ):
         logs.require(found, signed, f"The backup {backup.label} lacks what was signed before it was made.")
@@ -164,18 +165,6 @@ def refuse_root() -> None:
         raise BackupError(
             "This command cannot run as root.", todo="Run it as PostgreSQL's user: runuser -u postgres -- ..."
         )
-
-
-@contextmanager
-def _replayed(
-    archive: Archive, backup: Backup, folder: Path, target: Target, database: str
-) -> Iterator[Session]:
-    try:
-        with replayed(archive, backup, folder, target, database) as session:
-            yield session
-    except psycopg.Error as error:
-        why = f"PostgreSQL reports {type(error).__name__}."
-        raise BackupError(f"The database in the backup {backup.label} cannot be read.", why=why) from None
 
 
 def _choose(archives: Iterator[Archive], location: Location, target: Target) -> tuple[Archive, list[Backup]]:
@@ -195,6 +184,7 @@ def _choose(archives: Iterator[Archive], location: Location, target: Target) -> 
         if time is None and target.backup is None:
             break
     named = "" if target.backup is None else f" {target.backup}"
+    named += "" if target.timeline is None else f" for timeline {target.timeline}"
     raise BackupError(
         f"There is no backup{named} in {location}"
         + ("." if time is None else f" from before {time:%FT%TZ}."),
@@ -202,38 +192,43 @@ def _choose(archives: Iterator[Archive], location: Location, target: Target) -> 
     )
 
 
-def _last_signed(
-    archive: Archive,
-    chosen: Backup,
-    scratch: Path,
-    target: Target,
-    database: str,
-    say: Callable[[str], object],
-) -> list[bytes]:
-    """The newest checkpoints in the archive, which a restore to an earlier time must never contradict."""
-    say("Reading what was signed after that time.")
-    backups = archive.backups()
-    same = [each for each in backups if each.timeline == chosen.timeline]
-    ends = [(same, chosen.timeline or None)]
-    if chosen.timeline and not archive.newest_segment(None).startswith(f"{chosen.timeline:08X}"):
-        ends.append((backups, None))
+def _survey(
+    archive: Archive, target: Target, scratch: Path, database: str, say: Callable[[str], object]
+) -> list[Tip]:
+    """The ends of all branches. The only one is not read if the restore will reach it anyway."""
+    timelines = Timelines(archive, target.more_wal)
+    branches = timelines.tips()
+    if target.timeline is not None and (named := timelines.branch(target.timeline)) not in branches:
+        branches.append(named)
+    if len(branches) == 1 and target.time is None:
+        return [Tip(branches[0])]
+    tips = []
+    for branch in branches:
+        say(f"Reading what was signed on timeline {branch.timeline}.")
+        tips.append(read_tip(archive, timelines.backups, branch, target, scratch, database))
+    return tips
 
-    def heads(backup: Backup, timeline: int | None) -> list[bytes]:
-        end = Target(None, target.more_wal, timeline)
-        with (
-            tempfile.TemporaryDirectory(dir=scratch) as folder,
-            _replayed(archive, backup, Path(folder) / "data", end, database) as session,
-            database_logs(session) as found,
-        ):
-            return logs.heads(found)
 
-    notes = []
-    for candidates, timeline in ends:
-        try:
-            notes += first_whole(candidates, partial(heads, timeline=timeline), say)
-        except ZkpError as error:  # damage after the target is a usual reason for naming one
-            say(f"That is unknown. {error.what} {error.why}")
-    return notes
+def _reachable(tips: Sequence[Tip], backups: Sequence[Backup]) -> list[Tip]:
+    """Those to which the newest suitable backup leads. The others had been left when it was taken."""
+    for backup in reversed(backups):
+        if reachable := [tip for tip in tips if tip.branch.includes(backup)]:
+            return reachable
+    raise BackupError(
+        f"The backup {backups[-1].label} does not lead to timeline {tips[-1].branch.timeline}.",
+        todo="Restore from another backup or location."
+        f" To do without that timeline's entries, add --timeline {backups[-1].timeline}.",
+    )
+
+
+def _incomplete(tips: Sequence[Tip], longest: Tip, missing: Sequence[str]) -> BackupError:
+    choice = "N" if len(tips) > 1 else longest.branch.timeline
+    return BackupError(
+        "No timeline in these backups has every entry that was signed.",
+        why=" ".join([*missing, *map(str, tips if len(tips) > 1 else ())]),
+        todo="Restore from the other location, add a server's pg_wal with --wal-from,"
+        f" or accept the loss with --timeline {choice}.",
+    )
 
 
 def _runs(data: Path) -> bool:

@@ -94,7 +94,7 @@ def _check(
         found,
         [*newest, *known],
         "Entries that were signed are missing, so signing again would fork the log.",
-        "Restore to a later time, or start a new log as the manual describes under Backups, Missing entries.",
+        "Restore again without --to-time, or start a new log as the manual describes under Backups, Missing entries.",
     )
     alone = {each.key.name for each in found} - set(map(logs.origin, newest))
     if alone and not unchecked:

@@ -21,7 +21,9 @@ from zkp_nb.server.backups.archive import Backup, first_whole
 from zkp_nb.server.backups.config import BackupError, Bucket, Damaged, Location, configured_bucket, next_run
 from zkp_nb.server.backups.programs import ProgramFailed, Rclone, find
 from zkp_nb.server.backups.scheduler import Plan, Scheduler
+from zkp_nb.server.logs import log
 from zkp_nb.server.settings import BackupSection, Settings
+from zkp_nb.storage.sqlite import BUSY_TIMEOUT
 
 _NAME: Final = "%Y%m%dT%H%M%SZ"
 _REMOTE: Final = "snapshots"
@@ -94,7 +96,15 @@ class _Snapshots:
         earlier = snapshots(location)
         if earlier:
             encryption.check_continues(self._start_of(earlier[-1]), location)
+        marks = _read_marks(self._data)  # first, as the logs may be growing
         with logs.folder_logs(self._data) as found:
+            lacking = logs.missing(found, marks)
+            if found[0].key.name in map(logs.origin, lacking):
+                raise BackupError(
+                    "This node lacks entries that it signed, so it takes no backup.",
+                    why=" ".join(lacking.values()),
+                    todo="Restore the newest snapshot, or see the manual under Backups, Missing entries.",
+                )
             signed = logs.heads(found)
         # What is not encrypted yet stays on the node's own disk.
         with (
@@ -114,6 +124,9 @@ class _Snapshots:
                 self._uploaded = [now]
             else:
                 copy.rename(_path(location, now))
+        if lacking:  # the other namespaces still sign, and need their backups
+            log("error", "no snapshot expires while entries are missing", why=" ".join(lacking.values()))
+            return sizes
         for time in _expired(earlier, now, self._days):
             if isinstance(location, Bucket):
                 Rclone(location).run("purge", _path(location, time))
@@ -127,6 +140,13 @@ class _Snapshots:
             return Rclone(self._location).run("cat", f"--head={length}", file).encode()
         with open(file, "rb") as content:
             return content.read(length)
+
+
+def _read_marks(data: Path) -> list[bytes]:
+    if not (data / "signed.sqlite").exists():
+        return []
+    with closing(sqlite3.connect(data / "signed.sqlite", timeout=BUSY_TIMEOUT)) as marks:
+        return [note for (note,) in marks.execute("SELECT note FROM logs WHERE note IS NOT NULL")]
 
 
 @contextmanager
@@ -189,11 +209,13 @@ def restore(
     into.mkdir(mode=0o700, parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix=".restoring-", dir=into) as scratch:
         copy = Path(scratch) / "copy"
-        sizes = first_whole(
-            _choose(location, time, label),
-            lambda snapshot: _fetch(location, snapshot, copy),
+        usable = _choose(location, time, label)
+        chosen, sizes = first_whole(
+            usable,
+            lambda snapshot: (snapshot, _fetch(location, snapshot, copy, _check)),
             lambda text: warn(f"{text} A single node has no WAL, so that one lacks all later entries."),
         )
+        _require_longest(location, usable[: usable.index(chosen)], chosen, copy, warn)
         for folder, name in zip(log_folders(copy), sizes, strict=True):
             _add_key(folder, name, [copy, *filter(None, [keys]), into])
         _make_private(copy)
@@ -253,7 +275,38 @@ def _choose(location: Location, time: datetime | None, label: str | None) -> lis
     return usable
 
 
-def _fetch(location: Location, snapshot: Backup, copy: Path) -> dict[str, int]:
+def _require_longest(
+    location: Location, older: Sequence[Backup], chosen: Backup, copy: Path, warn: Callable[[str], object]
+) -> None:
+    """A node that was restored to an earlier time may have taken snapshots of its shortened logs."""
+    other, rivals = copy.with_name("older"), []
+    with logs.folder_logs(copy) as restored:
+        for snapshot in older:
+            try:
+                sizes = _fetch(location, snapshot, other, _read_sizes)
+            except (Damaged, encryption.PassphraseError) as error:
+                warn(f"{error.what} It is not compared with {chosen.label}.")
+                continue
+            with logs.folder_logs(other) as stored:
+                if restored[0].key.name in sizes and (missing := logs.missing(restored, logs.heads(stored))):
+                    rivals.append((sum(sizes.values()), snapshot.label, " ".join(missing.values())))
+    if rivals:
+        _, label, why = max(rivals)
+        raise BackupError(
+            f"The snapshot {chosen.label} lacks entries that the older {label} has.",
+            why=why,
+            todo=f"Add --backup {label} to restore them, or --backup {chosen.label} to do without.",
+        )
+
+
+def _read_sizes(copy: Path) -> dict[str, int]:
+    with logs.folder_logs(copy) as stored:
+        return {one.key.name: one.reader.size() for one in stored}
+
+
+def _fetch(
+    location: Location, snapshot: Backup, copy: Path, check: Callable[[Path], dict[str, int]]
+) -> dict[str, int]:
     """Put a snapshot's decrypted files into `copy`, and check them. Returns the size of each log."""
     stored = copy.with_name("stored")
     for folder in (copy, stored):
@@ -266,7 +319,7 @@ def _fetch(location: Location, snapshot: Backup, copy: Path) -> dict[str, int]:
         _make_private(stored)
         if not (was_encrypted := encryption.decrypt(stored, copy, location)):
             stored.rename(copy)
-        sizes = _check(copy)
+        sizes = check(copy)
     except (ZkpError, OSError, sqlite3.Error) as error:
         if isinstance(error, encryption.PassphraseError):
             raise

@@ -24,6 +24,7 @@ from psycopg.conninfo import make_conninfo
 from psycopg.sql import SQL, Identifier
 from psycopg_pool import ConnectionPool, PoolTimeout
 
+from zkp_nb.server.backups.config import Fenced
 from zkp_nb.server.settings import Settings
 from zkp_nb.storage.sql import Schema
 from zkp_nb.storage.usage import timed
@@ -310,8 +311,11 @@ class PostgresDatabase:
             with timed(self._schema.label, doing == "written"):
                 yield
         except (psycopg.Error, PoolTimeout) as error:
-            why, todo = _sentences(error)
             what = f"The {self._schema.label} in PostgreSQL cannot be {doing}."
+            if getattr(error, "sqlstate", None) == "ZK001":  # `zkp_nb.server.backups.database`
+                why = "It was restored from a backup and may lack entries that were signed."
+                raise Fenced(what, why=why, todo="See `zkp backups resume --help`.") from None
+            why, todo = _sentences(error)
             raise self._schema.error(what, why=why, todo=todo) from None
 
 
@@ -358,11 +362,6 @@ def _translate(sql: str) -> str:
 
 def _sentences(error: Exception) -> tuple[str, str]:
     """Why, and what to do; classes of SQLSTATE, postgresql.org/docs/current/errcodes-appendix.html."""
-    if getattr(error, "sqlstate", None) == "ZK001":  # `zkp_nb.server.backups.database`
-        return (
-            "It was restored from a backup and may lack entries that were signed.",
-            "See `zkp backups resume --help`.",
-        )
     if isinstance(error, errors.ReadOnlySqlTransaction):
         return "Another server has taken over meanwhile.", "Try again."
     if isinstance(error, errors.LockNotAvailable | errors.DeadlockDetected):

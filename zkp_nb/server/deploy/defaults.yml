@@ -133,7 +133,7 @@ files:
   - &exporter_tls {name: exporter.yml, from: web.yml, certificate: prometheus.pem, mutual: true, user: "{{ users.prometheus }}"}
 
 backup_services:
-  - name: zkp-backup   # acts only on the primary
+  - name: zkp-backup   # backs up only the primary; mirrors the fence of a restored database in its data folder
     user: "{{ users.postgres }}"
     run: >-
       /opt/zkp-ledger/bin/zkp backups run --config {{ etc }}/backup.toml --pgdata {{ state }}/patroni/data
@@ -141,6 +141,7 @@ backup_services:
       --pgbackrest-config {{ state }}/zkp-backup/pgbackrest.conf --metrics-file {{ backup_metrics }}
     also: |-
       EnvironmentFile={{ etc }}/backup.env
+      ReadWritePaths=-{{ state }}/patroni
       RuntimeDirectory=zkp-backup
       ExecStartPre=+/bin/ln -sf {{ backup_metrics }} {{ state }}/prometheus-node-exporter/zkp-backup.prom
 backup_files:

@@ -202,7 +202,7 @@ class _Drill:
     def _refuses(self, when: str) -> None:
         answers = [team.submit() for team in self._teams]
         codes = sorted({each.status_code for each in answers})
-        refused = not any(each.is_success for each in answers)
+        refused = all("/problems/log-fenced" in answer.text for answer in answers)
         self._claim(refused, f"Restored {when}, the logs answer new entries with {codes}")
 
     def _claim(self, holds: bool, what: str) -> None:

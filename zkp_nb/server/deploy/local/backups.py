@@ -15,6 +15,7 @@ from pathlib import Path
 import psycopg
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.server.backups.archiving import follow_fence
 from zkp_nb.server.backups.cluster import LOCAL_RECORD, is_backed_up
 from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.deploy.local import layout, programs
@@ -69,13 +70,15 @@ def configure(
     return LocalCluster(cluster.folder)
 
 
-def wait_for_backup(cluster: LocalCluster, folder: Path) -> None:
-    """Returns once a verified backup and the WAL since lead to the present."""
+def wait_for_backup(cluster: LocalCluster, folder: Path) -> bool:
+    """Waits until a verified backup and the WAL since lead to the present. False if the cluster is fenced."""
     end = time.monotonic() + _PATIENCE_SECONDS
     while time.monotonic() < end:
         with suppress(ZkpError, psycopg.OperationalError), cluster.connect() as session:  # in a failover
+            if follow_fence(session, Path(session.info.host, "data")):
+                return False
             if is_backed_up(session, folder):
-                return
+                return True
             if read_metrics(cluster.folder / cluster.require_primary()).get(
                 'zkp_backup_failed{repository="local"}'
             ):
@@ -84,6 +87,7 @@ def wait_for_backup(cluster: LocalCluster, folder: Path) -> None:
     # The scheduler may pause for an hour before its next try. This one succeeds, or names the cause.
     if (ended := take(cluster)).returncode:
         raise BackupError("The cluster runs, but its backup failed.", why=ended.stderr.strip())
+    return True
 
 
 def read_metrics(machine: Path) -> dict[str, float]:

@@ -17,6 +17,7 @@ import psutil
 import psycopg
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.server.backups.archiving import follow_fence
 from zkp_nb.server.backups.database import Session, archive_wal
 from zkp_nb.server.deploy.local import layout, programs
 from zkp_nb.server.deploy.local.layout import MONITOR
@@ -194,14 +195,15 @@ class LocalCluster:
         """Returns a session of the superuser on the primary."""
         return psycopg.connect(
             host=str((self.folder / self.require_primary() / layout.DATA).parent), port=self.ports["postgres"],
-            user="postgres", password=self.secrets["postgres_password"], dbname="postgres", autocommit=True,
+            user="postgres", password=self.secrets["postgres_password"], dbname="zkp_ledger", autocommit=True,
             connect_timeout=10,
         )  # fmt: skip
 
     def archive_wal(self) -> str:
-        """Has the current WAL segment archived now, to one repository at least. Returns its name."""
+        """Has the current WAL segment archived now, to one repository at least. Returns its name; "" if fenced."""
         with self.connect() as session:
-            return archive_wal(session, Path(session.info.host, "data"))
+            data = Path(session.info.host, "data")
+            return "" if follow_fence(session, data) else archive_wal(session, data)
 
     def run_on_node(self, *words: str) -> subprocess.CompletedProcess[str]:
         """Runs a command of `zkp` with the settings of a node."""

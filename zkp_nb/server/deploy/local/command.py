@@ -91,7 +91,8 @@ def up(
     backup_folder = local.backup_folder if local.has_backups else None
     if backup_folder is not None:
         tell("a verified backup")
-        backups.wait_for_backup(local, backup_folder)
+        if not backups.wait_for_backup(local, backup_folder):
+            _warn("This cluster was restored. It takes no entries and no backups until `zkp cluster resume`.")
     click.echo(f"The cluster is ready at {local.url}. To use it:\n  . {folder / 'client.env'}")
     click.echo(f"Backups:      {backup_folder or ('on' if local.has_backups else 'off')}")
     if monitoring:
@@ -177,14 +178,19 @@ def backup(folder: Path, incremental: bool) -> int:
 @click.option(
     "--wal-from", type=_EXISTING_FOLDER, help="The lost primary's pg_wal, for WAL that it had not archived."
 )
-def restore(folder: Path, source: Path, to_time: str | None, wal_from: Path | None) -> int:
+@click.option(
+    "--timeline", type=click.IntRange(1), help="PostgreSQL's timeline. Default: that of the longest logs."
+)
+def restore(
+    folder: Path, source: Path, to_time: str | None, wal_from: Path | None, timeline: int | None
+) -> int:
     """Recreate a lost cluster from its backups, in a new or empty folder.
 
     It keeps its address, keys and tokens. Afterwards run `zkp cluster up`, then `zkp cluster resume`.
     """
     from zkp_nb.server.deploy.local import backups
 
-    given = {"--to-time": to_time, "--wal-from": wal_from}
+    given = {"--to-time": to_time, "--wal-from": wal_from, "--timeline": timeline}
     ended = backups.restore(
         source, folder, [f"{name}={value}" for name, value in given.items() if value is not None]
     )
@@ -204,14 +210,32 @@ def resume(files: tuple[str, ...], folder: Path, unchecked: bool) -> int:
     FILES are receipts or signed checkpoints: for each log, the newest that any reader holds. If a log lacks
     one of them, nothing is resumed. If a reader holds a newer one than you give, the log will fork.
     """
+    from zkp_nb.server.deploy.local import backups
     from zkp_nb.server.deploy.local.cluster import LocalCluster
 
-    options = ["--unchecked"] if unchecked else []
-    return _relay(LocalCluster(folder).run_on_node("backups", "resume", *files, *options))
+    local, options = LocalCluster(folder), ["--unchecked"] if unchecked else []
+    exit_code = _relay(local.run_on_node("backups", "resume", *files, *options))
+    if not exit_code and local.has_backups and local.backup_folder is not None:
+        click.echo("Waiting for a verified backup", err=True)
+        backups.wait_for_backup(local, local.backup_folder)
+    return exit_code
+
+
+@cluster.command()
+@click.argument("source", metavar="[FILE|ID]", required=False)
+@_folder
+def setup(source: str | None, folder: Path) -> int:
+    """Show or replace the trusted setup under which the cluster proves.
+
+    Give a ceremony's FILE, or the ID of a setup that the cluster has.
+    """
+    from zkp_nb.server.deploy.local.cluster import LocalCluster
+
+    return _relay(LocalCluster(folder).run_on_node("setup", "cluster", *filter(None, [source])))
 
 
 def _relay(ended: subprocess.CompletedProcess[str]) -> int:
-    """Prints the output of a `zkp backups` command, and returns the exit code."""
+    """Prints the output of a `zkp` command, and returns the exit code."""
     click.echo(ended.stdout, nl=False)
     click.echo(ended.stderr.replace("zkp backups resume", "zkp cluster resume"), nl=False, err=True)
     return int(ended.returncode != 0)

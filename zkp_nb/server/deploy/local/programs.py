@@ -114,8 +114,10 @@ def missing(names: Iterable[str]) -> ZkpError:
     if "patroni" in names:
         steps.append("Run `pip install 'patroni[etcd3]'`.")
     if conda:
+        # `create` would delete the programs that the folder has.
+        verb = "install" if os.path.isdir(os.path.expanduser("~/zkp-programs/conda-meta")) else "create"
         steps.append(
-            f"Run `micromamba create -p ~/zkp-programs -c conda-forge {' '.join(conda)}` and"
+            f"Run `micromamba {verb} -p ~/zkp-programs -c conda-forge {' '.join(conda)}` and"
             " `export ZKP_NB_PROGRAMS=~/zkp-programs/bin`, or on Debian 13"
             f" `apt-get install {' '.join(_PACKAGES[name][0] for name in names if name in _PACKAGES)}`."
         )
