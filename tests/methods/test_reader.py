@@ -62,7 +62,7 @@ def test_values_come_first_then_the_signer_and_the_method(analyst):
     report = zkp.report("sent", policy=LENIENT, method=method)
     assert_in_order(first_page(report), values, "audit passed", "its custodian payroll", key, method.id)
     assert not {"Data", "Method"} & open_risks(report)
-    assert "<li>Keep the rows where pay &gt; 100.</li>" in report.path.read_text("utf-8")
+    assert "<li>Keep the rows where pay &gt; 100. [job.py:3]</li>" in report.path.read_text("utf-8")
     assert values in text_of(report._repr_html_())
 
     # A key that is trusted for something else is no custodian of this table.

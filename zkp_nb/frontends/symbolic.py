@@ -185,6 +185,7 @@ class Context:
         assigned: the real values of the variables into which the current statement unpacks.
         result_rows: of the frame that is being explained, for code that makes up rows; 0 if they are not known.
         spreads: gives the labels of pivots and dummies, if the translation must hold for any data.
+        typed_columns: those whose dtype the code has asked for.
         may_guess: it has `spreads`, but need only fit the data at hand.
         generator: numpy's global generator, once the code has seeded it.
         class_sizes: counts the values of a table's column; None unless the counts may be public.
@@ -213,6 +214,7 @@ class Context:
         self.result_rows = 0
         self.spreads: Spreads | None = None
         self.may_guess = False
+        self.typed_columns: set[str] = set()
         self.generator: Symbolic | None = None
         self.class_sizes: Callable[[str, str], Mapping[object, int]] | None = None
         self._numbers = count(1)

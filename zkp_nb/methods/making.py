@@ -148,7 +148,7 @@ def assemble_method(
     read: dict[str, set[str]] = {}
     for path, template in ((output.path, output.template) for output in outputs if output.template):
         for source in template.sources:
-            read.setdefault(source, set()).update(_columns_read_by(template))
+            read.setdefault(source, set()).update(_columns_read_by(template), compilation.typed_columns)
         renamed = template.with_sources(renames)
         first = templates.setdefault(output_name(path), renamed)
         if first.plans != renamed.plans or templates.keys() & {names[source] for source in read}:

@@ -85,7 +85,7 @@ def test_it_recovers_from_a_script_that_never_ends(run):
 
 def test_options_are_restored_without_matplotlib(run):
     assert run("pd.options.display.max_rows = 3").failure is None
-    assert run("assert pd.options.display.max_rows > 3 and 'matplotlib' not in sys.modules").failure is None
+    assert run("assert pd.options.display.max_rows > 3 and not sys.modules.get('matplotlib')").failure is None
 
 
 def test_a_worker_that_dies_reports_its_traceback(run):

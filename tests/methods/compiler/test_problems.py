@@ -100,3 +100,16 @@ def test_a_filter_on_file_names_makes_no_pattern(job, test, is_pattern):
     assert [source.reading.is_pattern for source in method.sources.values()] == (
         [True] if is_pattern else [False] * 2
     )
+
+
+@pytest.mark.parametrize(
+    "count",
+    [
+        "(df.hours == 's').sum()",
+        "df.hours.isin(['s']).sum()",
+        "df.hours.map({'s': 1}).count()",
+        "0 if pd.api.types.is_numeric_dtype(df.hours) else 1",
+    ],
+)
+def test_a_type_that_decides_a_result_is_required(job, count):
+    assert job.make(f"out = len(df) + ({count})").method.sources["staff"].columns == {"hours": "number"}

@@ -155,7 +155,7 @@ def compare(function: str, a: Col, b: Col) -> Col:
         b = constant(pd.Period(c.value_of(b)).start_time)
     elif isinstance(b.expr, Literal) and b.kind not in _SPANS:
         if function in ("=", "!=") and not c.comparable(a, c.value_of(b)):
-            return constant(function == "!=")
+            return c.by_type_of(a, constant(function == "!="))
         if a.categories is not None and function not in ("=", "!="):
             at = c.categories(a).index(c.value_of(b)) + (function in ("<=", ">"))
             return is_in(a, a.categories[:at] if "<" in function else a.categories[at:])
@@ -191,6 +191,8 @@ def is_in(col: Col, values: Iterable[Any]) -> Col:
     if isinstance(values, set | frozenset):
         keys.sort(key=lambda each: repr(each.expr))
     found = c.definite(replace(computed("in", "bool", col, *keys), masked=False)) if keys else constant(False)
+    if not keys and any(constant(value).expr != NULL for value in listed):
+        found = c.by_type_of(col, found)
     return c.logic("or", [found, *(c.is_null(col) for each in listed if constant(each).expr == NULL)])
 
 

@@ -493,6 +493,13 @@ def comparable(col: Col, value: Any) -> bool:
     return not isinstance(value, str | date)
 
 
+def by_type_of(col: Col, result: Col) -> Col:
+    """A result that follows from a column's type alone. A method still reads the column, and so requires that type."""
+    if not is_general() or isinstance(col.expr, Literal) or result is col:
+        return result
+    return replace(result, expr=call("case", call("is_null", col.expr), result.expr, result.expr))
+
+
 def key_for(col: Col, value: Any) -> Col:
     """A constant in the type of the column that it is compared with."""
     if isinstance(value, Symbolic):
@@ -510,7 +517,7 @@ def mapped(col: Col, mapping: Mapping[Any, Any], otherwise: Col | None = None) -
     missing = [constant(value) for key, value in mapping.items() if constant(key).expr == NULL]
     pairs = [(plain(key), constant(value)) for key, value in mapping.items() if constant(key).expr != NULL]
     pairs = [(key, value) for key, value in pairs if comparable(col, key)]
-    col, found = once(col), otherwise
+    col, found = once(col), by_type_of(col, otherwise) if len(missing) < len(mapping) else otherwise
     if pairs:
         (*values, last), found = harmonised([*(value for _, value in pairs), otherwise])
         args = [

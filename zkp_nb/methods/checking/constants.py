@@ -27,6 +27,9 @@ class Constants:
         self._near = defaultdict[str, list[Constant]](list)
         self._assigned = defaultdict[str, list[Constant]](list)
         self._all: list[Constant] = []
+        templates = [*templates]
+        # As a category of a pivot, one of these would give two columns of one name, and so no result.
+        self._headings = {column.name for own in templates if own.categories for column in own.plan.columns}
         for plan in (plan for template in templates for plan in template.plans):
             self._add_plan(plan)
         nodes = [node for text in code for statement in statements_of(text) for node in ast.walk(statement)]
@@ -55,6 +58,7 @@ class Constants:
         return column in self._near
 
     def _add(self, names: Iterable[str], constants: list[Constant]) -> None:
+        constants = [constant for constant in constants if constant not in self._headings]
         self._all += constants
         for name in {*names}:
             self._near[name] += constants

@@ -119,6 +119,9 @@ def _special_attribute(owner: Value, name: str) -> Value:
         return partial(writers.write, owner, name)
     if name == "zkp":
         return writers.Accessor(owner)
+    if name == "select_dtypes":
+        note = "selects columns by type. The method takes those that have it in the dummy data."
+        current().assumptions.append(f"{current().location()} {note}")
     if name == "pipe":
         is_copied = COPY_ON_WRITE and isinstance(owner, Values)
         return partial(current().substitutes["frame_pipe"], owner.but() if is_copied else owner)

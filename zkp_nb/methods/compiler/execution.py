@@ -57,6 +57,7 @@ def executed(session: Session, spreads: Spreads) -> Iterator[None]:
                 session.stop("The script fails on any data.", "Check that it runs in plain Python.")
             flow.resume(end)
             write_variables()
+        session.typed_columns = context.typed_columns
         yield
 
 

@@ -67,6 +67,7 @@ class _Passes:
             self._files.files, outputs, tuple(session.problems), frozenset(session.constants),
             frozenset(session.branches), frozenset(session.fallible), tuple(dict.fromkeys(self._assumptions())),
             tuple(self._answers), self._first.variables,
+            typed_columns=frozenset(session.typed_columns),
         )  # fmt: skip
 
     def _run(self, is_written: Callable[[object], bool] | None, only: int | None = None) -> _Run:

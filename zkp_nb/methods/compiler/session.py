@@ -90,6 +90,7 @@ class Session:
     parameters: set[str] = field(default_factory=set)
     is_in_library: bool = False
     is_on_scalars: bool = False
+    typed_columns: set[str] = field(default_factory=set)
     operations: int = 0
     callbacks: int = 0
     merges_callbacks: bool = False
