@@ -68,7 +68,8 @@ def test_an_earlier_loop_is_followed_only_for_its_values(code, places):
     ],
     ids=["subqueries", "constants"],
 )
-def test_a_plan_that_is_too_large_still_proves_the_other_columns(notebook, edit):
+def test_a_plan_that_is_too_large_still_proves_the_other_columns(notebook, edit, monkeypatch):
+    monkeypatch.setattr("zkp_nb.formats.plan.sharing.MAX_BYTES", 20_000)
     notebook.run("%zkp_track on")
     try:
         notebook.run(FRAMES + "train['x'] = 1")
