@@ -6,7 +6,7 @@ pyreadstat's own conversion leaves many formats as numbers, such as Stata's mont
 from __future__ import annotations
 
 import re
-from typing import Final, NamedTuple, cast
+from typing import Any, Final, NamedTuple, cast
 
 import numpy as np
 import numpy.typing as npt

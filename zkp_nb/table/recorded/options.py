@@ -65,13 +65,14 @@ def library_arguments(reading: SourceReading) -> dict[str, Any]:
             _polars_type if reading.reader.startswith("polars") else _pandas_type
         )
         type_of = _PYTHON_TYPES.__getitem__ if name == "converters" else type_of
-        match arguments[name]:
+        given = arguments[name]
+        match given:
             case dict(types):
                 arguments[name] = {column: type_of(plain) for column, plain in types.items()}
             case list(types):
                 arguments[name] = [*map(type_of, types)]
             case plain:
-                arguments[str(name)] = type_of(plain)
+                arguments[name] = type_of(plain)
     return arguments
 
 
