@@ -50,6 +50,6 @@ def test_an_honest_run_passes(method_of, tmp_path, script, data):
 @pytest.mark.parametrize("script", SCRIPTS)
 def test_the_id_does_not_depend_on_the_dummy_data(method_of, tmp_path, script):
     write_sources(tmp_path, 300, nulls=True, other_category=True, scale=1000)
-    zkp_in(tmp_path, "method", "make", "--out", "again", *command(script))
+    zkp_in(tmp_path, "method", "make", "--no-check", "--out", "again", *command(script))
     first, second = zkp.Method.read(method_of(script)), zkp.Method.read(tmp_path / "again.method")
     assert (first.steps, first.id) == (second.steps, second.id)

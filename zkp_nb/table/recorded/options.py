@@ -65,7 +65,7 @@ def library_arguments(reading: SourceReading) -> dict[str, Any]:
             _polars_type if reading.reader.startswith("polars") else _pandas_type
         )
         type_of = _PYTHON_TYPES.__getitem__ if name == "converters" else type_of
-        given = arguments[name]
+        given: Any = arguments[name]
         match given:
             case dict(types):
                 arguments[name] = {column: type_of(plain) for column, plain in types.items()}
