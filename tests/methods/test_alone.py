@@ -134,6 +134,13 @@ def test_a_tie_of_floats_gets_the_value_of_the_method():
     assert "11.2" in OUT.read_text()
 
 
+def test_unrounded_floats_keep_the_last_bits_of_the_script():
+    Path("staff.csv").write_text("sex,pay\nF,0.1\nF,0.2\nM,1\n")
+    method = agree("t = staff.groupby('sex').pay.sum() / 3")
+    assert "rewritten" not in publish(method, "job.py")
+    assert "0.10000000000000002" in OUT.read_text()
+
+
 def test_an_unstable_sort_gets_the_order_of_the_method():
     method = agree("t = staff.sort_values('grade', kind='heapsort').head(5).set_index('team').pay")
     done = attempt(method, "job.py")

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.methods.checking.comparison import mismatch_with
+from zkp_nb.methods.checking.comparison import mismatch_with, with_last_digits
 from zkp_nb.methods.checking.evaluation import ConditionFailed, QuickLowering, evaluate_plan
 from zkp_nb.methods.checking.origins import describe_columns, describe_origin
 from zkp_nb.proving.project.outputs import OutputStep, unmet_condition_error
+from zkp_nb.proving.statements.plans.settings import withholds_choices
 from zkp_nb.table import from_frame
 
 
@@ -33,7 +34,9 @@ def compute_output(step: OutputStep, method: Method, name: str, frame: object | 
         else:
             origin = describe_columns(template)
         raise step.difference_error(f"They differ in {mismatch.place}. {origin}")
-    step.use_result(result.table)
+    # A script's file should not change for its last bits, unless they could tell what a rule or padding hides.
+    keeps_digits = frame is not None and not withholds_choices()
+    step.use_result(with_last_digits(result, plan, tables, frame) if keeps_digits else result.table)
 
 
 def _names_in_pandas(method: Method, name: str) -> tuple[str, ...]:

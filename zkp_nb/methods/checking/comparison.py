@@ -7,9 +7,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import groupby
-from typing import Final
+from typing import Any, Final
 
 import pandas as pd
+import pyarrow as pa
 
 from zkp_nb.circuits.wording import count_of, first_few, listed, quoted
 from zkp_nb.errors import StatementError, TableError
@@ -35,6 +36,7 @@ from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_pandas
 
 _TOLERANCE: Final = 1e-9
+_LAST_BITS: Final = 1e-15
 _MAX_CANDIDATES: Final = 200
 """Bounds the search for the most similar row, which is quadratic."""
 
@@ -106,6 +108,21 @@ def mismatch_with(result: Result, plan: op.Project, tables: Tables, frame: objec
         if not mismatches:
             return tie
     return mismatches[0]
+
+
+def with_last_digits(result: Result, plan: op.Project, tables: Tables, frame: object) -> pa.Table:
+    """The result's table with the frame's unrounded floats, if they differ only in their last bits and have a proof."""
+    table, written = result.table, from_frame(with_text_like(result, frame))
+    if written.n_rows != table.num_rows:
+        return table
+    for number, name in enumerate(result.columns):
+        own = table.column(number).to_pylist()
+        if not any(isinstance(cell, float) and float(f"{cell:.14g}") != cell for cell in own):
+            continue
+        theirs: list[Any] = _cells(written.column(name))
+        if own != theirs and all(_is_close(*pair, _LAST_BITS) for pair in zip(own, theirs, strict=True)):
+            table = table.set_column(number, name, pa.array(theirs, pa.float64()))
+    return table if table is result.table or _is_provable(plan, tables, from_frame(table)) else result.table
 
 
 def with_text_like(result: Result, frame: object) -> object:
@@ -196,13 +213,13 @@ def _rounded(row: tuple[Cell, ...]) -> tuple[Cell, ...]:
     return tuple(float(f"{cell:.10g}") if isinstance(cell, float) else cell for cell in row)
 
 
-def _is_close(ours: Cell, theirs: Cell) -> bool:
+def _is_close(ours: Cell, theirs: Cell, tolerance: float = _TOLERANCE) -> bool:
     if (
         isinstance(ours, int | float)
         and isinstance(theirs, int | float)
         and float in (type(ours), type(theirs))
     ):
-        return math.isclose(ours, theirs, rel_tol=_TOLERANCE, abs_tol=_TOLERANCE)
+        return math.isclose(ours, theirs, rel_tol=tolerance, abs_tol=tolerance)
     return ours == theirs
 
 
