@@ -32,6 +32,7 @@ from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import Document, Frozen, first_error_text, is_printable
 from zkp_nb.formats.handovers import Label
 from zkp_nb.formats.methods.files import OutputFile
+from zkp_nb.formats.methods.ledger import MethodLedger
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.setup import MethodSetup
 from zkp_nb.formats.methods.steps import check_notes, condition_sentences, step_sentences
@@ -48,7 +49,7 @@ from zkp_nb.util.text import printable
 
 SUFFIX: Final = ".method"
 AGREED: Final = "agreed-"
-VERSION: Final = 2
+VERSION: Final = 3
 MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_OUTPUTS: Final = 10_000
 MAX_PLANS_BYTES: Final = 3 * 1024 * 1024
@@ -56,6 +57,9 @@ MAX_PLANS_BYTES: Final = 3 * 1024 * 1024
 _FAMILIES: Final = {
     "int": "number", "decimal": "number", "float64": "number", "text": "string", "date": "time", "timestamp": "time",
 }  # fmt: skip
+
+_VERSION_3_FIELDS: Final = ("nonce", "ledger")
+"""A method without any of these is made as version 2, so that an unchanged script keeps its id."""
 
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 
@@ -136,6 +140,8 @@ class Method(Document):
         organisation, period: what the handovers of its sources must state; "" for anything.
         named_in_handovers: they must also name this method.
         setup: the only trusted setup that its proofs may use.
+        nonce: random digits, which give each new agreement a new id.
+        ledger: where its handovers and results must be filed.
         timestamps: RFC 3161 responses for `message`, in base64.
         rule: the output rule that its outputs must meet, each alone and all together.
 
@@ -146,12 +152,14 @@ class Method(Document):
     """
 
     kind: Literal["method"] = "method"
-    version: Literal[1, 2] = VERSION
+    version: Literal[1, 2, 3] = 2
     name: _Name
     organisation: Label = Field(default="", exclude_if=lambda text: not text)
     period: Label = Field(default="", exclude_if=lambda text: not text)
     named_in_handovers: bool = Field(default=False, exclude_if=lambda is_named: not is_named)
     setup: MethodSetup | None = Field(default=None, exclude_if=lambda setup: setup is None)
+    nonce: str = Field(default="", pattern="^([0-9a-f]{32})?$", exclude_if=lambda nonce: not nonce)
+    ledger: MethodLedger | None = Field(default=None, exclude_if=lambda ledger: ledger is None)
     sources: Mapping[_Name, MethodSource]
     approvals: Annotated[tuple[Approval, ...], Field(max_length=64)] = ()
     timestamps: Annotated[tuple[str, ...], Field(max_length=16)] = ()
@@ -191,6 +199,11 @@ class Method(Document):
 
     @model_validator(mode="after")
     def _check(self, info: ValidationInfo) -> Self:
+        for field in _VERSION_3_FIELDS:
+            if self.version < 3 and getattr(self, field):
+                raise MethodError(f"A method of version {self.version} has no field `{field}`.")
+        if self.ledger and not (self.named_in_handovers and self.setup):
+            raise MethodError("Only an agreement can name a ledger.", todo="Use `zkp agree`.")
         templates = self.outputs.values()
         if self.version > 1:
             # Many outputs, each within the limits, would still take too long to print.
@@ -324,6 +337,8 @@ class Method(Document):
         return self._with_fields(timestamps=(*self.timestamps, base64.b64encode(response).decode()))
 
     def _with_fields(self, **fields: object) -> Method:
+        if self.version == 2 and any(map(fields.get, _VERSION_3_FIELDS)):
+            fields["version"] = 3
         try:
             return Method.model_validate({name: getattr(self, name) for name in Method.model_fields} | fields)
         except ValidationError as error:

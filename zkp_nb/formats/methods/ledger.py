@@ -1,0 +1,30 @@
+"""The ledger that an agreement names as its register (docs/specification/register.md)."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final, Self
+
+from pydantic import Field, model_validator
+
+from zkp_nb.formats.documents import Frozen
+from zkp_nb.formats.note import VerifierKey, check_local_name
+
+# Reports link to the address, so it has no credentials, query, fragment or characters that need escaping.
+_ADDRESS: Final = r"^https?://([a-z0-9._-]+|\[[0-9a-f:]+\])(:[0-9]{1,5})?(/[A-Za-z0-9._~-]+)*$"
+
+
+class MethodLedger(Frozen):
+    """Where the handovers and results of an agreement are filed.
+
+    Attributes:
+        address: the URL of a namespace on a server, without a final slash.
+        key: the public key of that namespace's log.
+    """
+
+    address: Annotated[str, Field(max_length=300, pattern=_ADDRESS)]
+    key: Annotated[str, Field(max_length=300)]
+
+    @model_validator(mode="after")
+    def _check(self) -> Self:
+        check_local_name(VerifierKey.parse(self.key))
+        return self
