@@ -33,6 +33,7 @@ from zkp_nb.formats.documents import Document, Frozen, first_error_text, is_prin
 from zkp_nb.formats.handovers import Label
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.ledger import MethodLedger
+from zkp_nb.formats.methods.notebook import Notebook
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.setup import MethodSetup
 from zkp_nb.formats.methods.steps import check_notes, condition_sentences, step_sentences
@@ -58,7 +59,7 @@ _FAMILIES: Final = {
     "int": "number", "decimal": "number", "float64": "number", "text": "string", "date": "time", "timestamp": "time",
 }  # fmt: skip
 
-_VERSION_3_FIELDS: Final = ("nonce", "ledger")
+_VERSION_3_FIELDS: Final = ("nonce", "ledger", "notebook")
 """A method without any of these is made as version 2, so that an unchanged script keeps its id."""
 
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
@@ -142,6 +143,7 @@ class Method(Document):
         setup: the only trusted setup that its proofs may use.
         nonce: random digits, which give each new agreement a new id.
         ledger: where its handovers and results must be filed.
+        notebook: the cells of the analysis with what they show, if its shown results are outputs.
         timestamps: RFC 3161 responses for `message`, in base64.
         rule: the output rule that its outputs must meet, each alone and all together.
 
@@ -167,6 +169,7 @@ class Method(Document):
     rule: Annotated[OutputRule, PlainValidator(OutputRule.read), PlainSerializer(str, str)] | None = Field(
         default=None, exclude_if=lambda rule: rule is None
     )
+    notebook: Notebook | None = Field(default=None, exclude_if=lambda notebook: notebook is None)
     outputs: Annotated[Mapping[_Name, Template], Field(min_length=1)]
 
     @field_validator("outputs", mode="before")
@@ -190,6 +193,10 @@ class Method(Document):
     def _write_files(self, files: tuple[OutputFile, ...]) -> list[dict[str, object]]:
         # Without defaults, a new option changes no id.
         return [file.model_dump(mode="json", exclude_defaults=True) for file in files]
+
+    @field_serializer("notebook")
+    def _write_notebook(self, notebook: Notebook | None) -> dict[str, object] | None:
+        return notebook.model_dump(mode="json", exclude_defaults=True) if notebook else None
 
     @field_serializer("outputs", mode="wrap")
     def _write_outputs(self, outputs: Mapping[str, Template], as_trees: SerializerFunctionWrapHandler) -> Any:
@@ -240,6 +247,11 @@ class Method(Document):
             raise MethodError("A method of version 1 records no files.")
         if any(table.output not in self.outputs for file in self.files for table in file.tables):
             raise MethodError("A file of the method holds a table that is not one of its outputs.")
+        shown = {result.name: result for result in self.notebook.results()} if self.notebook else {}
+        if any(name not in self.outputs for result in shown.values() for name in result.outputs):
+            raise MethodError("A shown result of the method holds a table that is not one of its outputs.")
+        if any(shown.get(result.name) != result for file in self.files for result in file.shown):
+            raise MethodError("A text file of the method holds a result that its notebook does not list.")
         if len({file.path.lower() for file in self.files}) < len(self.files):
             raise MethodError("Two files of the method have the same path.", todo="Rename one.")
         for template in templates:

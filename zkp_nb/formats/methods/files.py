@@ -12,9 +12,10 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import Frozen, is_printable
+from zkp_nb.formats.methods.notebook import MAX_RESULTS, ShownResult
 from zkp_nb.formats.plan.expression_text import identifier
 
-Format: TypeAlias = Literal["csv", "parquet", "arrow", "excel", "json", "latex", "markdown"]
+Format: TypeAlias = Literal["csv", "parquet", "arrow", "excel", "json", "latex", "markdown", "text"]
 NumberStyle: TypeAlias = Literal["int", "nullable int", "float", "mixed"]
 _Text: TypeAlias = Annotated[str, Field(max_length=300)]
 _Texts: TypeAlias = Annotated[tuple[_Text | None, ...], Field(max_length=32)]
@@ -24,6 +25,7 @@ JsonPath: TypeAlias = Annotated[tuple[_Text | int, ...], Field(max_length=16)]
 _SUFFIXES: Final[dict[Format, str]] = {
     "csv": r"([ctp]sv|tab|txt|dat)(\.(gz|bz2|xz|zst|zip))?", "parquet": "parquet|pq", "arrow": "arrow|feather|ipc",
     "excel": "xlsx", "json": "jsonl?|ndjson|txt", "latex": "tex|txt", "markdown": "md|markdown|txt",
+    "text": "txt|md|markdown|tex|rst|log",
 }  # fmt: skip
 _PATH_PART: Final = re.compile(r'(?![.~ ]|(?i:con|prn|aux|nul|com\d|lpt\d)(\.|$))[^\\:*?"<>|]+')
 _ENCODING: Final = (
@@ -100,12 +102,14 @@ class OutputFile(Frozen):
     Attributes:
         path: relative, with slashes.
         library: whose spelling it has.
+        shown: what a file of the format `text` says. Its `tables` are the outputs of these results.
     """
 
     path: _Text
     format: Format
     library: Literal["pandas", "polars", "json"] = "pandas"
     tables: Annotated[tuple[FileTable, ...], Field(min_length=1, max_length=256)]
+    shown: Annotated[tuple[ShownResult, ...], Field(max_length=MAX_RESULTS)] = ()
 
     @model_validator(mode="after")
     def _check(self) -> Self:
@@ -120,8 +124,11 @@ class OutputFile(Frozen):
             )
         is_document = self.library == "json"
         sheets = {(table.sheet or "").lower() for table in self.tables}
+        is_text = self.format == "text"
+        shown = {name for result in self.shown for name in result.outputs}
         if (
-            (self.format != "json" if is_document else len(sheets) < len(self.tables))
+            (self.format != "json" if is_document else len(sheets) < len(self.tables) and not is_text)
+            or (shown != {table.output for table in self.tables} if is_text else self.shown)
             or any(bool(table.sheet) != (self.format == "excel") for table in self.tables)
             or any(bool(table.places) != is_document for table in self.tables)
             or not all(is_plain_name(table.output) for table in self.tables)
@@ -143,7 +150,7 @@ class OutputFile(Frozen):
 
         That is the file's own, or one such as `book.totals.xlsx` for a sheet.
         """
-        has_parts = self.format == "excel" or self.library == "json"
+        has_parts = self.format in ("excel", "text") or self.library == "json"
         return {
             table.output: path.with_name(table.output + path.suffix) if has_parts else path
             for table in self.tables

@@ -37,5 +37,5 @@ def check_output_file(path: Path, file: OutputFile, published: Published, *, exa
         if not exact and not any(column.type.get("rounded") for column in record.columns):
             return
     line = max((commonprefix([actual, text]) or b"").count(b"\n") for text in expected) + 1  # noqa: RUF071
-    place = f"Line {line:,}" if is_csv or file.format in ("json", "latex", "markdown") else "It"
+    place = f"Line {line:,}" if is_csv or file.format in ("json", "latex", "markdown", "text") else "It"
     raise ProofRejected(f"{place} is not what `zkp run --method FILE` writes for the published values.")

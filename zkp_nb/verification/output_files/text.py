@@ -11,6 +11,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.verification.output_files.grid import Cell, Grid, Published, is_number
 from zkp_nb.verification.output_files.json_text import json_text
+from zkp_nb.verification.output_files.shown import showings_of
 
 _LATEX_ESCAPES: Final = {ord(sign): f"\\{sign}" for sign in "&%$#_{}"} | {
     ord("~"): r"\textasciitilde ", ord("^"): r"\textasciicircum ", ord("\\"): r"\textbackslash ",
@@ -23,6 +24,8 @@ def text_bytes(file: OutputFile, published: Published, newline: str = "\n") -> b
     options = grids[0].options
     if file.format == "json":
         text = json_text(grids)
+    elif file.format == "text":
+        text = "".join(showing.text for showing in showings_of(file.shown, [file], published))
     else:
         text = {"csv": _csv_text, "latex": _latex_text, "markdown": _markdown_text}[file.format](grids[0])
     try:
