@@ -7,7 +7,7 @@ Two placeholders enclose the labels, so the plan shows what the code does with a
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Container, Sequence
 from decimal import Decimal
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -50,14 +50,14 @@ class Spreads:
     Args:
         values_of: the distinct values of a plan's only column, given the number of its spread if it is one.
         is_written: whether the code may name a label. None gives all labels and no placeholders.
-        only: the number of the one spread that gets placeholders, if not all do.
+        only: the numbers of the spreads that get placeholders, if not all do.
     """
 
     def __init__(
         self,
         values_of: Callable[[int | None, Project], Sequence[Literal]],
         is_written: Callable[[object], bool] | None,
-        only: int | None = None,
+        only: Container[int] | None = None,
     ) -> None:
         self._values_of, self._is_written, self._only = values_of, is_written, only
         self._numbers: dict[object, int] = {}
@@ -69,7 +69,7 @@ class Spreads:
         """The labels of the columns that an expression spreads into. With `floats`, numbers are of that type."""
         key = rows.members, expr, drop_first
         number = self._numbers.get(key, len(self.all))
-        is_written = self._is_written if self._only in (None, number) else None
+        is_written = self._is_written if self._only is None or number in self._only else None
         if number == len(self.all):
             result = rows.result([("value", expr)])
             plan = Project(input=result.plan, columns=result.columns)

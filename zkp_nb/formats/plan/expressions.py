@@ -8,6 +8,7 @@ import typing
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from datetime import date, datetime
 from decimal import Decimal
+from functools import wraps
 from typing import Annotated, Any, Final, TypeAlias, TypeVar, cast
 
 from pydantic import ConfigDict, Field
@@ -27,27 +28,52 @@ class Node(FailFastModel):
     Nodes are compared by a cached SHA-256 of their content, since plans share parts and are far larger as trees.
     """
 
-    __slots__ = ("_digest",)  # Unlike an attribute, a slot is not passed on to changed copies.
+    # Unlike an attribute, a slot is not passed on to changed copies.
+    __slots__ = ("_derived", "_digest")
 
     model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
 
     def __eq__(self, other: object) -> bool:
-        if not isinstance(other, Node):
+        if type(self) is not type(other):
             return NotImplemented
-        return self is other or (type(self) is type(other) and _digest_of(self) == _digest_of(other))
+        return self is other or _digest_of(self) == _digest_of(cast(Node, other))
 
     def __hash__(self) -> int:
-        return hash(_digest_of(self))
+        try:
+            return hash(_get_digest(self))
+        except AttributeError:
+            return hash(_digest_of(self))
 
 
 AnyNode = TypeVar("AnyNode", bound=Node)
+Derived = TypeVar("Derived")
 
 _DIGEST: Final = vars(Node)["_digest"]
+_DERIVED: Final = vars(Node)["_derived"]
+_get_digest: Final = _DIGEST.__get__
+_get_derived: Final = _DERIVED.__get__
+
+
+def cached_on_node(function: Callable[[AnyNode], Derived]) -> Callable[[AnyNode], Derived]:
+    """Caches a pure function of one node for as long as that node lives. Callers must not change its results."""
+
+    @wraps(function)
+    def cached(node: AnyNode) -> Derived:
+        try:
+            results: dict[object, Derived] = _get_derived(node)
+        except AttributeError:
+            results = {}
+            _DERIVED.__set__(node, results)
+        if function not in results:
+            results[function] = function(node)
+        return results[function]
+
+    return cached
 
 
 def _digest_of(node: Node) -> str:
     try:
-        digest: str = _DIGEST.__get__(node)
+        digest: str = _get_digest(node)
     except AttributeError:
         for child in children_of(node):  # The encoder would take five times the stack.
             _digest_of(child)
@@ -146,7 +172,8 @@ def nodes_of(value: object) -> Iterator[Node]:
         yield value
 
 
-def children_of(node: Node) -> list[Node]:
+@cached_on_node
+def children_of(node: Node) -> Sequence[Node]:
     """The nodes in its fields, in order."""
     fields = (value if isinstance(value, tuple) else (value,) for value in vars(node).values())
     # `isinstance` is slow for the strings, since models are abstract classes.

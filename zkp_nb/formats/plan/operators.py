@@ -11,7 +11,16 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import ColumnMissing, StatementError
 from zkp_nb.formats.plan import expressions
-from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Node, columns_of, rewrite
+from zkp_nb.formats.plan.expressions import (
+    TRUE,
+    Call,
+    Column,
+    Expr,
+    Node,
+    cached_on_node,
+    columns_of,
+    rewrite,
+)
 
 
 class Scan(Node):
@@ -304,6 +313,12 @@ def expressions_of(plan: Plan) -> list[Expr]:
     return []
 
 
+@cached_on_node
+def columns_read_by(plan: Plan) -> frozenset[str]:
+    """The columns of its inputs that the expressions of one operator read."""
+    return frozenset(columns_of(*expressions_of(plan)))
+
+
 def with_inputs(plan: Plan, inputs: Sequence[Plan]) -> Plan:
     """The operator with other inputs."""
     match plan:
@@ -347,6 +362,11 @@ def _rename(fields: Sequence[str], names: Mapping[str, str], node: Node) -> Node
 
 def operators_of(plan: Plan) -> Iterator[Plan]:
     """The distinct operators of a plan, inputs first."""
+    return iter(_distinct_operators(plan))
+
+
+@cached_on_node
+def _distinct_operators(plan: Plan) -> tuple[Plan, ...]:
     seen: dict[Plan, None] = {}
 
     def visit(operator: Plan) -> None:
@@ -356,7 +376,7 @@ def operators_of(plan: Plan) -> Iterator[Plan]:
             seen[operator] = None
 
     visit(plan)
-    return iter(seen)
+    return tuple(seen)
 
 
 def occurrences_of(plan: Plan) -> Iterator[Plan]:
@@ -374,6 +394,7 @@ def fold(plan: Plan, step: Callable[[Plan, list[Result]], Result]) -> dict[Plan,
     return results
 
 
+@cached_on_node
 def tables_of(plan: Plan) -> tuple[str, ...]:
     """The tables that a plan reads, in the order of their first use."""
     readers = (operator for operator in operators_of(plan) if isinstance(operator, Scan | Predict))
@@ -389,24 +410,34 @@ def names_of(plan: Plan, schemas: Schemas, free: set[str] | None = None) -> tupl
     Raises:
         StatementError: an operator reads a column that its inputs lack, or two columns have one name.
     """
-    names: dict[Plan, tuple[str, ...]] = fold(plan, partial(_output_names, schemas, free))
+    names: dict[Plan, tuple[str, ...]] = fold(plan, partial(_checked_names, schemas, free))
     return names[plan]
 
 
 def names_by_operator(plan: Plan, schemas: Schemas) -> dict[Plan, tuple[str, ...]]:
     """`names_of` each operator of a plan."""
-    return fold(plan, partial(_output_names, schemas, None))
+    return fold(plan, partial(_checked_names, schemas, None))
 
 
-def _output_names(
+def _checked_names(
     schemas: Schemas, free: set[str] | None, plan: Plan, inputs: Sequence[tuple[str, ...]]
 ) -> tuple[str, ...]:
     known = tuple(name for names in inputs for name in names)
-    missing = columns_of(*expressions_of(plan)).difference(known)
+    missing = columns_read_by(plan).difference(known)
     if free is not None:
         free |= missing
     elif missing:
         raise ColumnMissing(f"The plan reads a column {min(missing)!r} that does not exist.")
+    names = output_names(plan, inputs, schemas)
+    visible = known if isinstance(plan, Join) else names
+    if len({*visible}) < len(visible):
+        raise StatementError("Two columns of the plan have the same name.")
+    return names
+
+
+def output_names(plan: Plan, inputs: Sequence[tuple[str, ...]], schemas: Schemas) -> tuple[str, ...]:
+    """The output columns of one operator, given those of its inputs. It does not check what the operator reads."""
+    known = tuple(name for names in inputs for name in names)
     match plan:
         case Scan():
             names = (*schemas[plan.table], *([] if plan.position is None else [plan.position]))
@@ -426,6 +457,4 @@ def _output_names(
             names = inputs[0]
         case _:
             names = known
-    if len({*names}) < len(names):
-        raise StatementError("Two columns of the plan have the same name.")
     return inputs[0] if isinstance(plan, Join) and plan.how in ("semi", "anti") else names

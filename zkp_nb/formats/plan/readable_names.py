@@ -9,7 +9,7 @@ from itertools import count
 from typing import Final
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, columns_of, distinct_nodes
+from zkp_nb.formats.plan.expressions import Column, distinct_nodes
 
 _NUMBERED: Final = re.compile(r"(.*?)(?:#[0-9]+)+(?:_[0-9]+)*", re.DOTALL)
 _STEMS: Final = {"": "value", "row": "row_position", "row_number": "row_rank"}
@@ -47,7 +47,7 @@ def with_readable_names(plan: op.Plan, columns: Collection[str]) -> op.Plan:
 def _defined_columns(scanned: set[str], plan: op.Plan, inputs: list[set[str]]) -> set[str]:
     """The output columns that the plan defines. Those that it reads without defining them are added to `scanned`."""
     known = set[str]().union(*inputs)
-    scanned |= columns_of(*op.expressions_of(plan)) - known
+    scanned |= op.columns_read_by(plan) - known
     match plan:
         case op.Scan():
             return set() if plan.position is None else {plan.position}

@@ -16,6 +16,7 @@ from zkp_nb.formats.plan.expressions import (
     Node,
     Opaque,
     Unsupported,
+    cached_on_node,
     children_of,
     distinct_nodes,
 )
@@ -76,6 +77,7 @@ def check_size(size: int) -> None:
         )
 
 
+@cached_on_node
 def check_limits(root: Node) -> None:
     """Raises `Unsupported` if a reader would refuse its shared form."""
     check_extent([root])

@@ -11,7 +11,7 @@ import os
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import cache, cached_property
+from functools import cache, cached_property, partial
 from pathlib import Path
 from typing import Final
 
@@ -27,6 +27,7 @@ from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler.execution import executed
 from zkp_nb.methods.compiler.guards import TooManyPaths
 from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
+from zkp_nb.methods.compiler.probing import relevant_pivots
 from zkp_nb.methods.compiler.restriction_search import least_restricted
 from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session, Site
 from zkp_nb.methods.compiler.sources import DummyFiles, compile_with_sources
@@ -71,9 +72,10 @@ class _Passes:
     def __init__(self, script: Script, files: DummyFiles) -> None:
         self._script, self._files = script, files
         self._answers = [*script.answers]
+        self._canonical = cache(lambda plan: canonical_plan(plan, files.schemas))
         self._first = least_restricted(self._run)
         self._restrictions = self._first.session.restrictions
-        self._without = cache(lambda number: self._run(self._restrictions, lambda _: False, number))
+        self._probes: dict[frozenset[int], _Run] = {}
 
     def compilation(self) -> Compilation:
         session = self._first.session
@@ -89,7 +91,7 @@ class _Passes:
         self,
         restrictions: frozenset[Site],
         is_written: Callable[[object], bool] | None = None,
-        only: int | None = None,
+        only: frozenset[int] | None = None,
     ) -> _Run:
         session = Session(
             self._script,
@@ -118,9 +120,6 @@ class _Passes:
             session.problems.append(Problem(session.location_of(error), cause, rewrite))
             session.operations += MAX_OPERATIONS // 4  # Counts against the budgets for further runs.
             return _Run(session, spreads.all, {}, ())
-
-    def _canonical(self, plan: op.Project) -> op.Project:
-        return canonical_plan(plan, self._files.schemas)
 
     @cached_property
     def _general(self) -> _Run:
@@ -184,21 +183,34 @@ class _Passes:
             template = general_template(general, self._general.spreads, listing, schemas)
             if template:
                 return self._general, general, template
-
-        def matters(number: int) -> bool:
-            count = len(self._first.spreads)
-            is_affordable = count * self._general.session.operations <= _MAX_PROBING
-            is_probed = count > 1 and (is_affordable or not self._first.spreads[number].is_ordered)
-            other = self._without(number).plan_of(path) if is_probed else None
-            return other is None or self._canonical(other) != listing.plan
-
-        spreads = [spread for number, spread in enumerate(self._first.spreads) if matters(number)]
+        numbers = relevant_pivots(len(self._first.spreads), partial(self._ignored_among, path, listing.plan))
+        spreads = [self._first.spreads[number] for number in numbers]
         if not all(spread.is_ordered for spread in spreads):
             raise Unsupported(
                 "The script takes the columns of a pivot or transpose one by one, and their order is not known.",
                 todo="Select them by name first.",
             )
         return self._first, plan, listing_template(plan, spreads, schemas)
+
+    def _ignored_among(self, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:
+        """The spreads among these that an output ignores, as far as one run with placeholders for them shows."""
+        spreads = self._first.spreads
+        if numbers not in self._probes:
+            spent = sum(run.session.operations for run in self._probes.values())
+            if spent > _MAX_PROBING and all(spreads[number].is_ordered for number in numbers):
+                return set()
+            self._probes[numbers] = self._run(self._restrictions, lambda _: False, numbers)
+        probe = self._probes[numbers]
+        probed_plan = probe.plan_of(path)
+        if probed_plan is None or self._canonical(probed_plan) != plan:
+            return set()
+        # Placeholders can make the script skip or repeat a pivot, and later numbers then mean other pivots.
+        aligned = set()
+        for number, (first, probed) in enumerate(zip(spreads, probe.spreads, strict=False)):
+            if self._canonical(first.rows) != self._canonical(probed.rows):
+                break
+            aligned.add(number)
+        return aligned & numbers
 
     def _assumptions(self) -> Iterator[str]:
         session, sources = self._first.session, {file.path for file in self._files.files.values()}

@@ -8,7 +8,7 @@ from functools import cached_property
 
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.formats.plan.expressions import Expr, Literal, walk
-from zkp_nb.formats.plan.operators import Plan, expressions_of, names_of, operators_of
+from zkp_nb.formats.plan.operators import Plan, expressions_of, names_by_operator, operators_of
 from zkp_nb.formats.plan.positions import position_dependence, top_sort
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.statements.plans.statement import Evaluation, evaluation_of, state_plan
@@ -37,7 +37,10 @@ class Planned:
     def names(self) -> set[str]:
         """The names of all its columns and tables."""
         schemas = {name: each.data_names for name, each in self.tables.items()}
-        return {*schemas, *(name for each in operators_of(self.plan) for name in names_of(each, schemas))}
+        return {
+            *schemas,
+            *(name for names in names_by_operator(self.plan, schemas).values() for name in names),
+        }
 
     @property
     def is_sorted(self) -> bool:

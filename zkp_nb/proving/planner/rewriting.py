@@ -15,7 +15,6 @@ from zkp_nb.formats.plan.expressions import (
     Expr,
     Literal,
     call,
-    columns_of,
     substitute,
     walk,
 )
@@ -33,41 +32,65 @@ from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.recursion import cache_recursion
 
 
-@cache_recursion
 def pruned(plan: Plan, needed: Collection[str], schemas: Schemas) -> Plan:
     """The plan without what the needed columns do not depend on, so that a receipt does not show it."""
-    match plan:
-        case op.Scan():
-            return plan if plan.position in needed else op.Scan(table=plan.table)
-        case op.Union():
-            places = [at for at, name in enumerate(names_of(plan, schemas)) if name in needed] or [0]
-            parts = ([names_of(each, schemas)[at] for at in places] for each in plan.inputs)
-            inputs = (
-                _only(pruned(each, {*it}, schemas), it, schemas)
-                for each, it in zip(plan.inputs, parts, strict=True)
-            )
-            return op.Union(inputs=tuple(inputs))
-        case op.Project():
-            plan = plan.model_copy(
-                update={"columns": tuple(each for each in plan.columns if each.name in needed)}
-            )
-        case op.Aggregate() | op.Window():
-            measures = tuple(each for each in plan.measures if each.name in needed)
-            if not measures and isinstance(plan, op.Window):
-                return pruned(plan.input, needed, schemas)
-            plan = plan.model_copy(update={"measures": measures})
-        case op.Regress():
-            estimates = tuple(output for output in plan.outputs if output.name in needed)
-            plan = plan.model_copy(update={"outputs": estimates})
-        case op.Predict():
-            outputs = tuple(output for output in plan.outputs if output.name in needed)
-            if not outputs:
-                return pruned(plan.input, needed, schemas)
-            plan = plan.model_copy(update={"outputs": outputs})
-    wanted = columns_of(*expressions_of(plan)).union(
-        () if isinstance(plan, (op.Project, op.Aggregate, op.Regress)) else needed
-    )
-    return with_inputs(plan, [pruned(each, wanted, schemas) for each in inputs_of(plan)])
+    return _Pruning(schemas).prune(plan, needed)
+
+
+class _Pruning:
+    """Visits a shared operator once for each set of its own columns that a reader needs."""
+
+    def __init__(self, schemas: Schemas) -> None:
+        self._schemas = schemas
+        self._names: dict[Plan, tuple[str, ...]] = {}
+        self._results: dict[tuple[Plan, frozenset[str]], Plan] = {}
+
+    def prune(self, plan: Plan, needed: Collection[str]) -> Plan:
+        key = plan, frozenset(needed).intersection(self._names_of(plan))
+        if key not in self._results:
+            self._results[key] = self._prune_operator(*key)
+        return self._results[key]
+
+    def _names_of(self, plan: Plan) -> tuple[str, ...]:
+        if plan not in self._names:
+            self._names[plan] = op.output_names(plan, [*map(self._names_of, inputs_of(plan))], self._schemas)
+        return self._names[plan]
+
+    def _prune_operator(self, plan: Plan, needed: frozenset[str]) -> Plan:
+        match plan:
+            case op.Scan():
+                return plan if plan.position in needed else op.Scan(table=plan.table)
+            case op.Union():
+                return self._prune_union(plan, needed)
+            case op.Project():
+                plan = _keep_needed(plan, "columns", needed)
+            case op.Aggregate() | op.Window():
+                plan = _keep_needed(plan, "measures", needed)
+            case op.Regress() | op.Predict():
+                plan = _keep_needed(plan, "outputs", needed)
+        match plan:
+            case op.Window(measures=()) | op.Predict(outputs=()):
+                return self.prune(plan.input, needed)
+        wanted = op.columns_read_by(plan)
+        if not isinstance(plan, (op.Project, op.Aggregate, op.Regress)):
+            wanted |= needed
+        inputs = tuple(self.prune(source, wanted) for source in inputs_of(plan))
+        return plan if inputs == inputs_of(plan) else with_inputs(plan, inputs)
+
+    def _prune_union(self, union: op.Union, needed: frozenset[str]) -> op.Union:
+        positions = [position for position, name in enumerate(self._names_of(union)) if name in needed] or [0]
+        inputs = []
+        for source in union.inputs:
+            names = tuple(self._names_of(source)[position] for position in positions)
+            rows = self.prune(source, names)
+            inputs.append(rows if self._names_of(rows) == names else _select(rows, names))
+        return op.Union(inputs=tuple(inputs))
+
+
+def _keep_needed(plan: Plan, field: str, needed: Collection[str]) -> Plan:
+    columns = getattr(plan, field)
+    kept = tuple(column for column in columns if column.name in needed)
+    return plan if len(kept) == len(columns) else plan.model_copy(update={field: kept})
 
 
 def with_constants_from(plan: Plan, table: str, columns: Mapping[Literal, str], schemas: Schemas) -> Plan:
@@ -82,7 +105,7 @@ def with_constants_from(plan: Plan, table: str, columns: Mapping[Literal, str], 
     read = {literal: Column(name=name) for literal, name in columns.items()}
     for operator in operators:
         inputs = [with_inputs(map_expressions(operator, partial(substitute, new=read)), inputs)]
-    return _only(inputs[0], names, schemas)
+    return inputs[0] if names_of(inputs[0], schemas) == names else _select(inputs[0], names)
 
 
 def with_ranked_flags(plan: Plan, private: Collection[Literal], schemas: Schemas) -> Plan:
@@ -154,8 +177,5 @@ def sorted_lists(expr: Expr, is_written: Callable[[str], bool]) -> Expr:
     return Call(function=expr.function, args=tuple(args))
 
 
-def _only(plan: Plan, names: Iterable[str], schemas: Schemas) -> Plan:
-    names = tuple(names)
-    if names_of(plan, schemas) == names:
-        return plan
+def _select(plan: Plan, names: Iterable[str]) -> op.Project:
     return op.Project(input=plan, columns=tuple(Named(name=name, expr=Column(name=name)) for name in names))

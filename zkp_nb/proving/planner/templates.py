@@ -23,6 +23,7 @@ from zkp_nb.formats.plan.expressions import (
     Opaque,
     Unsupported,
     all_of,
+    cached_on_node,
     call,
     distinct_nodes,
     substitute,
@@ -30,6 +31,7 @@ from zkp_nb.formats.plan.expressions import (
 )
 from zkp_nb.formats.plan.guards import with_guards
 from zkp_nb.formats.plan.readable_names import with_readable_names
+from zkp_nb.formats.plan.recursion import cache_recursion
 from zkp_nb.frontends.categories import PLACEHOLDER, Spread, placeholder
 from zkp_nb.frontends.symbolic import Result, literal
 from zkp_nb.proving.planner.rewriting import column_names, pruned
@@ -83,28 +85,28 @@ def general_template(
     try:
         # Pivots that the result does not use, such as printed ones, must not change the names of its rules.
         marks = _marks_in_plan(canonical_plan(plan, schemas))
-        order = sorted(range(len(spreads)), key=lambda number: placeholder(number, "<") not in marks)
-        numbered = dict(zip(order, _rules([spreads[number] for number in order], schemas), strict=True))
-        rules = [numbered[number] for number in range(len(spreads))]
+        numbers = [number for number in range(len(spreads)) if placeholder(number, "<") in marks]
+        used = [spreads[number] for number in numbers]
+        rules = dict(zip(numbers, _rules(used, schemas), strict=True))
         template = _Generalization(spreads, rules).template(plan, schemas)
         categories = {
-            rule.name: [it.value for it in spread.values] for rule, spread in zip(rules, spreads, strict=True)
+            rule.name: [value.value for value in spreads[number].values] for number, rule in rules.items()
         }
         columns = op.names_of(listing.plan, schemas)
         expanded = template.expand(categories, columns, partial(reduce, partial(call, "+")))
         forms = _SharedForms(schemas)
-        is_same = op.names_of(expanded, schemas) == columns and forms.of(expanded) == forms.of(listing.plan)
+        is_same = expanded == listing.plan or (
+            op.names_of(expanded, schemas) == columns and forms.of(expanded) == forms.of(listing.plan)
+        )
     except (StatementError, MethodError):
         return None
     if not is_same or _marks_in_plan(template):
         return None
-    guards = _label_guards(template.plan, spreads, rules)
+    guards = _label_guards(template.plan, spreads, schemas)
     return template.model_copy(update={"plan": with_guards(template.plan, guards)})
 
 
-def _label_guards(
-    plan: op.Project, spreads: Sequence[Spread], rules: Sequence[CategoryRule]
-) -> Iterator[op.Plan]:
+def _label_guards(plan: op.Project, spreads: Sequence[Spread], schemas: op.Schemas) -> Iterator[op.Plan]:
     """Code that names a category, as in `pivot["F"]`, raises if the data lack it."""
     operators = {*op.operators_of(plan)}
     exprs = [
@@ -113,21 +115,23 @@ def _label_guards(
     compared = {
         node.args[1] for node in distinct_nodes(exprs) if isinstance(node, Call) and node.function == "="
     }
-    for spread, rule in zip(spreads, rules, strict=True):
+    for spread in spreads:
         named = [value for value in spread.named if value in compared]
-        if named and {*op.tables_of(rule.rows)} <= {*op.tables_of(plan)}:
-            tests = {value.value: call("=", rule.rows.columns[0].expr, value) for value in named}
+        rows = canonical_plan(spread.rows, schemas) if named else None
+        if rows and {*op.tables_of(rows)} <= {*op.tables_of(plan)}:
+            tests = {value.value: call("=", rows.columns[0].expr, value) for value in named}
             measures = tuple(
                 op.Measure(name=f"rows of {text}", function="count", arg=call("case", test, TRUE, NULL))
                 for text, test in tests.items()
             )
             occur = all_of(call(">", Column(name=measure.name), literal(0)) for measure in measures)
-            counts = op.Aggregate(input=rule.rows.input, measures=measures)
+            counts = op.Aggregate(input=rows.input, measures=measures)
             yield op.Project(
                 input=op.Filter(input=counts, predicate=call("checked", occur, TRUE)), columns=()
             )
 
 
+@cached_on_node
 def _marks_in_plan(plan: Node) -> _Marks:
     texts = (value for node in distinct_nodes([plan]) for _, value in node if isinstance(value, str))
     return _NO_MARKS.union(*map(_marks_in, texts))
@@ -173,8 +177,8 @@ class _SharedForms(Forms):
 class _Generalization:
     """Keeps what a plan does for the first placeholder of each spread, and drops the same for its other labels."""
 
-    def __init__(self, spreads: Sequence[Spread], rules: Sequence[CategoryRule]) -> None:
-        self._rules = {placeholder(number, "<"): rule for number, rule in enumerate(rules)}
+    def __init__(self, spreads: Sequence[Spread], rules: Mapping[int, CategoryRule]) -> None:
+        self._rules = {placeholder(number, "<"): rule for number, rule in rules.items()}
         self._others = {
             placeholder(number, "<"): [*map(str, spread.labels), placeholder(number, ">")]
             for number, spread in enumerate(spreads)
@@ -210,6 +214,7 @@ class _Generalization:
             name = name.replace(first, token) if first in name else f"{name} {token}"
         return name
 
+    @cache_recursion
     def _fold_plan(self, plan: op.Plan) -> op.Plan:
         inputs = [*map(self._fold_plan, op.inputs_of(plan))]
         plan = op.with_inputs(op.map_expressions(plan, self._fold), inputs)
@@ -219,6 +224,7 @@ class _Generalization:
                 self._marks[part.name] = _marks_in(part.name).union(*map(self._marks_of, exprs))
         return plan
 
+    @cache_recursion
     def _fold(self, expr: Expr) -> Expr:
         """The expression, with `for_each` in place of each run of arguments from a first to a last placeholder."""
         if not isinstance(expr, Call):
@@ -235,6 +241,7 @@ class _Generalization:
             return reduce(partial(call, "+"), args)
         return call(expr.function, *args)
 
+    @cache_recursion
     def _marks_of(self, expr: Expr) -> _Marks:
         match expr:
             case Literal():
@@ -261,6 +268,7 @@ def _addends(expr: Expr) -> list[Expr]:
     return [expr]
 
 
+@cache_recursion
 def _with_replaced(plan: op.Plan, new: Mapping[Literal, Expr]) -> op.Plan:
     inputs = [_with_replaced(source, new) for source in op.inputs_of(plan)]
     return op.with_inputs(op.map_expressions(plan, partial(substitute, new=new)), inputs)
