@@ -194,7 +194,7 @@ def test_constraints_are_counted_without_the_check(monkeypatch):
 def test_a_run_fails_if_its_audit_would(monkeypatch):
     method = agree(TOTALS)
     monkeypatch.setattr(
-        "zkp_nb.notebook.publishing.agreed.write_output_file",
+        "zkp_nb.methods.publishing.write_output_file",
         lambda *_, **__: OUT.write_text("sex,pay\nF,1\nM,1\n"),
     )
     done = attempt(method, "job.py")

@@ -11,7 +11,7 @@ from zkp_nb.formats.published import Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.methods.output_files import write_output_file
 from zkp_nb.methods.published import check_published_file, published_rows
-from zkp_nb.notebook.publishing.agreed import PublishedFile
+from zkp_nb.methods.publishing import PublishedFile
 from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.progress import Progress
 from zkp_nb.table import Table

@@ -13,21 +13,22 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.methods.output_files import files_of, path_in
+from zkp_nb.methods.publishing import publish_file
 from zkp_nb.methods.running.sorting import stable_sorts
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.sources import MethodSources, adopted_frames
 from zkp_nb.notebook import session
-from zkp_nb.notebook.publishing.agreed import publish_file
 from zkp_nb.notebook.publishing.code import WholeCode
 from zkp_nb.notebook.publishing.plain_files import prove_file
 from zkp_nb.notebook.publishing.plain_run import plain_run
 from zkp_nb.notebook.publishing.query import write_results
 from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.notebook.scripts.outputs import Input, Output, published_receipt, saved_steps
-from zkp_nb.notebook.scripts.recording import Followed, Note, Ran, follow, merged_disclosure, receipt_place
+from zkp_nb.notebook.scripts.recording import Followed, Note, Ran, follow, receipt_place
 from zkp_nb.notebook.scripts.running import INTERRUPTED, run_script
 from zkp_nb.notebook.versions import copy_of
 from zkp_nb.progress import Progress, progress_bar
+from zkp_nb.proving.disclosure.merging import merged_disclosure
 from zkp_nb.receipt import Receipt
 from zkp_nb.table import from_frame
 from zkp_nb.verification.auditing import audit

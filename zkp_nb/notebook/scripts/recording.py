@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field, fields
+from collections.abc import Callable
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Generic, TypeVar
 
@@ -93,15 +93,6 @@ def receipt_place(file: Path, script: Script, out: Path | None) -> Path:
     if out is None or (script.is_query and file.is_relative_to(_place(here / out))):
         return file
     return out / (file.relative_to(here) if file.is_relative_to(here) else file.name)
-
-
-def merged_disclosure(several: Sequence[Disclosure]) -> Disclosure:
-    """All that they disclose, each item once."""
-
-    def items(name: str) -> tuple[Any, ...]:
-        return tuple({repr(item): item for each in several for item in getattr(each, name)}.values())
-
-    return Disclosure(**{each.name: items(each.name) for each in fields(Disclosure)})
 
 
 def _place(path: Any) -> Path:
