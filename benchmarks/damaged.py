@@ -26,7 +26,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from zkp_nb.circuits import statement
 from zkp_nb.errors import ZkpError
-from zkp_nb.formats import bundles, embedded, log_export, records
+from zkp_nb.formats import bundles, embedded, leaves, log_export, records
 from zkp_nb.formats.methods.document import MAX_BYTES, MAX_PLANS_BYTES, Method
 from zkp_nb.formats.note import Checkpoint, Signer
 from zkp_nb.formats.parsing import _WEIGHTS, MAX_WEIGHT
@@ -110,7 +110,7 @@ class QuietHandler(SimpleHTTPRequestHandler):
 def read_stored_entry(path: Path) -> object:
     """Reads the file as a record that a ledger keeps beside its leaf."""
     leaf = records.HashedDatasetLeaf(record_sha256=sha256(path.read_text()))
-    return records.parse_leaf(leaf.canonical(), path.read_bytes())
+    return leaves.parse_leaf(leaf.canonical(), path.read_bytes())
 
 
 def as_central_directory(entries: str) -> bytes:

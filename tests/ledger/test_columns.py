@@ -7,7 +7,8 @@ import pickle
 import pytest
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.formats.records import ColumnRecord, DatasetEntry, DatasetRecord, parse_leaf
+from zkp_nb.formats.leaves import parse_leaf
+from zkp_nb.formats.records import ColumnRecord, DatasetEntry, DatasetRecord
 from zkp_nb.table import ColumnType
 
 TYPES = [ColumnType("bool"), ColumnType.integer(), ColumnType.decimal(0, 128), ColumnType("bool")]

@@ -14,7 +14,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.formats.records import MAX_LEAF_BYTES, check_time, is_printable, parse_leaf
+from zkp_nb.formats.leaves import parse_leaf
+from zkp_nb.formats.records import MAX_LEAF_BYTES, check_time, is_printable
 from zkp_nb.ledger import (
     AssertedEntry,
     DatasetEntry,

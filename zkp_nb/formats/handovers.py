@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Mapping
-from typing import Annotated, Final, TypeAlias
+from typing import Annotated, Final, Self, TypeAlias
 
-from pydantic import AfterValidator, Field
+from pydantic import AfterValidator, Field, model_validator
 
 from zkp_nb.formats.canonical import canonical_json
+from zkp_nb.formats.datasets import DatasetRecord
 from zkp_nb.formats.documents import Document, check_time, is_printable, sha256_hex, utc_now
 from zkp_nb.formats.note import NoteError, Signer, VerifierKey, decode_base64
-from zkp_nb.formats.records import DatasetRecord
 
 METHOD_ID: Final = "[a-z2-7]{6}(-[a-z2-7]{6}){4}"
 
@@ -26,7 +26,15 @@ def check_label(text: str) -> str:
     return text
 
 
+def check_reason(text: str) -> str:
+    """Returns the reason for a correction or a withdrawal, or raises `NoteError` if it cannot be shown as it is."""
+    if len(text) > 300 or text != text.strip() or not is_printable(text):
+        raise NoteError("The reason is invalid.", todo="Use at most 300 printable characters.")
+    return text
+
+
 Label: TypeAlias = Annotated[str, AfterValidator(check_label)]
+Reason: TypeAlias = Annotated[str, AfterValidator(check_reason)]
 
 
 class HandoverStatement(Document):
@@ -38,6 +46,8 @@ class HandoverStatement(Document):
         date: when it was signed by the custodian's clock, RFC 3339 UTC.
         method: the id of the only method that it is for; "" for any.
         key, signature: the custodian's vkey, and Ed25519 in base64.
+        reason: why it corrects an earlier handover; "" if it is no correction.
+        corrects: the id of the statement or withdrawal that it follows; "" if the custodian has no record of one.
     """
 
     dataset: str
@@ -48,16 +58,44 @@ class HandoverStatement(Document):
     method: Annotated[str, Field(pattern=f"^({METHOD_ID})?$")]
     key: Annotated[str, Field(max_length=300)]
     signature: Annotated[str, Field(max_length=100)]
+    reason: Reason = Field(default="", exclude_if=lambda reason: not reason)
+    corrects: str = Field(default="", pattern="^([0-9a-f]{64})?$", exclude_if=lambda earlier: not earlier)
+
+    @model_validator(mode="after")
+    def _check_correction(self) -> Self:
+        if self.corrects and not self.reason:
+            raise NoteError("A correction must give its reason.")
+        return self
+
+    @property
+    def id(self) -> str:
+        """The SHA-256 of what was signed."""
+        return sha256_hex(self._message())
 
     @classmethod
     def sign(
-        cls, signer: Signer, record: DatasetRecord, organisation: str, period: str, method: str
+        cls,
+        signer: Signer,
+        record: DatasetRecord,
+        organisation: str,
+        period: str,
+        method: str,
+        corrects: str = "",
+        reason: str = "",
     ) -> HandoverStatement:
         """Signs it now."""
         unsigned = cls(
-            dataset=record.id, name=record.name, organisation=organisation, period=period, date=utc_now(),
-            method=method, key=str(signer.key), signature="",
-        )  # fmt: skip
+            dataset=record.id,
+            name=record.name,
+            organisation=organisation,
+            period=period,
+            date=utc_now(),
+            method=method,
+            key=str(signer.key),
+            signature="",
+            reason=reason,
+            corrects=corrects,
+        )
         signature = base64.b64encode(signer.private.sign(unsigned._message())).decode()
         return unsigned.model_copy(update={"signature": signature})
 
@@ -65,6 +103,10 @@ class HandoverStatement(Document):
         """Raises `NoteError` unless its key signed it about one of these records, which are given by id."""
         if self.dataset not in records or records[self.dataset].name != self.name:
             raise NoteError("A handover is of a table that the file lacks.")
+        self.check_signature()
+
+    def check_signature(self) -> None:
+        """Raises `NoteError` unless its key signed it."""
         key = VerifierKey.parse(self.key, "signer")
         if not key.verify(self._message(), decode_base64(self.signature, "a signature")):
             raise NoteError(f"The signature of {key.name} on a handover is wrong.")

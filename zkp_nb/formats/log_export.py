@@ -11,10 +11,11 @@ from typing import Annotated, BinaryIO, Final, NamedTuple
 from pydantic import FailFast, TypeAdapter
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.formats.merkle import leaf_hash, node_hash
+from zkp_nb.formats.leaves import StoredEntry
+from zkp_nb.formats.merkle import EMPTY_ROOT, leaf_hash, node_hash
 from zkp_nb.formats.note import Checkpoint, VerifierKey
 from zkp_nb.formats.parsing import check_weight
-from zkp_nb.formats.records import MAX_LEAF_BYTES, Entry
+from zkp_nb.formats.records import MAX_LEAF_BYTES
 
 _MAX_BYTES: Final = 2**30
 _MAX_LINE_BYTES: Final = 2**26
@@ -24,7 +25,7 @@ class LogExport(NamedTuple):
     """The notes of one checkpoint, one for each witness, and all entries under it."""
 
     notes: Sequence[str]
-    entries: Sequence[Entry]
+    entries: Sequence[StoredEntry]
 
     def to_bytes(self) -> bytes:
         """The content of its file."""
@@ -50,7 +51,7 @@ class LogExport(NamedTuple):
                 )
                 signer, start = VerifierKey.parse(key), file.tell()
                 heads = {Checkpoint.open(note.encode(), signer) for note in notes}
-                parse = TypeAdapter[Entry](Entry).validate_json
+                parse = TypeAdapter[StoredEntry](StoredEntry).validate_json
                 # Entries take several times their size, so none is kept until the lines prove to be signed.
                 leaves = (line if len(line) <= MAX_LEAF_BYTES else parse(line).leaf() for line in lines)
                 if _are_signed(leaves, heads):
@@ -67,7 +68,7 @@ def _are_signed(leaves: Iterable[bytes], heads: set[Checkpoint]) -> bool:
     size = max((head.size for head in heads), default=0)
     hashes = [*map(leaf_hash, islice(leaves, size + 1))]
     return 0 < len(hashes) == size and {(head.size, head.root) for head in heads} == {
-        (size, _merkle_root(hashes))
+        (size, merkle_root(hashes))
     }
 
 
@@ -78,8 +79,9 @@ def _lines(file: BinaryIO) -> Iterator[bytes]:
         raise ValueError("a line is empty")
 
 
-def _merkle_root(hashes: Sequence[bytes]) -> bytes:
-    if len(hashes) == 1:
-        return hashes[0]
+def merkle_root(hashes: Sequence[bytes]) -> bytes:
+    """The root of the tree with these leaf hashes."""
+    if len(hashes) <= 1:
+        return hashes[0] if hashes else EMPTY_ROOT
     half = 1 << (len(hashes) - 1).bit_length() - 1
-    return node_hash(_merkle_root(hashes[:half]), _merkle_root(hashes[half:]))
+    return node_hash(merkle_root(hashes[:half]), merkle_root(hashes[half:]))

@@ -48,7 +48,7 @@ SUFFIX: Final = ".zkp"
 MAX_RECEIPT_BYTES: Final = 4 * 1024 * 1024
 """A longer file is refused before it is read as JSON."""
 
-VERSION: Final = 7
+VERSION: Final = 8
 """The newest receipt format. A receipt has the lowest version that can hold it; all versions up to this are read."""
 
 _ENDORSED: Final = 3
@@ -63,11 +63,18 @@ _ADOPTED: Final = 6
 _HANDED_OVER: Final = 7
 """The version that adds handover statements."""
 
+_CORRECTED: Final = 8
+"""The version in which a handover statement can be a correction."""
+
 MAX_STEPS: Final = 64
 """Steps of one change."""
 
 _MAX_LEVELS: Final = 64
 _SAY_AGAIN: Final = "Ask for the receipt again from whoever gave it to you."
+
+
+def _version_for(handovers: Sequence[HandoverStatement]) -> int:
+    return _CORRECTED if any(statement.reason for statement in handovers) else _HANDED_OVER
 
 
 class NewerReceipt(ReceiptError):
@@ -145,7 +152,7 @@ class ReceiptFile(Document):
         published: the values of the entry's output, if its owner published them. They need version 6.
     """
 
-    version: Literal[1, 2, 3, 4, 5, 6, 7] = 1
+    version: Literal[1, 2, 3, 4, 5, 6, 7, 8] = 1
     entry: Entry
     steps: Annotated[tuple[ProvenStep, ...], Field(max_length=MAX_STEPS)] = ()
     datasets: Annotated[tuple[NamedDataset, ...], Field(max_length=10_000)]
@@ -186,7 +193,7 @@ class ReceiptFile(Document):
 
     def _lowest_version(self) -> int:
         endorsed = _ADOPTED if self.table_signatures else _ENDORSED if self.signatures or self.stamps else 1
-        endorsed = _HANDED_OVER if self.handovers else endorsed
+        endorsed = _version_for(self.handovers) if self.handovers else endorsed
         records = (record.receipt_version for record in self._own_records())
         published = _PUBLISHED if self.published else 1
         return max(endorsed, published, *records, *(entry.version for entry in self.entries))
@@ -356,7 +363,13 @@ class ReceiptFile(Document):
         if not statements:
             return self
         merged = tuple(dict.fromkeys((*self.handovers, *statements)))[:MAX_SIGNATURES]
-        return self.model_copy(update={"handovers": merged, "version": max(self.version, _HANDED_OVER)})
+        return self.model_copy(
+            update={"handovers": merged, "version": max(self.version, _version_for(merged))}
+        )
+
+    def _without_handovers(self) -> ReceiptFile:
+        bare = self.model_copy(update={"handovers": ()})
+        return bare.model_copy(update={"version": bare._lowest_version()})
 
     def handovers_of(self, dataset: str) -> list[HandoverStatement]:
         """The handover statements on a table."""

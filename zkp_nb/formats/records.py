@@ -7,17 +7,13 @@ statement names; what it claims is left to the verifier.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from functools import cached_property, lru_cache
-from typing import Annotated, Any, Final, Literal, Self, TypeAlias
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cached_property
+from typing import Annotated, Any, Final, Literal, Self
 
 from pydantic import (
-    ConfigDict,
     Field,
     JsonValue,
-    TypeAdapter,
-    ValidationError,
     field_validator,
     model_validator,
 )
@@ -347,7 +343,7 @@ class AssertedEntry(_Claim):
 
 
 Entry = Annotated[DatasetEntry | ProofEntry | AssertedEntry, Field(discriminator="kind")]
-"""Any entry of a log."""
+"""Any entry that a client can submit, and that a receipt can hold."""
 
 
 def without_witness_tables(
@@ -360,53 +356,6 @@ def without_witness_tables(
     return {
         key: record for key, record in records.items() if not (key in witnesses and record.is_witness_table)
     }
-
-
-_Leaf: TypeAlias = DatasetEntry | ProofEntry | AssertedEntry | HashedDatasetLeaf | HashedProofLeaf
-_LEAVES: TypeAdapter[_Leaf] = TypeAdapter(
-    Annotated[_Leaf, Field(discriminator="kind")],
-    config=ConfigDict(defer_build=True),
-)
-
-
-@lru_cache(maxsize=256)
-def parse_leaf(leaf: bytes, record: bytes | None = None) -> DatasetEntry | ProofEntry | AssertedEntry:
-    """Parses a leaf into its entry. Cached, because a notebook asks for the same datasets repeatedly.
-
-    Args:
-        leaf: the leaf's bytes.
-        record: canonical record or proof entry kept beside the log, where the leaf holds only its hash.
-
-    Raises:
-        UnreadableEntry: the leaf is not one that this version writes.
-        LedgerError: the record is missing or another one.
-    """
-    with wrap_entry_errors():
-        entry = _LEAVES.validate_json(leaf)
-    if isinstance(entry, HashedDatasetLeaf):
-        if record is None or sha256_hex(record) != entry.record_sha256:
-            raise LedgerError("The record kept beside the log is missing, or not the one the log names.")
-        with wrap_entry_errors():
-            entry = DatasetEntry(record=DatasetRecord.model_validate_json(record))
-    elif isinstance(entry, HashedProofLeaf):
-        if record is None or sha256_hex(record) != entry.entry_sha256:
-            raise LedgerError("The entry kept beside the log is missing, or not the one the log names.")
-        with wrap_entry_errors():
-            entry = ProofEntry.model_validate_json(record)
-    if entry.leaf() != leaf:
-        raise UnreadableEntry("An entry of the log is not in canonical form.")
-    return entry
-
-
-@contextmanager
-def wrap_entry_errors() -> Iterator[None]:
-    """Turns the errors of validating a logged entry into `UnreadableEntry`."""
-    try:
-        yield
-    except ValidationError as error:
-        raise UnreadableEntry(why=first_error_text(error)) from None
-    except LedgerError as error:
-        raise UnreadableEntry(why=error.what) from None
 
 
 def _decode_proof(encoded: str) -> bytes:

@@ -103,6 +103,15 @@ class Endorser:
             rows = connection.execute(query, (dataset,)).fetchall()
         return [HandoverStatement.model_validate_json(text) for (text,) in rows]
 
+    def handovers_by(self, key: str) -> list[HandoverStatement]:
+        """The statements of a key, the last one kept first."""
+        if not self._path.exists():
+            return []
+        with self._database.reading() as connection:
+            rows = connection.execute("SELECT statement FROM handovers ORDER BY rowid DESC").fetchall()
+        statements = (HandoverStatement.model_validate_json(text) for (text,) in rows)
+        return [statement for statement in statements if statement.key == key]
+
     def stamp(self, timestamp: str | None, witness: str | None) -> int:
         """Has the newest checkpoint timestamped or cosigned by the services at these URLs, and returns its size.
 

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
+from zkp_nb.formats.leaves import parse_leaf
 from zkp_nb.formats.merkle import EMPTY_ROOT, leaf_hash, node_hash
 from zkp_nb.formats.note import Checkpoint, NoteError, VerifierKey
-from zkp_nb.formats.records import parse_leaf
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.store import LogReader, StoredLeaf
 

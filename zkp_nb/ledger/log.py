@@ -19,6 +19,7 @@ from types import TracebackType
 from typing import Final
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
+from zkp_nb.formats.leaves import StoredEntry, parse_leaf
 from zkp_nb.formats.merkle import leaf_hash, verify_consistency, verify_inclusion
 from zkp_nb.formats.note import Checkpoint, open_checkpoint
 from zkp_nb.formats.receipt import MAX_STEPS, Inclusion, NamedDataset, ProvenStep, ReceiptFile
@@ -28,15 +29,15 @@ from zkp_nb.formats.records import (
     DatasetRecord,
     ProofEntry,
     UnreadableEntry,
-    parse_leaf,
     utc_now,
 )
+from zkp_nb.formats.register import RegisterEntry
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.fsck import CheckReport, check_log
 from zkp_nb.ledger.lineage import lineage_of
 from zkp_nb.ledger.published_values import PublishedStore
 from zkp_nb.ledger.sqlite import SqliteStore
-from zkp_nb.ledger.store import LogReader, LogStore, StoredLeaf
+from zkp_nb.ledger.store import LogReader, LogStore, LogWriter, StoredLeaf
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT
 
 AnyEntry = DatasetEntry | ProofEntry | AssertedEntry
@@ -78,7 +79,7 @@ class LoggedEntry:
     """
 
     index: int
-    entry: AnyEntry
+    entry: StoredEntry
     logged_at: str
     submitter: str = ""
 
@@ -102,14 +103,14 @@ class Lineage:
 class _Submission:
     """An entry about to be appended, with everything that is computed from it."""
 
-    entry: AnyEntry
+    entry: StoredEntry
     leaf: bytes
     digest: bytes
     named: dict[str, tuple[str, ...]]
     record: bytes | None  # canonical dataset record or proof entry; the leaf may hold only its hash
 
     @classmethod
-    def of(cls, entry: AnyEntry) -> _Submission:
+    def of(cls, entry: StoredEntry) -> _Submission:
         leaf = entry.leaf()
         if isinstance(entry, DatasetEntry):
             record = entry.record.canonical()
@@ -314,6 +315,8 @@ class Ledger:
         with self._store.reading() as reader:
             head = self._head(reader)
             entry = _logged(_leaf_at(reader, index)).entry
+            if isinstance(entry, RegisterEntry):
+                raise LedgerError(f"Entry {index} belongs to the register, and has no receipt.")
             steps = self._steps(reader, entry)
             datasets = []
             if not isinstance(entry, DatasetEntry):
@@ -359,30 +362,39 @@ class Ledger:
 
     def _commit(self, submissions: Sequence[_Submission], submitters: Sequence[str]) -> list[Placed]:
         with self._store.writing() as writer:
-            before, now = self._head(writer).size, utc_now()
-            digests = [each.digest for each in submissions]
-            if submitters:  # a server's store; a user's own need not have its methods
-                indices = writer.indices_of(digests)
-            else:
-                indices = {each: at for each in digests if (at := writer.index_of(each)) is not None}
-            places, added = list[Placed](), list[bytes]()
-            for submission in submissions:
-                new = submission.digest not in indices
-                if new:
-                    indices[submission.digest] = index = before + len(added)
-                    writer.add(submission.stored_at(index, now), submission.mentions())
-                    added.append(submission.digest)
-                places.append(Placed(indices[submission.digest], new))
-            if added:
-                size = before + len(added)
-                writer.add_hashes(
-                    tree.stored_count(before), tree.hashes_to_append(before, added, writer.hashes)
-                )
-                if submitters:
-                    submitted = zip(places, submitters, strict=True)
-                    writer.add_submitters([(placed.index, who) for placed, who in submitted if placed.new])
-                head = Checkpoint(self.id, size, tree.root(size, writer.hashes))
-                writer.seal(size, self._store.signer().sign(head.text()))
+            return self._write(writer, submissions, submitters)
+
+    def _append_within(
+        self, writer: LogWriter, entries: Sequence[RegisterEntry], submitter: str
+    ) -> list[Placed]:
+        """Appends in the transaction in which the register applied its rules."""
+        return self._write(writer, [*map(_Submission.of, entries)], [submitter] * len(entries))
+
+    def _write(
+        self, writer: LogWriter, submissions: Sequence[_Submission], submitters: Sequence[str]
+    ) -> list[Placed]:
+        before, now = self._head(writer).size, utc_now()
+        digests = [each.digest for each in submissions]
+        if submitters:  # a server's store; a user's own need not have its methods
+            indices = writer.indices_of(digests)
+        else:
+            indices = {each: at for each in digests if (at := writer.index_of(each)) is not None}
+        places, added = list[Placed](), list[bytes]()
+        for submission in submissions:
+            new = submission.digest not in indices
+            if new:
+                indices[submission.digest] = index = before + len(added)
+                writer.add(submission.stored_at(index, now), submission.mentions())
+                added.append(submission.digest)
+            places.append(Placed(indices[submission.digest], new))
+        if added:
+            size = before + len(added)
+            writer.add_hashes(tree.stored_count(before), tree.hashes_to_append(before, added, writer.hashes))
+            if submitters:
+                submitted = zip(places, submitters, strict=True)
+                writer.add_submitters([(placed.index, who) for placed, who in submitted if placed.new])
+            head = Checkpoint(self.id, size, tree.root(size, writer.hashes))
+            writer.seal(size, self._store.signer().sign(head.text()))
         return places
 
     def _verify_new(self, submissions: Sequence[_Submission], verifier: Verifier) -> None:

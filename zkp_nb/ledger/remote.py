@@ -19,18 +19,17 @@ from pydantic import TypeAdapter
 from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ReceiptError
+from zkp_nb.formats.leaves import StoredEntry, wrap_entry_errors
 from zkp_nb.formats.merkle import leaf_hash, verify_inclusion
 from zkp_nb.formats.note import Checkpoint, VerifierKey, decode_base64, open_checkpoint
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import (
     DatasetEntry,
     DatasetRecord,
-    Entry,
     ProofEntry,
     UnreadableEntry,
     canonical_json,
     canonical_object,
-    wrap_entry_errors,
 )
 from zkp_nb.ledger.http import AnswerTooLarge, Http, Refused, nonsense, safe_url
 from zkp_nb.ledger.lineage import MAX_DATASETS
@@ -50,7 +49,7 @@ _CATCH_UP: Final = 5.0
 _PAGE: Final = 1000
 _BATCH_BYTES: Final = 2**20
 _JSON: Final = {"Content-Type": "application/json"}
-_ENTRY: Final[TypeAdapter[AnyEntry]] = TypeAdapter(Entry)
+_ENTRY: Final[TypeAdapter[StoredEntry]] = TypeAdapter(StoredEntry)
 
 
 class RemoteLedger:
@@ -430,7 +429,7 @@ def _logged(document: object) -> LoggedEntry:
     return LoggedEntry(index, _entry(document.get("entry")), document["logged_at"], submitter)
 
 
-def _dataset_entry(record: object) -> AnyEntry:
+def _dataset_entry(record: object) -> StoredEntry:
     return _entry({"version": 1, "kind": "dataset", "record": record})
 
 
@@ -441,7 +440,7 @@ def _list(document: object, name: str) -> list[Any]:
     return listed
 
 
-def _entry(document: object) -> AnyEntry:
+def _entry(document: object) -> StoredEntry:
     if not isinstance(document, dict):
         raise nonsense()
     with wrap_entry_errors():

@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from itertools import islice
 from typing import Final
 
+from zkp_nb.formats.leaves import StoredEntry
 from zkp_nb.formats.records import DatasetEntry, DatasetRecord
 from zkp_nb.ledger.lineage import MAX_DATASETS
-from zkp_nb.ledger.log import AnyEntry
 
 _CAPACITY: Final = 4096
 
@@ -26,13 +26,13 @@ class RecordCache:
         """The record, if it was seen in the log."""
         return self._records.get(dataset)
 
-    def note(self, entries: Iterable[AnyEntry]) -> None:
+    def note(self, entries: Iterable[StoredEntry]) -> None:
         """Keep the records among entries of the log, and expect requests for those that the others name."""
         with self._lock:
             for entry in entries:
                 if isinstance(entry, DatasetEntry):
                     self._records[entry.record.id] = entry.record
-                else:
+                elif entry.kind != "register":
                     self._expected |= {each: None for ids in entry.named().values() for each in ids}
             for kept in (self._records, self._expected):
                 for oldest in list(islice(kept, max(0, len(kept) - _CAPACITY))):

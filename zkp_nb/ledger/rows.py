@@ -60,6 +60,11 @@ class LogRows:
         self._place = place
         self._end = _NO_END if end is None else end
 
+    @property
+    def connection(self) -> Connection:
+        """The transaction, for tables that must change together with the log."""
+        return self._connection
+
     def size(self) -> int:
         return self._one("SELECT coalesce(max(idx) + 1, 0) FROM leaves WHERE idx < ?", self._end)
 

@@ -60,6 +60,7 @@ _ALL: Final = (
     Kind("dataset-unknown", 422, "The entry names a dataset not in the log", "Log the dataset first."),
     Kind("proof-rejected", 422, "A proof does not verify", "Nothing was logged; make the proof again."),
     Kind("statement-rejected", 422, "The statement is malformed or does not fit its tables"),
+    Kind("register-refused", 422, "The register's rules do not allow this", "Nothing was filed."),
     Kind("statement-false", 422, "The statement does not hold for the tables"),
     Kind("setup-rejected", 422, "The set-up's verification key is missing or another one",
          "Send the verification key whose hash is the records' srs_id."),

@@ -22,12 +22,20 @@ PLAIN_SIGNATURE: Final = (
 )
 
 
-def handover_sentence(statement: HandoverStatement) -> str:
-    """All that a statement says."""
-    method = f", for the method {statement.method}" if statement.method else ""
+def signer_name(key: str) -> str:
+    """A key's name with its id, because two keys can have the same name."""
+    return fence("+".join(key.split("+")[:2]))
+
+
+def handover_sentence(statement: HandoverStatement, *, names_method: bool = True) -> str:
+    """What a statement says. The reader of an agreement knows another id than the method's, so leave that out."""
+    method = f", for the method {statement.method}" if statement.method and names_method else ""
+    correction = (
+        f" It is a correction, with the reason {fence(statement.reason)}." if statement.reason else ""
+    )
     return (
-        f"{fence(statement.key.partition('+')[0])} handed over {fence(statement.name)} (id {statement.dataset[:12]}) "
-        f"on {statement.date[:10]} {_coverage_text(statement)}{method}."
+        f"{signer_name(statement.key)} handed over {fence(statement.name)} (id {statement.dataset[:12]}) "
+        f"on {statement.date[:10]} {_coverage_text(statement)}{method}.{correction}"
     )
 
 
@@ -79,7 +87,7 @@ def _accepted(
     if not accepted:
         raise MethodError(
             f"The source {fence(source)} was not handed over for {_unmet_requirement(method, statements[0])}.",
-            why=handover_sentence(statements[0]),
+            why=handover_sentence(statements[0], names_method=not method.setup),
             todo=HAND_OVER_AGAIN,
         )
     return accepted
@@ -91,7 +99,7 @@ def _unmet_requirement(method: Method, statement: HandoverStatement) -> str:
     if method.period not in ("", statement.period):
         return f"the period {fence(method.period)}"
     if (statement.method or method.named_in_handovers) and statement.method != method.id:
-        return f"the method {method.id}"
+        return "this agreement" if method.setup else f"the method {method.id}"
     return ""
 
 

@@ -79,7 +79,9 @@ class Slip:
             ),
             f"The table has the id {record.id}.",
             f"It is signed by {listed(self.signers)}.{caution}",
-            handover_sentence(self.handover) if self.handover else f"Open risk: {PLAIN_SIGNATURE}",
+            handover_sentence(self.handover, names_method=False)
+            if self.handover
+            else f"Open risk: {PLAIN_SIGNATURE}",
             *([f"It is the table behind {listed(map(fence, self.results))}."] if self.results else []),
             *([f"The receipts also read {listed(others)}; an audit shows how."] if others else []),
             str(self.trust),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Annotated, Final, Self
 
 from pydantic import Field, model_validator
@@ -11,6 +12,13 @@ from zkp_nb.formats.note import VerifierKey, check_local_name
 
 # Reports link to the address, so it has no credentials, query, fragment or characters that need escaping.
 _ADDRESS: Final = r"^https?://([a-z0-9._-]+|\[[0-9a-f:]+\])(:[0-9]{1,5})?(/[A-Za-z0-9._~-]+)*$"
+
+
+def server_of(address: str) -> str:
+    """An address without its namespace, in a form that can be compared."""
+    origin, path = re.split(r"(?<![:/])(?=/)|$", address.strip(), maxsplit=1)
+    origin = re.sub(r"^(https://.+):443$", r"\1", origin.lower())
+    return origin + re.sub(r"/namespaces/[a-z0-9-]+$", "", path.rstrip("/"))
 
 
 class MethodLedger(Frozen):

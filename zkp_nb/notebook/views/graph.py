@@ -233,6 +233,8 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
         if isinstance(entry, DatasetEntry):
             records.setdefault(entry.record.id, entry.record)
             return None
+        if entry.kind == "register":
+            return None
         mentioned = (each for ids in entry.named().values() for each in ids)
         spoken_of = {each: records.get(each) or ledger.dataset(each) for each in mentioned}
         sentence = sentence_of(entry, spoken_of)

@@ -18,6 +18,7 @@ SHAPES: Final = {
     "weak": "◐",
     "asserted": "~",
     "committed": "●",
+    "filed": "■",
     "refused": "✗",
     "pending": "…",
     "failed": "✗",

@@ -14,6 +14,7 @@ from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.outcome import why_no_proof
+from zkp_nb.verification.register.wording import event_sentence
 from zkp_nb.verification.verdict import Status, asserted_reason, sentence_of, status_of
 
 if TYPE_CHECKING:
@@ -26,7 +27,7 @@ class LogLine:
 
     index: int
     when: str
-    status: Status | Literal["unreadable"]
+    status: Status | Literal["filed", "unreadable"]
     sentence: str
     exact: bool = False
     reason: str = ""
@@ -51,6 +52,8 @@ def latest_log_lines(ledger: Ledger | RemoteLedger, limit: int) -> list[LogLine]
 
 def _log_line(ledger: Ledger | RemoteLedger, logged: LoggedEntry) -> LogLine | None:
     entry, named = logged.entry, logged.entry.named()
+    if entry.kind == "register":
+        return LogLine(logged.index, logged.logged_at, "filed", event_sentence(entry.event))
     if isinstance(entry, DatasetEntry) and entry.record.version == 5:
         return None  # A witness table. Those of earlier releases keep their lines.
     ids = () if isinstance(entry, DatasetEntry) else {dataset for role in named.values() for dataset in role}

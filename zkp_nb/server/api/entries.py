@@ -12,7 +12,8 @@ from fastapi import APIRouter, Path, Query, Request
 from fastapi.responses import Response
 from pydantic import BaseModel, Field
 
-from zkp_nb.formats.records import DatasetEntry, DatasetRecord, Entry, ProofEntry, UnreadableEntry
+from zkp_nb.formats.leaves import StoredEntry
+from zkp_nb.formats.records import DatasetEntry, DatasetRecord, ProofEntry, UnreadableEntry
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.log import LoggedEntry, UnknownDataset
@@ -41,7 +42,7 @@ Limit = Annotated[int, Query(ge=1, le=MAX_PAGE)]
 DatasetIds = Annotated[
     list[Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]], Query(min_length=1, max_length=MAX_DATASETS)
 ]
-EntryKind = Literal["dataset", "proof", "asserted"]
+EntryKind = Literal["dataset", "proof", "asserted", "register"]
 EntryRole = Literal["dataset", "inputs", "outputs", "witnesses"]
 
 
@@ -51,7 +52,7 @@ class EntryDocument(BaseModel):
     index: int
     logged_at: str
     submitter: str | None = None
-    entry: Entry
+    entry: StoredEntry
 
 
 class PageDocument(BaseModel):
@@ -332,6 +333,8 @@ def _receipt(cache: Cache, namespace: Namespace, index: int) -> bytes:
     if known is not None:
         return known
     entry = namespace.ledger.entry(index).entry
+    if entry.kind == "register":
+        raise Problem("not-found", f"Entry {index:,} belongs to the register, and has no receipt.")
     if isinstance(entry, DatasetEntry):
         srs_ids = {entry.record.srs_id}
     else:

@@ -4,17 +4,31 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 from contextlib import suppress
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.verification.auditing.conclusions import Risk
-from zkp_nb.verification.auditing.findings import Finding
+from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.handovers import PLAIN_SIGNATURE, handover_sentence, matching_handovers, newest_first
 from zkp_nb.verification.provenance import Table
+
+_NO_LEDGER: Final = Risk(
+    "Ledger", True, "The agreement names no ledger, so the custodian may have signed other tables."
+)
+
+# Receipts alone must never confirm such a result. `check_result` replaces this finding.
+_LEDGER_NOT_ASKED: Final = Finding(
+    "ledger",
+    False,
+    "The agreement names a ledger, and receipts alone do not show whether its data were corrected.",
+    unconfirmed=Unconfirmed(
+        "that the result is current", "Get the result file.", "zkp check RESULT --method ID"
+    ),
+)
 
 
 class Custody(NamedTuple):
@@ -59,5 +73,13 @@ def check_custody(
         )
     except MethodError as error:
         return Custody([Finding("handover", False, str(error))], {}, tuple(risks))
-    findings = [Finding("handover", True, handover_sentence(statement)) for statement in chosen.values()]
+    is_agreement = bool(method and method.setup)
+    findings = [
+        Finding("handover", True, handover_sentence(statement, names_method=not is_agreement))
+        for statement in chosen.values()
+    ]
+    if method and method.ledger:
+        findings.append(_LEDGER_NOT_ASKED)
+    elif is_agreement:
+        risks.append(_NO_LEDGER)
     return Custody(findings, {statement.dataset: statement for statement in chosen.values()}, tuple(risks))

@@ -12,9 +12,10 @@ from zkp_nb.circuits.statement import parse
 from zkp_nb.circuits.wording import count_of, names_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.endorsements import read_cosignatures
+from zkp_nb.formats.leaves import StoredEntry
 from zkp_nb.formats.log_export import LogExport
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.formats.records import DatasetEntry, Entry, ProofEntry
+from zkp_nb.formats.records import DatasetEntry, ProofEntry
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.auditing.independence import labels_and_predictions
 from zkp_nb.verification.auditing.policy import AuditPolicy, EvaluationsRule
@@ -55,12 +56,12 @@ def check_evaluations(rule: EvaluationsRule, policy: AuditPolicy, files: Collect
     return Finding("evaluations", ok, detail + hint, waived=ok and bool(omitted), steps=steps)
 
 
-def _find_evaluations(entries: Sequence[Entry], table: str) -> Iterator[tuple[int, str]]:
+def _find_evaluations(entries: Sequence[StoredEntry], table: str) -> Iterator[tuple[int, str]]:
     """The entries with a metric on rows from a table, a fact about predictions, or predictions without a fact."""
     records = {entry.record.id: entry.record for entry in entries if isinstance(entry, DatasetEntry)}
     children, names = defaultdict[str, set[str]](set), names_of(records)
-    for roles in (entry.named() for entry in entries if not isinstance(entry, DatasetEntry)):
-        for parent in roles["inputs"]:
+    for roles in (entry.named() for entry in entries):
+        for parent in roles.get("inputs", ()):
             children[parent].update(roles["outputs"])
 
     def descendants(tables: Iterable[str]) -> set[str]:

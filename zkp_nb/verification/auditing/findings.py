@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from functools import cached_property
-from typing import Any, Final, Literal, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
@@ -19,6 +19,9 @@ from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.standard.description import CUSTOM, StandardMethod
 from zkp_nb.verification.standard.recognition import recognise
 
+if TYPE_CHECKING:
+    from zkp_nb.formats.history import History
+
 Rule: TypeAlias = Literal[
     "receipt",
     "setup",
@@ -28,6 +31,7 @@ Rule: TypeAlias = Literal[
     "log",
     "signer",
     "handover",
+    "ledger",
     "witness",
     "timestamp",
     "source",
@@ -128,6 +132,27 @@ class Finding:
         )
 
 
+@dataclass(frozen=True)
+class Standing:
+    """What the ledger of an agreement says about a result.
+
+    Attributes:
+        verdict: in words.
+        history: the ledger's signed statement, if there is one.
+        is_online: the ledger signed that history during this check.
+    """
+
+    state: Literal["current", "corrected", "withdrawn", "unlisted", "unknown"]
+    verdict: str
+    history: History | None = field(default=None, repr=False)
+    is_online: bool = False
+
+    def to_json(self) -> dict[str, object]:
+        """Returns it as JSON values."""
+        history = self.history.model_dump(mode="json") if self.history else None
+        return {"state": self.state, "online": self.is_online, "history": history}
+
+
 @dataclass(frozen=True, eq=False, repr=False)
 class Audit:
     """The result of `zkp.audit`. It is truthy if `ok` is.
@@ -146,7 +171,8 @@ class Audit:
         unaccounted: the open risks behind its metrics. They fail the audit only with `require.accounted`.
         earlier_models: ids of the models that the policy says were fixed before the sender saw the test labels.
         handovers: the accepted statement of each table's required custodian, by the table's id.
-        custody_risks: of the method's sources that pass with a signature alone.
+        custody_risks: of the method's sources that pass with a signature alone, or that no ledger records.
+        standing: whether the result is current, if its agreement names a ledger.
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
@@ -170,6 +196,7 @@ class Audit:
     earlier_models: frozenset[str] = frozenset()
     handovers: Mapping[str, HandoverStatement] = field(default_factory=dict)
     custody_risks: tuple[Risk, ...] = ()
+    standing: Standing | None = None
 
     def __bool__(self) -> bool:
         return self.ok
@@ -230,14 +257,24 @@ class Audit:
         if self.status == "failed":
             failed = sum(finding.status == "failed" for finding in self.findings)
             return f"The audit FAILED{under}: {failed:,} of {checks} did not pass."
-        verdict = unconfirmed_sentence(self.unconfirmed) if self.unconfirmed else "Confirmed."
         waived = sum(each.waived for each in self.findings)
         exceptions = f", {count_of(waived, 'exception')}" if waived else ""
         caveat = " Some files were NOT checked." if unchecked else ""
         if self.unaccounted:
             caveat += f" Its metrics have {count_of(len(self.unaccounted), 'open risk')}."
         passed = f" The audit passed{under}: {checks}{exceptions}." if self.ok else ""
-        return verdict + passed + caveat
+        return self.headline() + passed + caveat
+
+    def headline(self, who_has: str = "you have") -> str:
+        """The verdict on an audit that has not failed, and whether its data are a correction."""
+        if self.standing and (self.standing.state != "current" or not self.unconfirmed):
+            verdict = self.standing.verdict
+        else:
+            verdict = unconfirmed_sentence(self.unconfirmed, who_has) if self.unconfirmed else "Confirmed."
+        reasons = dict.fromkeys(
+            fence(statement.reason) for statement in self.handovers.values() if statement.reason
+        )
+        return f"{verdict} Its data are a correction: {listed(reasons)}." if reasons else verdict
 
     def verdict_lines(self) -> Iterator[str]:
         """Yields the summary, then the next steps unless the audit failed."""
@@ -290,6 +327,7 @@ class Audit:
             "findings": [asdict(finding) | {"steps": [*finding.steps]} for finding in self.findings],
             "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in self.unaccounted],
             "handovers": [statement.model_dump() for statement in self.handovers.values()],
+            **({"ledger": self.standing.to_json()} if self.standing else {}),
             "custody_risks": [{"topic": risk.topic, "detail": risk.sentence} for risk in self.custody_risks],
             "results": [
                 {

@@ -14,6 +14,7 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, quoted
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource
+from zkp_nb.formats.methods.ids import is_mistyped
 from zkp_nb.formats.methods.refinement import is_refinement
 from zkp_nb.formats.methods.steps import condition_sentences, first_difference
 from zkp_nb.formats.methods.template import Template, stated_categories
@@ -50,9 +51,13 @@ def check_approval(rule: MethodRule, endorsements: Collection[Endorsement]) -> I
     method = rule.file
     called = f"The method {fence(method.name)}"
     if rule.id and not method.has_id(rule.id):
-        yield Finding(
-            "method", False, f"{called} has the id {method.id}, and is not the one that {rule.id} names."
+        own_id = "" if method.setup else f" has the id {method.id}, and"
+        hint = (
+            " Check the id for a typing error."
+            if is_mistyped(rule.id, method.id, method.agreement_id)
+            else ""
         )
+        yield Finding("method", False, f"{called}{own_id} is not the one that {rule.id} names.{hint}")
     if method.version == 1:
         detail = (
             f"{called} has version 1, so its steps may differ from its script on other data than the dummy data. "
@@ -253,9 +258,8 @@ class MethodCheck:
                 steps=tuple(edge.sentence for edge in further),
             )
         if not others and not further and len(self.passed) == len(self._method.outputs):
-            yield Finding(
-                "method", True, f"The receipts state nothing beyond the method with the id {self._method.id}."
-            )
+            which = "of the agreement" if self._method.setup else f"with the id {self._method.id}"
+            yield Finding("method", True, f"The receipts state nothing beyond the method {which}.")
 
 
 def _diff_lines(agreed: Plan, actual: Plan) -> tuple[str, ...]:

@@ -52,6 +52,7 @@ from zkp_nb.verification.auditing.tables import check_query, check_unchanged, st
 from zkp_nb.verification.auditing.versions import resolve_version, split_version, version_notes
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.entries import legacy_steps
+from zkp_nb.verification.handovers import signer_name
 from zkp_nb.verification.provenance import Table, Trace, trace
 from zkp_nb.verification.provenance.words import why_unproven
 from zkp_nb.verification.verdict import AnyReceipt, Verifier
@@ -572,8 +573,10 @@ class _Auditor:
         seen = self._of_table.get(table.id, ())
         if rule.signed_by:
             self._required_signers[table.id] = rule.signed_by
-            ok = _is_signed(seen, rule.signed_by)
-            detail = f"The commitment of {name} is {'' if ok else 'not '}signed by {_signers_text(rule.signed_by)}."
+            signers = [key for key in rule.signed_by if _is_signed(seen, [key])]
+            ok = bool(signers)
+            named = _short_list([*map(signer_name, signers)]) if ok else _signers_text(rule.signed_by)
+            detail = f"The commitment of {name} is {'' if ok else 'not '}signed by {named}."
             yield Finding("signer", ok, detail + ("" if ok else _other_signers_hint(seen, rule.signed_by)))
         if rule.committed_before:
             yield self._check_deadline(name, seen, rule.committed_before)
@@ -599,19 +602,12 @@ def _is_signed(endorsements: Iterable[Endorsement], signers: Collection[str]) ->
 
 def _other_signers_hint(seen: Iterable[Endorsement], signers: Collection[str]) -> str:
     keys = dict.fromkeys(each.key for each in seen if each.kind == "signature" and each.key not in signers)
-    return f" Other keys have signed: {_short_list([*map(_key_name_with_id, keys)])}." if keys else ""
-
-
-def _key_name_with_id(vkey: str) -> str:
-    """A key's name with its id, because two keys can have the same name."""
-    return fence("+".join(vkey.split("+")[:2]))
+    return f" Other keys have signed: {_short_list([*map(signer_name, keys)])}." if keys else ""
 
 
 def _signers_text(signers: Sequence[str]) -> str:
     return (
-        listed(map(_key_name_with_id, signers), "or")
-        if len(signers) <= _SHOWN
-        else "a key that the policy trusts"
+        listed(map(signer_name, signers), "or") if len(signers) <= _SHOWN else "a key that the policy trusts"
     )
 
 

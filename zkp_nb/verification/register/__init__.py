@@ -1,0 +1,1 @@
+"""Whether a result is the current one of its agreement (docs/specification/register.md)."""

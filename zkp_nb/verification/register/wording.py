@@ -1,0 +1,26 @@
+"""The events of a register in sentences."""
+
+from __future__ import annotations
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.formats.register import AgreementEvent, Event, HandoverEvent, WithdrawalEvent
+from zkp_nb.verification.handovers import handover_sentence, signer_name
+
+
+def event_sentence(event: Event) -> str:
+    """What happened, and which key signed for it."""
+    if isinstance(event, AgreementEvent):
+        return (
+            f"{signer_name(event.key)} filed the agreement {fence(event.title)} "
+            f"for {fence(event.organisation)} and the period {fence(event.period)}."
+        )
+    if isinstance(event, HandoverEvent):
+        return handover_sentence(event.statement, names_method=False)
+    if isinstance(event, WithdrawalEvent):
+        return f"{signer_name(event.key)} withdrew a handover, with the reason {fence(event.reason)}."
+    return "A result passed the ledger's check and was filed."
+
+
+def minute_text(time: str) -> str:
+    """A time of a document, as in "2027-03-01 14:05 UTC"."""
+    return f"{time[:10]} {time[11:16]} UTC"
