@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Final, Literal, Name
 from pydantic import BaseModel, BeforeValidator, Field, PlainSerializer, ValidationError, model_validator
 from pydantic_core import to_json
 
-from zkp_nb.circuits.compilation import Compiled, LayoutCacheKey, Source, compile_programs, fastest_layouts
+from zkp_nb.circuits.compilation import LayoutCacheKey, Source, compile_programs, fastest_layouts
 from zkp_nb.circuits.freedom import Bound, Freedom
 from zkp_nb.circuits.kinds import MODULE_OF, OPERATION_MODULE_OF
 from zkp_nb.circuits.programs.builder import Builder
@@ -36,6 +36,7 @@ from zkp_nb.formats.records import (
     first_error_text,
     is_canonical_json_of,
 )
+from zkp_nb.util.shared_work import shared_by
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
@@ -396,11 +397,11 @@ class Statement(DocumentModel):
         Raises:
             StatementError: as for `layouts`, or the layouts do not belong to this statement.
         """
-        return tuple(program for program, _ in self._compilation(records, layouts).programs)
+        return _programs_and_usage(self._source(records), tuple(layouts) or self.layouts(records))[0]
 
     def type_usage(self, records: Records, layouts: Sequence[Layout] = ()) -> TypeUsage:
         """The column types that its programs rely on, and those that they prove; raises as `programs`."""
-        return self._compilation(records, layouts).usage
+        return _programs_and_usage(self._source(records), tuple(layouts) or self.layouts(records))[1]
 
     def witness(
         self, records: Records, tables: Tables, layouts: Sequence[Layout] = ()
@@ -413,7 +414,9 @@ class Statement(DocumentModel):
             layouts: as for `programs`.
         """
         empty = Builder(records, tables, element_budget(self.proof_limit))
-        for _, program in self._compilation(records, layouts).programs:
+        for _, program in compile_programs(
+            self._source(records), tuple(layouts) or self.layouts(records)
+        ).programs:
             builder = empty.new_draft(program.limb_bits)
             for task in program.tasks:
                 task(builder)
@@ -447,8 +450,12 @@ class Statement(DocumentModel):
                 )
         return Source(self, {each: records[each] for each in named if each in records})
 
-    def _compilation(self, records: Records, layouts: Sequence[Layout] = ()) -> Compiled:
-        return compile_programs(self._source(records), tuple(layouts) or self.layouts(records))
+
+@shared_by()
+def _programs_and_usage(source: Source, layouts: tuple[Layout, ...]) -> tuple[tuple[Program, ...], TypeUsage]:
+    """What a verifier needs of a compilation. It is kept without the tasks, which hold the whole circuit."""
+    compiled = compile_programs(source, layouts)
+    return tuple(program for program, _ in compiled.programs), compiled.usage
 
 
 S = TypeVar("S", bound=type[Statement])
@@ -483,6 +490,8 @@ def _read(kind: str, fields: Mapping[str, Any]) -> Statement:
     return OperationStatement.read(kind, fields)
 
 
+# Unlike equality, `repr` tells 1, 1.0 and True apart.
+@shared_by(lambda document, canonical=b"": repr(document) if type(document) is dict else object())
 def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
     """The statement of a document.
 

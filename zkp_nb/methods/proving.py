@@ -49,5 +49,6 @@ def prove_outputs(project: Project, method: Method, folder: Path, progress: Prog
         paths.append(path)
         for table, receipt in zip(tables, receipts, strict=True):
             paths.append(receipt.save(f"{table.file}{SUFFIX}"))
-            disclosures.append(receipt.disclosed)
+            # Its properties are read from the circuit, which is cached only until the next proof.
+            disclosures.append(merged_disclosure([receipt.disclosed]))
     return ProvenOutputs(paths, merged_disclosure(disclosures))

@@ -20,6 +20,7 @@ from zkp_nb.formats.plan.measure_text import (
 )
 from zkp_nb.formats.plan.ranges import find_ranges
 from zkp_nb.formats.plan.regression_text import estimate_text, regression_text
+from zkp_nb.util.shared_work import shared_by
 
 _JOINS: Final = {
     "inner": "Join {left} with {right} on {on}",
@@ -105,6 +106,7 @@ def check_notes(template: Template) -> None:
             raise MethodError(f"A note is about step {number} or a part of it, which the method lacks.")
 
 
+@shared_by()
 def _write(template: Template, version: int) -> _Writer:
     writer = _Writer(version)
     for plan in template.plans if version > 1 else ():

@@ -19,6 +19,7 @@ from zkp_nb.formats.plan.expressions import (
     distinct_nodes,
     rewrite,
 )
+from zkp_nb.util.shared_work import shared_by
 
 _MAX_TERMS: Final = 200_000
 """Bounds the work of finding the conditions of a forged plan."""
@@ -78,6 +79,7 @@ def _gives_one_row(plan: op.Plan, inputs: Sequence[bool]) -> bool:
     return isinstance(plan, op.Aggregate) and not plan.keys
 
 
+@shared_by()
 def conditions_of(*plans: op.Plan) -> list[Condition]:
     """The distinct conditions of some plans, those of inputs and of arguments first.
 

@@ -10,6 +10,7 @@ from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, columns
 from zkp_nb.formats.plan.lineage import ORDER, Origins, lineage_of
 from zkp_nb.formats.plan.operators import Plan, Schemas, inputs_of, names_of
 from zkp_nb.formats.plan.recursion import cache_recursion
+from zkp_nb.util.shared_work import shared_by
 
 _MAX_STEPS: Final = 5000
 
@@ -20,6 +21,7 @@ def top_sort(plan: Plan) -> op.Sort | None:
     return plan if isinstance(plan, op.Sort) else None
 
 
+@shared_by()
 def has_total_order(plan: Plan, schemas: Schemas, keys: int | None = None) -> bool:
     """Whether the plan leaves no choice of the order of its output rows.
 
@@ -187,6 +189,7 @@ class Dependence(NamedTuple):
     order: frozenset[str]
 
 
+@shared_by()
 def position_dependence(plan: Plan, schemas: Schemas) -> Dependence:
     """The tables on whose row numbers the result depends."""
     lineage = lineage_of(plan, schemas)

@@ -8,6 +8,7 @@ from typing import Final, TypeAlias
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal
+from zkp_nb.util.shared_work import shared_by
 
 _MAX_NUMBER: Final = 2**60
 
@@ -19,6 +20,7 @@ class _NoRange(Exception):
     """The rows may be anything else."""
 
 
+@shared_by()
 def find_ranges(plan: op.Plan) -> dict[op.Plan, range]:
     """The projections whose only column has each of three or more numbers once, on any data."""
     return {

@@ -21,6 +21,7 @@ from zkp_nb.formats.plan.expressions import (
     distinct_nodes,
 )
 from zkp_nb.formats.plan.operators import Operator
+from zkp_nb.util.shared_work import shared_by
 
 MAX_BYTES: Final = 1024 * 1024
 """Of the shared form."""
@@ -41,6 +42,7 @@ class Extent(NamedTuple):
     depth: int
 
 
+@shared_by(tuple)
 def check_extent(roots: Sequence[Node]) -> Extent:
     """The extent of some nodes together. Raises `Unsupported` if it is beyond the limits."""
     extents: dict[Node, Extent] = {}
@@ -92,6 +94,7 @@ def _check_bytes(items: object) -> None:
         )
 
 
+@shared_by()
 def to_shared(root: Node) -> list[JsonValue]:
     """An item for each operator and expression, and the root last. `{"ref": n}` stands for item n, from 0."""
     numbers: dict[Node, int] = {}

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Unsupported, call, columns_of, walk
 from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of
+from zkp_nb.util.shared_work import shared_by
 
 if TYPE_CHECKING:  # Imported where it is used, so that only a plan with a shuffle loads it.
     from zkp_nb.formats.plan import generators
@@ -168,6 +169,7 @@ def check_limits(*shuffles: Shuffle) -> None:
         raise Unsupported(f"Repeated shuffles can be proven up to {MAX_DRAWN:,} rows in all.")
 
 
+@shared_by()
 def shuffles_of(plan: Plan) -> list[Shuffle]:
     """The distinct shuffles of a plan."""
     parts = (part for step in operators_of(plan) for expr in expressions_of(step) for part in walk(expr))

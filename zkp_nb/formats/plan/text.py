@@ -36,8 +36,10 @@ from zkp_nb.formats.plan.select_text import (
     join_selects,
     sorted_projection,
 )
+from zkp_nb.util.shared_work import shared_by
 
 
+@shared_by()
 def describe(
     plan: Plan, names: Mapping[str, str], *, has_rowid: bool = False, columns: Collection[str] = ()
 ) -> str:

@@ -9,6 +9,7 @@ from zkp_nb.formats.plan.expressions import Column, Expr
 from zkp_nb.formats.plan.lineage import Lineage, Origins, Tracer
 from zkp_nb.formats.plan.operators import Measure, Plan, Schemas, operators_of
 from zkp_nb.formats.plan.positions import are_distinct, ties_are_equal, top_sort
+from zkp_nb.util.shared_work import shared_by
 
 Sites: TypeAlias = frozenset[Plan]
 
@@ -32,6 +33,7 @@ def reads_ties(measure: Measure) -> bool:
     return measure.function in ("row_number", "lag", "first", "last") or measure.frame != (None, None)
 
 
+@shared_by()
 def tie_sensitive_operators(plan: Plan, schemas: Schemas) -> Sites:
     """The limits, windows and aggregates whose keys may have ties that matter, judging by the plan alone."""
     lineage = _TieTracer(schemas).trace(plan)
@@ -42,6 +44,7 @@ def tie_sensitive_operators(plan: Plan, schemas: Schemas) -> Sites:
     return sites
 
 
+@shared_by()
 def ties_in_order(plan: Plan, schemas: Schemas) -> Sites:
     """The same for the keys by which the output is sorted."""
     sort = top_sort(plan)

@@ -45,6 +45,7 @@ from zkp_nb.formats.plan.expressions import (
 from zkp_nb.formats.plan.operators import Plan
 from zkp_nb.formats.plan.ties import number_tie_sites
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.util.shared_work import shared_by
 
 Columns: TypeAlias = dict[str, LogicalType]
 
@@ -57,6 +58,7 @@ class _Typed(NamedTuple):
     args: Sequence[_Typed] = ()
 
 
+@shared_by(lambda plan, tables: (plan, *(tables[table].id for table in op.tables_of(plan))))
 def resolve(plan: Plan, tables: Mapping[str, DatasetRecord]) -> Plan:
     """The plan with its conversions written out. Resolving that again changes nothing."""
     resolved = _Resolver(_input_types(plan, tables)).resolve(plan)[0]

@@ -14,7 +14,7 @@ from zkp_nb.circuits.plans.constraints import Constraint
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.statement import sized_tasks
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF, MAX_PROOF, element_budget
+from zkp_nb.circuits.programs.program import ELEMENTS, MAX_LARGE_PROOF, MAX_PROOF, element_budget
 from zkp_nb.circuits.programs.size_classes import limb_bits
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
@@ -47,20 +47,25 @@ def choose_scans(
     """The circuits for the aggregates of a plan that needs `version` without them."""
     for trial in (_Trial(version, "none"), _Trial(LATEST, "groups", published_order)):
         with suppress(StatementError):
-            if _proof_bytes(trial, plan, tables, output) <= MAX_PROOF:
+            if _fits_short_proof(trial, plan, tables, output):
                 return trial.scans
     return "groups" if settings.max_proof() < MAX_LARGE_PROOF else "all"
 
 
-def _proof_bytes(trial: _Trial, plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> int:
+def _fits_short_proof(
+    trial: _Trial, plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable
+) -> bool:
     Lowering(trial, plan, {name: table.source for name, table in tables.items()}, output.source).run()
     witnesses = [_blank_record(rows, types, output.record) for rows, types in trial.witness_types.items()]
     records = {**records_of(*tables.values(), output), **{record.id: record for record in witnesses}}
     by_rows = {record.n_rows: dataset for dataset, record in records.items()}
     builder = Builder(records, elements=element_budget(MAX_LARGE_PROOF)).new_draft(limb_bits(max(by_rows)))
+    empty = builder.copy()
     for task in sized_tasks(trial, by_rows, by_rows, is_capped=False):
         task(builder)
-    return builder.arrangement().proof_bytes
+        if builder.least_elements_with(empty) > ELEMENTS:
+            return False
+    return builder.arrangement().proof_bytes <= MAX_PROOF
 
 
 def _blank_record(rows: int, types: Sequence[ColumnType], like: DatasetRecord) -> DatasetRecord:
