@@ -36,6 +36,7 @@ if TYPE_CHECKING:
     from zkp_nb.notebook.session import connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
     from zkp_nb.parties.agreement import agree
+    from zkp_nb.parties.encryption import encryption_key
     from zkp_nb.parties.handover import make_handover
     from zkp_nb.parties.keys import public_key
     from zkp_nb.parties.methods import make_method
@@ -89,6 +90,7 @@ _HOMES = {
     "make_slips": "zkp_nb.proving.project.slips",
     "of": "zkp_nb.notebook.accessors",
     "prove_result": "zkp_nb.parties.result",
+    "encryption_key": "zkp_nb.parties.encryption",
     "public_key": "zkp_nb.parties.keys",
     "report": "zkp_nb.notebook.reporting",
     "reveal": "zkp_nb.notebook.session",
@@ -124,6 +126,7 @@ __all__ = [
     "commit_model",
     "connect",
     "create_key",
+    "encryption_key",
     "evaluate",
     "handover",
     "load_ipython_extension",

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 @click.group()
 def key() -> None:
-    """Create or show your signing key (not an API key of a ledger node)."""
+    """Create or show your signing and encryption keys (not the API keys of a ledger node)."""
 
 
 @key.command()
@@ -40,6 +40,18 @@ def show() -> None:
     from zkp_nb.ledger.keys import required_signer
 
     say(str(required_signer().key))
+
+
+@key.command()
+def encryption() -> None:
+    """Print the public key to which custodians encrypt handovers for you.
+
+    The first call creates it.
+    """
+    from zkp_nb.parties.encryption import encryption_key, identity_path
+
+    say(encryption_key())
+    say(f"Give that key to the custodian, for zkp handover --to. Keep {identity_path()} secret.", err=True)
 
 
 @click.command()

@@ -37,6 +37,7 @@ MAX_READ_BYTES: Final = 16 * 1024 * 1024
 """Of the central directory, and of a member that is read into memory."""
 
 _MAX_MANIFEST_BYTES: Final = 1024 * 1024
+_AGE_HEADERS: Final = (b"age-encryption.org/", b"-----BEGIN AGE ENCRYPTED FILE-----")
 _MAX_DEPTH: Final = 32
 _UTF8_NAME: Final = 0x800
 _ENTRY_BYTES: Final = 46
@@ -124,6 +125,11 @@ class Bundle:
             directory += _ENTRY_BYTES + len(member.filename.encode())
         return offset + directory == self._size
 
+    def packed_size(self, folder: str) -> int:
+        """The bytes that a top-level folder takes in the archive."""
+        sizes = (member.compress_size for member in self._members if member.filename.startswith(f"{folder}/"))
+        return min(sum(sizes), self._size)
+
     def extract(self, part: str, folder: Path) -> Path:
         """Unpacks a top-level file or folder into a folder that lacks it, and returns its path."""
         with _reading(self.name):
@@ -146,9 +152,13 @@ class _ShortReads(BufferedReader):
 
 
 @contextmanager
-def open_bundle(source: AnyBundle, *kinds: Kind) -> Iterator[Bundle]:
+def open_bundle(source: AnyBundle, *kinds: Kind, name: str = "") -> Iterator[Bundle]:
     """Raises `BundleError` if it is unreadable, unsafe, or of none of the given kinds."""
-    name = "The file" if isinstance(source, bytes) else os.fspath(source)
+    name = name or ("The file" if isinstance(source, bytes) else os.fspath(source))
+    if is_encrypted(source):
+        raise BundleError(
+            f"{name} is encrypted.", todo="If it is a handover, its analyst gives it to `zkp prove`."
+        )
     with ExitStack() as opened:
         with _reading(name):
             size = len(source) if isinstance(source, bytes) else os.path.getsize(source)
@@ -161,8 +171,20 @@ def open_bundle(source: AnyBundle, *kinds: Kind) -> Iterator[Bundle]:
         yield bundle
 
 
+def is_encrypted(source: AnyBundle) -> bool:
+    """Whether it is in the age format, as a handover is that was made for an analyst's key."""
+    if isinstance(source, bytes):
+        return source.startswith(_AGE_HEADERS)
+    if os.path.isfile(source):  # Reading a pipe would consume it.
+        with suppress(OSError), open(source, "rb") as file:
+            return file.read(64).startswith(_AGE_HEADERS)
+    return False
+
+
 def bundle_kind(source: AnyBundle) -> Kind | None:
     """What a file is. A damaged one counts by its suffix, so that opening it can say what is wrong."""
+    if is_encrypted(source):
+        return "handover"
     if isinstance(source, bytes) or os.path.isfile(source):  # Reading a pipe would consume it.
         with suppress(BundleError), open_bundle(source) as bundle:
             return bundle.manifest.kind

@@ -9,7 +9,7 @@ from pydantic import Base64Bytes, BaseModel
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError, ZkpError
-from zkp_nb.formats.bundles import bundle_kind, open_bundle
+from zkp_nb.formats.bundles import bundle_kind, is_encrypted, open_bundle
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.note import VerifierKey
 from zkp_nb.notebook.page.checking import failure_banner, slip_verdict
@@ -74,6 +74,12 @@ def _content(file: OpenedFile, method_id: str | None) -> Content:
         audit = None if file.result is None else _audit(file.result, method_id)
         verdict = slip_verdict(file.data, file.custodian, AuditPolicy(), audit, "viewer")
         return [verdict, None if audit is None else audit_view(audit, "viewer")]
+    if file.kind == "handover" and is_encrypted(file.data):
+        return warnings(
+            [
+                "This handover is encrypted, so nothing was checked. Its analyst opens it with `zkp.prove_result`."
+            ]
+        )
     if file.kind == "method":
         method = Method.from_bytes(file.data, "file")
     else:

@@ -7,7 +7,6 @@ from collections.abc import Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -19,6 +18,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.preflight import check_sources
 from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path
+from zkp_nb.parties.encryption import parse_recipients, write_encrypted
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
@@ -26,6 +26,7 @@ from zkp_nb.proving.project.handover import hand_over
 from zkp_nb.proving.project.signed_files import default_name
 from zkp_nb.table import Table
 from zkp_nb.table.files import data_file
+from zkp_nb.util.scratch import confidential_folder
 
 CONFIDENTIAL: Final = (
     "This file is CONFIDENTIAL. It holds the whole data files, with every column and sheet, and the secrets of their "
@@ -38,10 +39,11 @@ class HandoverFile:
     """The outcome of `make_handover`. It can be passed wherever its path can.
 
     Attributes:
-        path: the file for the analyst. It is as confidential as the data.
+        path: the file for the analyst. Unless it is encrypted, it is as confidential as the data.
         statements: what was signed.
         files: the signed files, for `make_slips`. That of a frame is in the project's folder.
         notes: sentences on what was left out or assumed.
+        recipients: the public keys that it is encrypted to. Without any, it is not encrypted.
     """
 
     path: Path
@@ -49,6 +51,7 @@ class HandoverFile:
     statements: tuple[HandoverStatement, ...] = field(repr=False)
     files: tuple[Path, ...]
     notes: tuple[str, ...] = field(repr=False)
+    recipients: tuple[str, ...] = field(default=(), repr=False)
 
     def __fspath__(self) -> str:
         return str(self.path)
@@ -58,7 +61,7 @@ class HandoverFile:
 def make_handover(
     tables: object, agreement: str | os.PathLike[str], *, organisation: str = "", period: str = "",
     outputs_only: bool = False, out: str | os.PathLike[str] | None = None, project: str | Path | None = None,
-    progress: Progress | None = None,
+    to: str | Sequence[str] = (), progress: Progress | None = None,
 ) -> HandoverFile:  # fmt: skip
     """Signs your tables for an agreement, and returns the CONFIDENTIAL file for the analyst, which holds the data.
 
@@ -69,6 +72,7 @@ def make_handover(
         outputs_only: pad the tables, so that their row counts stay private.
         out: the file; by default the first table's name with `.handover`.
         project: the folder of your project, which logs the commitments.
+        to: the analyst's `encryption_key`, or several keys. Only their owners can then open the file.
         progress: is called with a stage, the work done and its total. If it is left out, a bar is shown.
 
     Raises:
@@ -79,9 +83,10 @@ def make_handover(
         >>> zkp.make_handover(payroll, "total.agreement").path.name
         'payroll.handover'
     """
-    with open_bundle(agreement, "agreement") as bundle, TemporaryDirectory() as scratch:
+    recipients = parse_recipients(to)
+    with open_bundle(agreement, "agreement") as bundle, confidential_folder() as scratch:
         method, target = Method.in_bundle(bundle), bundle_path(out, "handover") if out else None
-        named, powers = _named_tables(tables, _own_sources(method)), bundle.extract(SETUP, Path(scratch))
+        named, powers = _named_tables(tables, _own_sources(method)), bundle.extract(SETUP, scratch)
         members: dict[str, Path | bytes] = {
             NOTICE: f"{CONFIDENTIAL}\n".encode(),
             METHOD: method.to_bytes(),
@@ -105,13 +110,18 @@ def make_handover(
                     content.update({path.name: path for path in (signed.receipt, signed.opening)})
                 members.update({f"{FILES}/{number}/{place}": path for place, path in content.items()})
         target = target or bundle_path(default_name(files[0]), "handover")
+        plain = scratch / target.name if recipients else target
         write_bundle(
-            target,
+            plain,
             "handover",
             members,
             [f"{number}/{relative_path(file)}" for number, file in enumerate(files)],
         )
-    return HandoverFile(target, method, tuple(statements), tuple(map(Path, files)), tuple(notes))
+        if recipients:
+            write_encrypted(plain, target, recipients)
+    return HandoverFile(
+        target, method, tuple(statements), tuple(map(Path, files)), tuple(notes), tuple(map(str, recipients))
+    )
 
 
 def _own_sources(method: Method) -> list[str]:

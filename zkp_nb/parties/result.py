@@ -7,19 +7,21 @@ from collections.abc import Mapping, Sequence
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, field
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
-from zkp_nb.formats.bundles import FILES, METHOD, SETUP, Bundle, bundle_path, open_bundle, write_bundle
+from zkp_nb.formats.bundles import FILES, METHOD, SETUP, Bundle, bundle_path, write_bundle
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.notebook import session
+from zkp_nb.parties.encryption import open_handover
 from zkp_nb.parties.setups import under_setup
+from zkp_nb.parties.sizes import check_unpacked_size
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.handover import adopt_file
+from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.verification.auditing import audit
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.published import PublishedTable
@@ -54,6 +56,7 @@ def prove_result(
     """Proves the agreed outputs from the custodians' handovers, and returns the file for readers.
 
     No code of the other parties is run. The data are unpacked into a temporary project, which is then deleted.
+    An encrypted handover is opened with the private half of your `encryption_key`.
 
     Args:
         handover, others: the files of `make_handover`, which together hold each source once.
@@ -70,10 +73,10 @@ def prove_result(
     from zkp_nb.notebook.scripts.publishing import Job, run_outputs  # It imports DuckDB.
 
     with ExitStack() as stack:
-        bundles = [stack.enter_context(open_bundle(path, "handover")) for path in (handover, *others)]
+        scratch = stack.enter_context(confidential_folder())
+        bundles = [stack.enter_context(open_handover(path, scratch)) for path in (handover, *others)]
         method = _common_method(bundles)
         target = bundle_path(out or method.file_stem, "result")
-        scratch = Path(stack.enter_context(TemporaryDirectory()))
         stack.enter_context(under_setup(bundles[0].extract(SETUP, scratch), method, progress))
         project = stack.enter_context(closing(Project.open(scratch / "project")))
         _adopt_sources(project, method, bundles, scratch)
@@ -107,6 +110,7 @@ def _common_method(bundles: Sequence[Bundle]) -> Method:
 def _adopt_sources(project: Project, method: Method, bundles: Sequence[Bundle], scratch: Path) -> None:
     for number, bundle in enumerate(bundles):
         folder = bundle.extract(FILES, scratch / str(number))
+        check_unpacked_size(bundle, folder, method)
         for table in bundle.manifest.tables:
             adopt_file(project, folder / table)
     adopted = project.workspace.tables.adopted()

@@ -20,13 +20,26 @@ def file_lock(path: Path) -> Iterator[None]:
     with ExitStack() as stack:
         try:
             # Short waits, since SQLite does not notice Ctrl-C.
-            connection = sqlite3.connect(path.with_name(f".{path.name}.lock"), timeout=0.2)
+            connection = sqlite3.connect(_lock_path(path), timeout=0.2)
             stack.enter_context(closing(connection))
             while not _acquire(connection):
                 pass
         except sqlite3.Error as error:
             raise OSError(errno.ENOLCK, f"No lock file can be written in {path.parent}") from error
         yield
+
+
+def is_locked(path: Path) -> bool:
+    """Whether a process or thread holds the lock of `path`. A lock that cannot be opened counts as held."""
+    try:
+        with closing(sqlite3.connect(_lock_path(path), timeout=0)) as connection:
+            return not _acquire(connection)
+    except sqlite3.Error:
+        return True
+
+
+def _lock_path(path: Path) -> Path:
+    return path.with_name(f".{path.name}.lock")
 
 
 def _acquire(connection: sqlite3.Connection) -> bool:

@@ -90,6 +90,8 @@ def agreement_bundle(agreement: Agreement) -> Bundle:
 def handover_bundle(handover: HandoverFile) -> Bundle:
     """The card of a handover. Its notes may name columns that the method does not read, so they are only counted."""
     cautions = ["The file is CONFIDENTIAL: it holds the data, unencrypted. This card holds none of them."]
+    if handover.recipients:
+        cautions = ["The file is encrypted. The analyst can read all the data in it."]
     if handover.notes:
         cautions.append(
             f"Read `.notes` before you send it: {count_of(len(handover.notes), 'note')} on the data."

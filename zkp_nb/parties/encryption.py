@@ -1,0 +1,125 @@
+"""Encrypts a handover to its analyst in the age format, and opens it again."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from typing import Final
+
+import pyrage
+from pyrage import x25519
+
+from zkp_nb.formats.bundles import Bundle, BundleError, is_encrypted, open_bundle
+from zkp_nb.util.encoding import decode_text
+from zkp_nb.util.files import data_folder, write_atomically, write_private
+from zkp_nb.util.locks import file_lock
+
+_VARIABLE: Final = "ZKP_NB_ENCRYPTION_KEY"
+_CHUNK_BYTES: Final = 1024 * 1024
+_ASK_AGAIN: Final = (
+    f"Name the right key file in {_VARIABLE}. Or send the custodian what `zkp key encryption` prints, "
+    "and ask for a handover that is made with `--to` that key."
+)
+
+
+def identity_path() -> Path:
+    """Returns where the user's private encryption key is."""
+    return Path(os.environ.get(_VARIABLE) or data_folder() / "encryption.key")
+
+
+def encryption_key() -> str:
+    """Returns the public key to which custodians encrypt their handovers for you. The first call creates it.
+
+    Raises:
+        ZkpError: the file of the private key is damaged, or cannot be written.
+
+    Examples:
+        >>> zkp.encryption_key()
+        'age1...'
+    """
+    path = identity_path()
+    try:
+        if not os.path.lexists(path):
+            with file_lock(path):
+                if not os.path.lexists(path):  # Another process may have been first.
+                    write_private(path, f"{x25519.Identity.generate()}\n")
+    except OSError as error:
+        raise BundleError(f"The encryption key {path} cannot be written.", why=f"{error.strerror}.") from None
+    return str(_read_identities(path)[0].to_public())
+
+
+def parse_recipients(keys: str | Sequence[str]) -> list[x25519.Recipient]:
+    """Reads public keys. An empty one, as from an unset shell variable, is an error and never means no encryption."""
+    try:
+        return [x25519.Recipient.from_str(key.strip()) for key in ([keys] if isinstance(keys, str) else keys)]
+    except pyrage.RecipientError:
+        # The text is not quoted, since it may be a private key.
+        raise BundleError(
+            "The analyst's key is mistyped, or is not a public encryption key.",
+            todo="Ask the analyst for the key that `zkp key encryption` prints. It begins with age1.",
+        ) from None
+
+
+def write_encrypted(plain: Path, target: Path, recipients: list[x25519.Recipient]) -> None:
+    """Encrypts a file of a scratch folder, and writes the target atomically."""
+    encrypted = plain.with_suffix(".age")
+    try:
+        # Python's files are used because pyrage's own do not report a failure of the last write.
+        with plain.open("rb") as source, encrypted.open("xb", buffering=_CHUNK_BYTES) as output:
+            pyrage.encrypt_io(source, output, recipients)
+        with encrypted.open("rb") as source:
+            write_atomically(target, iter(partial(source.read, _CHUNK_BYTES), b""), private=True)
+    except (OSError, pyrage.EncryptError) as error:
+        raise BundleError(f"{target} cannot be written.", why=f"{error}.") from None
+
+
+@contextmanager
+def open_handover(path: str | os.PathLike[str], scratch: Path) -> Iterator[Bundle]:
+    """Opens a handover. An encrypted one is first decrypted into the scratch folder."""
+    plain = _decrypt(Path(path), scratch) if is_encrypted(path) else path
+    with open_bundle(plain, "handover", name=os.fspath(path)) as bundle:
+        yield bundle
+
+
+def _decrypt(path: Path, scratch: Path) -> Path:
+    key_file = identity_path()
+    if not os.path.lexists(key_file):
+        raise BundleError(f"{path} is encrypted, and there is no key in {key_file}.", todo=_ASK_AGAIN)
+    identities = _read_identities(key_file)
+    plain = scratch / f"{os.urandom(8).hex()}.handover"
+    try:
+        with path.open("rb") as source, plain.open("xb", buffering=_CHUNK_BYTES) as output:
+            pyrage.decrypt_io(source, output, identities)
+    except (OSError, pyrage.DecryptError) as error:
+        # pyrage's messages follow the user's language, so only the stage of the failure tells the causes apart.
+        if isinstance(error, pyrage.DecryptError):
+            raise BundleError(
+                f"{path} is not encrypted to the key in {key_file}, or its beginning is damaged.",
+                todo=_ASK_AGAIN,
+            ) from None
+        raise BundleError(
+            f"{path} cannot be decrypted.",
+            why=f"{error.strerror or 'It is incomplete, or was changed after it was encrypted'}.",
+            todo="Check that the temporary folder has room, or ask the custodian for the file again.",
+        ) from None
+    return plain
+
+
+def _read_identities(path: Path) -> list[x25519.Identity]:
+    """Reads a file as `age-keygen` writes it: one key on each line, and comments."""
+    todo = f"Restore the file, or name another in {_VARIABLE}."
+    try:
+        lines = map(str.strip, decode_text(path.read_bytes()).splitlines())
+        identities = [x25519.Identity.from_str(line) for line in lines if line and not line.startswith("#")]
+    except OSError as error:
+        raise BundleError(
+            f"The encryption key {path} cannot be read.", why=f"{error.strerror}.", todo=todo
+        ) from None
+    except (ValueError, pyrage.IdentityError):
+        identities = []
+    if not identities:
+        raise BundleError(f"The file {path} is damaged, or is not a private age key.", todo=todo)
+    return identities
