@@ -43,6 +43,13 @@ method.add_command(check)
     help="A global variable as an output: a frame, a series, a number or a fitted model. Repeatable.",
 )  # fmt: skip
 @click.option(
+    "--public",
+    multiple=True,
+    metavar="FILE",
+    help="A small text file that SCRIPT reads, such as a code list. It becomes part of the method, "
+    "and every reader sees it. Repeatable.",
+)
+@click.option(
     "--custodian", "custodians", multiple=True, metavar="[SOURCE=]KEY",
     help="The public key that must have signed the sources, or one of them. Repeatable.",
 )  # fmt: skip
@@ -63,7 +70,7 @@ method.add_command(check)
 def make(
     script: str, arguments: Sequence[str], module: bool, out: Path | None, name: str | None, publish: Sequence[str],
     custodians: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,
-    rule: str | None, example: Path | None,
+    rule: str | None, example: Path | None, public: Sequence[str],
     variables: Sequence[str], organisation: str, period: str, named_in_handovers: bool,
 ) -> None:  # fmt: skip
     """Compile a script into a method. Its dummy data give the columns and their types.
@@ -87,6 +94,7 @@ def make(
     if misplaced := {argument.partition("=")[0] for argument in arguments} & {
         "--custodian",
         "--publish",
+        "--public",
         "--variable",
         "--no-check",
         "--named-in-handovers",
@@ -96,7 +104,14 @@ def make(
         raise click.UsageError(f"Write {min(misplaced)} before {script}: what follows it goes to the script.")
     out = out or Path(output_name(script))
     out = out if out.suffix else out.with_suffix(SUFFIX)
-    job = Script(script, Path.cwd(), tuple(arguments), module, variables=(*dict.fromkeys(variables),))
+    job = Script(
+        script,
+        Path.cwd(),
+        tuple(arguments),
+        module,
+        variables=(*dict.fromkeys(variables),),
+        public=tuple(public),
+    )
     if example:
         from zkp_nb.parties.example_page import check_has_example, write_example_page
 

@@ -27,10 +27,12 @@ def check(path: Path, script: str, arguments: Sequence[str], module: bool, quiet
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.methods.checking import check_method
     from zkp_nb.methods.making import compilation_of
+    from zkp_nb.methods.public_files import with_public_files_of
     from zkp_nb.methods.script import Script
     from zkp_nb.progress import progress_bar
 
     method, job = Method.read(path), Script(script, Path.cwd(), tuple(arguments), module)
+    job = with_public_files_of(method, job)
     with progress_bar(quiet) as progress:
         report = check_method(method, job, compilation_of(job), progress=progress)
     for line in report.lines():

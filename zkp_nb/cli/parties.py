@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 _OF_MAKE: Final = (
     "name", "custodians", "organisation", "period", "rule", "publish", "variables", "renames", "no_check", "force",
-    "quiet", "example",
+    "quiet", "example", "public",
 )  # fmt: skip
 _OF_AUDIT: Final = ("policy", "report", "verifier", "as_json")
 
@@ -39,7 +39,7 @@ def agree(
     script: str, arguments: Sequence[str], by: str, setup: str | None, rows: int | None, out: Path | None,
     name: str | None, custodians: Sequence[str], organisation: str, period: str, rule: str | None,
     publish: Sequence[str], variables: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,
-    example: Path | None,
+    example: Path | None, public: Sequence[str],
 ) -> None:  # fmt: skip
     """Approve a script, its custodians and a trusted setup.
 
@@ -61,7 +61,7 @@ def agree(
             script, arguments, by=by, custodians=custodians, name=name, organisation=organisation, period=period,
             rule=rule, setup=setup, rows=rows, publish=publish, variables=variables,
             renames=dict(map(parse_rename, renames)), check=not no_check, out=out, force=force, progress=progress,
-            example=example,
+            example=example, public=public,
         )  # fmt: skip
     for line in agreed.notes if quiet else (*method_lines(agreed.method), "", *agreed.notes):
         say(line)

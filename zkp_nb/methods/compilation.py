@@ -75,6 +75,7 @@ class Compilation:
         fallible: lines that may raise without making an output wrong: plots, unknown code, and operations
             whose failure is a condition of just the outputs that use their result.
         assumptions: sentences on what else the method takes from this folder, or leaves out.
+        opened_files: the public files that it reads, and the files that it tries to read as tables.
         typed_columns: those whose types it asks for. A method requires these types even if it reads no value.
         answers: what the user typed when the script asked.
         variables: the global ones that may depend on the data.
@@ -90,3 +91,4 @@ class Compilation:
     answers: tuple[str, ...] = ()
     variables: tuple[str, ...] = ()
     typed_columns: frozenset[str] = frozenset()
+    opened_files: frozenset[Path] = frozenset()

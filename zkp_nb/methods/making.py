@@ -26,6 +26,7 @@ from zkp_nb.methods.choosing import Selection, joined_files, variable_advice
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler import compile_script
 from zkp_nb.methods.output_rules import with_rule
+from zkp_nb.methods.public_files import public_file_advice, read_public_files, require_public_files_read
 from zkp_nb.methods.script import Script
 from zkp_nb.progress import Progress
 from zkp_nb.util.text import printable
@@ -71,6 +72,7 @@ def make_method(
     Raises:
         ScriptRefused: it lists the problems of all outputs.
     """
+    public_files = read_public_files(script)
     if script.is_standard:
         if publish or renames or rule or script.variables:
             raise MethodError(
@@ -95,6 +97,9 @@ def make_method(
         report = rehearse(method, dummies, report)
         if not (problems or report.differences):
             notes = (*selection.notes, *_notes(method, compilation))
+            if public_files:
+                require_public_files_read(script, compilation)
+                method = method.with_public_files(public_files)
             return MadeMethod(method, [*report.lines(), *(f"Note: {note}" for note in notes)], dummies)
         causes = {difference.output: next(difference.lines()) for difference in report.differences}
         if not selection.drop_reports(
@@ -113,7 +118,8 @@ def make_method(
         todo="Change the script"
         + ", or name only its other outputs with --publish" * has_others
         + "."
-        + advice,
+        + advice
+        + public_file_advice(script, compilation),
     )
 
 

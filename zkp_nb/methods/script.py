@@ -32,6 +32,7 @@ class Script:
 
     Attributes:
         variables: those that are outputs, with the values that they have at its end.
+        public: the paths of files that are part of the method, and so are no sources.
     """
 
     path: str
@@ -40,6 +41,7 @@ class Script:
     is_module: bool = False
     answers: tuple[str, ...] = ()
     variables: tuple[str, ...] = ()
+    public: tuple[str, ...] = ()
 
     @property
     def is_query(self) -> bool:
@@ -50,6 +52,10 @@ class Script:
     def is_standard(self) -> bool:
         """Whether it is the name of a standard method, whose arguments are its settings."""
         return not self.is_module and self.path in STANDARDS
+
+    def is_public(self, file: Path) -> bool:
+        """Whether `public` names the file."""
+        return any(os.path.realpath(self.folder / name) == os.path.realpath(file) for name in self.public)
 
     def matches(self, file: Path, pattern: str) -> bool:
         """Whether a path or a pattern with `*` names the file, or a folder above it."""

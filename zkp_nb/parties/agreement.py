@@ -15,7 +15,7 @@ from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.methods.making import make_method
 from zkp_nb.notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.example_page import check_has_example, write_example_page
-from zkp_nb.parties.methods import Arguments, parse_custodians, script_at
+from zkp_nb.parties.methods import Arguments, Paths, parse_custodians, script_at
 from zkp_nb.parties.setups import write_setup
 from zkp_nb.progress import Progress, with_progress_bar
 
@@ -48,7 +48,7 @@ def agree(
     setup: str | os.PathLike[str] | None = None, rows: int | None = None, publish: Sequence[str] = (),
     variables: Sequence[str] = (), renames: Mapping[str, str] | None = None, check: bool = True,
     out: str | os.PathLike[str] | None = None, force: bool = False, progress: Progress | None = None,
-    example: str | os.PathLike[str] | None = None,
+    example: str | os.PathLike[str] | None = None, public: Paths = (),
 ) -> Agreement:  # fmt: skip
     """Approves a computation, and returns the agreement: its file for the custodians, and its id for readers.
 
@@ -65,6 +65,7 @@ def agree(
         setup: "public", or a ceremony or an agreement whose setup to use. By default a proposal's own, or a new one.
         rows: of the largest table; by default 31,231.
         rule, publish, variables, renames, check: as in `zkp method make`.
+        public: small text files that the script reads, such as code lists. They become part of the method.
         out: the file; by default the script's name with `.agreement`.
         force: replace another agreement there.
         example: an HTML page to write, with a worked example. It holds dummy rows and the text of the script.
@@ -90,7 +91,7 @@ def agree(
         )
     notes: Sequence[str] = ()
     if isinstance(script, Method) or is_bundle or path.endswith(SUFFIX):
-        if arguments or custodians or name or rule or publish or variables or renames:
+        if arguments or custodians or name or rule or publish or variables or renames or public:
             raise MethodError(
                 "Only the organisation, the period and the setup of a finished method can be changed.",
                 todo="Leave out the other options, or give its script.",
@@ -108,7 +109,7 @@ def agree(
             "An agreement needs a custodian.", todo="Give the key of their `zkp key create` with --custodian."
         )
     else:
-        job, signers = script_at(path, arguments, variables), parse_custodians(custodians)
+        job, signers = script_at(path, arguments, variables, public), parse_custodians(custodians)
         if example:
             check_has_example(job)
         method, notes, dummies = make_method(

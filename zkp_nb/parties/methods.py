@@ -15,6 +15,7 @@ from zkp_nb.notebook.cell_script import notebook_title, write_cells
 from zkp_nb.progress import Progress, with_progress_bar
 
 Arguments: TypeAlias = Sequence[str] | Mapping[str, object]
+Paths: TypeAlias = str | os.PathLike[str] | Sequence[str | os.PathLike[str]]
 
 
 @with_progress_bar
@@ -22,7 +23,7 @@ def make_method(
     script: str | os.PathLike[str] | None = None, arguments: Arguments = (), *,
     custodians: str | Sequence[str] = (), name: str | None = None, rule: AnyOutputRule | None = None,
     publish: Sequence[str] = (), variables: Sequence[str] = (), renames: Mapping[str, str] | None = None,
-    check: bool = True, progress: Progress | None = None,
+    check: bool = True, progress: Progress | None = None, public: Paths = (),
 ) -> Method:  # fmt: skip
     """Returns the method of a script or of this notebook, to read or to propose, and prints what its check found.
 
@@ -40,7 +41,7 @@ def make_method(
         name = name or notebook_title()
         script = write_cells(file_stem(name))
     method, notes, _ = making.make_method(
-        script_at(script, arguments, variables), name, publish, renames, parse_custodians(custodians),
+        script_at(script, arguments, variables, public), name, publish, renames, parse_custodians(custodians),
         check=check, progress=progress, rule=rule,
     )  # fmt: skip
     for note in notes:
@@ -48,7 +49,9 @@ def make_method(
     return method
 
 
-def script_at(path: str | os.PathLike[str], arguments: Arguments, variables: Sequence[str]) -> Script:
+def script_at(
+    path: str | os.PathLike[str], arguments: Arguments, variables: Sequence[str], public: Paths = ()
+) -> Script:
     """The script, as run in the working directory."""
     names = [variables] if isinstance(variables, str) else dict.fromkeys(variables)
     if isinstance(arguments, Mapping):
@@ -58,7 +61,14 @@ def script_at(path: str | os.PathLike[str], arguments: Arguments, variables: Seq
             for item in (value if isinstance(value, list | tuple | set) else [value])
             if item is not None
         ]
-    return Script(os.fspath(path), Path.cwd(), tuple(arguments), variables=tuple(names))
+    files = [public] if isinstance(public, str | os.PathLike) else public
+    return Script(
+        os.fspath(path),
+        Path.cwd(),
+        tuple(arguments),
+        variables=tuple(names),
+        public=tuple(map(os.fspath, files)),
+    )
 
 
 def parse_custodians(custodians: str | Sequence[str]) -> list[tuple[str, str]]:

@@ -39,11 +39,12 @@ class Job:
 
     def __init__(self, folder):
         self.folder = folder
+        self.public = ()
 
     def make(self, code, dummy=DUMMY, **options):
         (self.folder / "job.py").write_text(HEAD + dedent(code) + TAIL)
         dummy.to_csv("staff.csv", index=False)
-        return make_method(Script("job.py", self.folder), **{"check": False} | options)
+        return make_method(Script("job.py", self.folder, public=self.public), **{"check": False} | options)
 
     def template(self, code):
         return self.make(code).method.outputs["out"]

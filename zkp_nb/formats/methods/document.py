@@ -34,6 +34,7 @@ from zkp_nb.formats.handovers import Label
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.ledger import MethodLedger
 from zkp_nb.formats.methods.notebook import Notebook
+from zkp_nb.formats.methods.public_files import PublicFile, PublicFiles
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.setup import MethodSetup
 from zkp_nb.formats.methods.steps import check_notes, condition_sentences, step_sentences
@@ -59,7 +60,7 @@ _FAMILIES: Final = {
     "int": "number", "decimal": "number", "float64": "number", "text": "string", "date": "time", "timestamp": "time",
 }  # fmt: skip
 
-_VERSION_3_FIELDS: Final = ("nonce", "ledger", "notebook")
+_VERSION_3_FIELDS: Final = ("nonce", "ledger", "public_files", "notebook")
 """A method without any of these is made as version 2, so that an unchanged script keeps its id."""
 
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
@@ -144,6 +145,7 @@ class Method(Document):
         nonce: random digits, which give each new agreement a new id.
         ledger: where its handovers and results must be filed.
         notebook: the cells of the analysis with what they show, if its shown results are outputs.
+        public_files: the files, such as code lists, whose values its script uses as constants.
         timestamps: RFC 3161 responses for `message`, in base64.
         rule: the output rule that its outputs must meet, each alone and all together.
 
@@ -163,6 +165,7 @@ class Method(Document):
     nonce: str = Field(default="", pattern="^([0-9a-f]{32})?$", exclude_if=lambda nonce: not nonce)
     ledger: MethodLedger | None = Field(default=None, exclude_if=lambda ledger: ledger is None)
     sources: Mapping[_Name, MethodSource]
+    public_files: PublicFiles = Field(default=(), exclude_if=lambda files: not files)
     approvals: Annotated[tuple[Approval, ...], Field(max_length=64)] = ()
     timestamps: Annotated[tuple[str, ...], Field(max_length=16)] = ()
     files: tuple[OutputFile, ...] = Field(default=(), max_length=1024, exclude_if=lambda files: not files)
@@ -333,6 +336,10 @@ class Method(Document):
             organisation=organisation.strip(), period=period.strip(), named_in_handovers=named, approvals=(),
             timestamps=(),
         )  # fmt: skip
+
+    def with_public_files(self, files: tuple[PublicFile, ...]) -> Method:
+        """The method with these public files, without approvals and timestamps."""
+        return self._with_fields(public_files=files, approvals=(), timestamps=())
 
     def with_setup(self, setup: MethodSetup) -> Method:
         """The method with this trusted setup, without approvals and timestamps."""

@@ -9,7 +9,7 @@ from typing import Any, ClassVar
 import numpy as np
 
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.frontends.pandas import arithmetic, conversions
+from zkp_nb.frontends.pandas import arithmetic, conditions, conversions
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -139,11 +139,35 @@ def to_numpy(self: Table, dtype: Any = None) -> Any:
 @method(Table, names="dot __matmul__")
 def dot(self: Table, other: Any) -> Any:
     if isinstance(self, Series):
-        return (self * other).sum()
+        if isinstance(other, Row):
+            return _dot_of_row(other, self)
+        if isinstance(other, DataFrame):
+            return other.mul(self, axis=0).sum(skipna=False).rename(self.name)
+        return (self * other).sum(skipna=False)
     if isinstance(other, DataFrame) or getattr(other, "ndim", 1) != 1:
         raise Unsupported("The product of two matrices is not supported.")
     total = reduce(arithmetic.add, map(arithmetic.multiply, map(c.number, self.cols), self.spread(other)))
     return self.as_type(Array if self.by_position else Series, columns=labels_index([None]), cols=[total])
+
+
+@method(Row, names="dot __matmul__ __rmatmul__")
+def _dot_of_row(self: Row, other: Any) -> Scalar:
+    """pandas raises unless both sides have the same labels, and numpy unless they are equally long."""
+    if isinstance(other, Series):
+        by_place = self.by_position or other.by_position
+        cells = [
+            other.iloc[place] if by_place else other.loc[label] for place, label in enumerate(self.columns)
+        ]
+        total = _dot_of_row(self, cells).col
+        return Scalar(conditions.require_count(other, None, "=", len(cells), total, ValueError))
+    if not isinstance(other, Row | list | tuple | np.ndarray) or len(other) != len(self):
+        raise Unsupported("This product is supported only for two vectors of the same length.")
+    is_labelled = isinstance(other, Row) and not (self.by_position or other.by_position)
+    if is_labelled and {*self.columns} != {*getattr(other, "columns", ())}:
+        raise Unsupported("The two sides of the product have different labels.")
+    return Scalar(
+        reduce(arithmetic.add, map(arithmetic.multiply, map(c.number, self.cols), self.spread(other)))
+    )
 
 
 for _name in ("values", "array"):

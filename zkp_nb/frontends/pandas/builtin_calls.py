@@ -77,7 +77,7 @@ def _formatted(fields: Iterable[Sequence[Any]], /, *args: Any, **named: Any) -> 
 
 
 def _regular(name: str, pattern: Any, *args: Any, flags: int = 0) -> Any:
-    col = args[-1].col
+    col = c.require_present(args[-1].col, TypeError)
     if name == "sub":
         return Scalar(strings.replaced(col, pattern, args[0], flags=flags, regex=True))
     if name == "split":

@@ -219,6 +219,11 @@ def holds_objects(col: Col) -> bool:
     return col.kind == "object" or (isinstance(col.dtype, np.dtype) and col.dtype.kind == "O")
 
 
+def holds_strings(col: Col) -> bool:
+    """Whether its values are strings. Before pandas 3, their dtype is `object`."""
+    return col.kind == "string" or (col.kind == "object" and isinstance(col.first(), str))
+
+
 def holds_dates(col: Col) -> bool:
     """Whether it is a column of Python's dates or times."""
     return col.kind == "object" and isinstance(col.first(), date)

@@ -22,6 +22,7 @@ from zkp_nb.frontends.pandas.scalars import Cursor, Row, Scalar, grid_of
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, may_match_nulls, sort_keys
 from zkp_nb.frontends.pandas.values import labels_index, method
+from zkp_nb.frontends.regression.term_rows import terms_between
 from zkp_nb.frontends.relations.drawing import Draw
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
 
@@ -196,6 +197,10 @@ def select_rows(self: Table, key: Any, by_place: bool) -> Any:
     if isinstance(key, slice) and (by_place or key.start is key.stop is None):
         return sliced(self, key)
     if isinstance(key, slice) and self.levels[0].col.kind == "string" and len(self.levels) == 1:
+        if key.step is not None:
+            raise Unsupported("A slice of labels with a step is not supported.")
+        if terms := terms_between(self, key.start, key.stop):
+            return select_rows(self, [*terms], False)
         start, stop = (
             it and self.as_type(Series, cols=[self.places()]).loc[it] for it in (key.start, key.stop)
         )

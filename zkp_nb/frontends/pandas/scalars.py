@@ -153,12 +153,14 @@ class Scalar(Values):
     def __getitem__(self, key: Any) -> Scalar:
         if parts := parts_in(self.col):
             return Scalar(compound(parts[key]) if isinstance(key, slice) else parts[key])
+        text = c.require_present(self.col, TypeError)
         if isinstance(key, slice):
-            return Scalar(strings.applied("slice", self.col, key.start, key.stop, key.step))
-        return Scalar(strings.applied("get", self.col, key))
+            return Scalar(strings.applied("slice", text, key.start, key.stop, key.step))
+        return Scalar(c.require_present(strings.applied("get", text, key), IndexError))
 
     def __contains__(self, part: Any) -> bool:
-        return bool(Scalar(c.definite(c.computed("contains", "bool", self.col, part))))
+        text = c.require_present(self.col, TypeError)
+        return bool(Scalar(c.definite(c.computed("contains", "bool", text, part))))
 
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         col = self.col
@@ -180,7 +182,8 @@ class Scalar(Values):
                     return Scalar(c.where_present(col, best))
                 return Scalar(a.extreme("least" if builtin == "min" else "greatest", *cols))
             case "in", (str() | Scalar() as whole,):
-                return Scalar(c.definite(c.computed("contains", "bool", whole, col)))
+                texts = (c.require_present(text, TypeError) for text in (c.constant(whole), col))
+                return Scalar(c.definite(c.computed("contains", "bool", *texts)))
             case "in", (Series() as other,):
                 return self.isin(other if other.by_position else other.index)
             case "in", (container,):
@@ -265,7 +268,8 @@ class Parts(Symbolic):
         self._part = partial(strings.part, col, separator, limit=limit, reverse=reverse)
 
     def __getitem__(self, at: int) -> Any:
-        return self._wrap(self._part(at))
+        part = self._part(at)
+        return self._wrap(c.require_present(part, IndexError) if self._wrap is Scalar else part)
 
     get = __getitem__
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial, wraps
-from typing import TYPE_CHECKING, Any, ClassVar, Self, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Final, Self, TypeVar
 
 import pandas as pd
 
@@ -15,6 +15,9 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.signatures.binding import bound_method
 from zkp_nb.frontends.symbolic import Symbolic
+
+_NEED_STRINGS: Final = ("add", "lt", "le", "gt", "ge")
+"""The operators that raise if a single string is missing, since Python then gets NaN."""
 
 _OPERATOR: Any = None
 F = TypeVar("F", bound=Callable[..., Any])
@@ -204,6 +207,12 @@ def merged(tests: Sequence[Col], cols: Sequence[Col]) -> Col:
     return c.case(branching, cols[-1])
 
 
+def _with_present_string(operand: object) -> object:
+    if isinstance(operand, Values) and c.holds_strings(operand.col) and branches.in_a_row_function():
+        return operand.each(c.require_present, TypeError)
+    return operand
+
+
 def _add_operators(name: str, function: Callable[[Col, Col], Col]) -> None:
     def operated(self: Values, *operands: Any) -> Any:
         has_container = any(isinstance(each, Values) and each.container for each in operands)
@@ -212,6 +221,10 @@ def _add_operators(name: str, function: Callable[[Col, Col], Col]) -> None:
             isinstance(it, Values) and it.dimensions for it in operands
         ):
             return elementwise(partial(arithmetic.divide_scalars, name), *operands)
+        if name in _NEED_STRINGS and not any(
+            isinstance(side, Values) and side.dimensions for side in operands
+        ):
+            operands = tuple(map(_with_present_string, operands))
         return elementwise(function, *operands) if found is None else found
 
     setattr(Values, f"__{name}__", lambda self, other: operated(self, self, other))

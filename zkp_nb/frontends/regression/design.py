@@ -31,6 +31,7 @@ class Design:
         labels: of the features.
         features_of, factors_of: the same columns for other data.
         omits_terms: the library also reports the intercept and the levels of `factors`.
+        runs: labels of numeric terms that follow one another in the library's table, whatever the levels are.
         redundant: further factors, which are constant within the levels of one of `factors`.
     """
 
@@ -49,6 +50,7 @@ class Design:
     has_formula: bool = False
     omits_terms: bool = False
     redundant: Sequence[Col] = ()
+    runs: Sequence[Sequence[str]] = ()
 
     @property
     def operands(self) -> list[Col]:

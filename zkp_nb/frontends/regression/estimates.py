@@ -93,7 +93,8 @@ def _rows_of_any(fits: Sequence[Fit]) -> tuple[Rows, Col, dict[op.Quantity, Col]
     if fits[-1].design.omits_terms:
         whole = op.Filter(input=whole, predicate=Opaque(reason=ABSORBED_TERMS))
     number, label, *columns = (Column(name=name) for name in names)
-    rows = Rows(deferred.RowSet(TermRows(whole, names, (label,), subsets=subsets)), ascending([number]))
+    step = TermRows(whole, names, (label,), subsets=subsets, runs=fits[0].design.runs)
+    rows = Rows(deferred.RowSet(step), ascending([number]))
     cols = {
         quantity: Col(column, "float", False)
         for quantity, column in zip(TERM_QUANTITIES, columns, strict=True)

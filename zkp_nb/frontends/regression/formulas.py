@@ -7,7 +7,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial, reduce
-from itertools import product
+from itertools import groupby, product
 from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.formats.plan.expressions import Literal, Unsupported
@@ -105,6 +105,7 @@ class Terms(ABC):
         features_of = partial(self._columns, [feature for _, feature in kept], levels)
         labels = [label for label, _ in kept]
         design = Design(self._data, target, [*features_of(self._data)], labels, features_of, has_formula=True)
+        design = replace(design, runs=_numeric_runs(encoded))
         # A factor with one level has no column, but its missing values still drop rows.
         for code in sorted(self.factors.keys() - {code for _, feature in encoded for code in feature}):
             design = design.require(c.not_null(self.factors[code].col))
@@ -171,6 +172,13 @@ class Terms(ABC):
         for feature in features:
             cols = [column(code, weights) for code, weights in feature.items()]
             yield reduce(arithmetic.multiply, cols) if cols else c.constant(1)
+
+
+def _numeric_runs(encoded: Sequence[tuple[str, Feature]]) -> list[list[str]]:
+    def is_numeric(term: tuple[str, Feature]) -> bool:
+        return bool(term[1]) and all(weights is None for weights in term[1].values())
+
+    return [[label for label, _ in terms] for is_run, terms in groupby(encoded, is_numeric) if is_run]
 
 
 def interactions(contrasts: Mapping[str, Sequence[Sequence[float] | None]]) -> Iterator[Feature]:

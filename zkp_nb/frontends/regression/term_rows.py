@@ -14,7 +14,7 @@ from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Column, Expr, Lite
 from zkp_nb.formats.plan.operators import Plan
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.relations import deferred
-from zkp_nb.frontends.relations.rows import FALSE
+from zkp_nb.frontends.relations.rows import FALSE, ascending
 from zkp_nb.frontends.symbolic import literal
 
 OMITTED: Final = literal("\0omitted")
@@ -27,9 +27,11 @@ class TermRows(deferred.Base):
 
     Attributes:
         subsets: plans of only some terms, with their labels, in order of preference.
+        runs: see `Design`.
     """
 
     subsets: Sequence[tuple[Plan, Collection[object]]] = field(default=(), compare=False)
+    runs: Sequence[Sequence[str]] = field(default=(), compare=False)
 
     def plan_for(self, uses: Sequence[deferred.Use]) -> Plan:
         for plan, labels in self.subsets:
@@ -46,6 +48,19 @@ def has_term(index: Table, label: object) -> bool:
     return (*(col.expr for col in index.cols),) == step.key and any(
         label in labels for _, labels in step.subsets
     )
+
+
+def terms_between(table: Table, first: object, last: object) -> Sequence[str]:
+    """The labels in a range of an unsorted table of estimates. It is empty if the data may decide them."""
+    step = table.rows.members.step
+    if not (isinstance(step, TermRows) and has_term(table.index, first) and isinstance(last, str)):
+        return ()
+    if table.rows.order != ascending([Column(name=step.names[0])]):
+        return ()
+    for labels in step.runs:
+        if first in labels and last in labels:
+            return labels[labels.index(first) : labels.index(last) + 1]
+    return ()
 
 
 class TermRow:

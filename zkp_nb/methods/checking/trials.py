@@ -70,7 +70,9 @@ class Trials:
         self.unreached = compilation.branches
         start = time.monotonic()
         self.dummy_run = self._run({})
-        self.dummy_run.frames.read = merge_patterns(self.dummy_run.frames.read, method)
+        read = self.dummy_run.frames.read
+        confidential = {call: frame for call, frame in read.items() if not script.is_public(call.path)}
+        self.dummy_run.frames.read = merge_patterns(confidential, method)
         self._time_limit = max(MIN_TIME_LIMIT, 3 * (time.monotonic() - start))
 
     @property

@@ -30,6 +30,7 @@ from zkp_nb.methods.compiler import files, flow, polars_values, writers
 from zkp_nb.methods.compiler.categories import unknown_probe
 from zkp_nb.methods.compiler.cell_writes import require_row
 from zkp_nb.methods.compiler.chosen_columns import chosen_column
+from zkp_nb.methods.compiler.constant_tables import constant_stand_in, is_constant_table
 from zkp_nb.methods.compiler.containers import add_pairs, call_method, entries_of, item_of_list, value_for
 from zkp_nb.methods.compiler.environment import Environment, from_environment
 from zkp_nb.methods.compiler.exceptions import explicit
@@ -187,7 +188,21 @@ def item(owner: Value, key: Value) -> Value:
         return owner[key]
     if isinstance(owner, list | tuple) and not (is_in_row_function() and is_constant(owner)):
         return item_of_list(owner, key)
+    if (lifted := _with_stand_in(owner)) is not None:
+        return item(lifted, key)
     return in_library("Indexing constants by the data", lambda: key.as_argument_of("getitem", owner))
+
+
+def _with_stand_in(owner: Value, *, is_changed: bool = False) -> Value:
+    """A public table, or its `loc` or `iloc`, in the form that takes values of the data. None for anything else."""
+    is_indexer = type(owner).__module__ == "pandas.core.indexing"
+    table = owner.obj if is_indexer else owner
+    if not is_constant_table(table):
+        return None
+    stand_in = in_library("This table", partial(constant_stand_in, table))
+    if is_changed:
+        rebind(table, stand_in)
+    return attribute(stand_in, owner.name) if is_indexer else stand_in
 
 
 def set_attribute(owner: Value, name: str, value: Value) -> None:
@@ -205,7 +220,11 @@ def set_attribute(owner: Value, name: str, value: Value) -> None:
         in_library(f"Assigning `{name}`", lambda: setattr(owner, name, settle(value)), _table_behind(owner))
     elif _is_shared(owner):
         current().stop("The script changes a library.", "Call a function of your own instead.")
+    elif is_constant_table(owner) and not is_constant(value):
+        set_attribute(_with_stand_in(owner, is_changed=True), name, value)
     else:
+        if is_constant_table(owner):
+            require_fresh(owner)
         setattr(owner, name, named(name, value))
 
 
@@ -246,6 +265,8 @@ def set_item(owner: Value, key: Value, value: Value) -> None:
         owner[key] = value
     elif isinstance(owner, np.ndarray) and owner.base is None:
         rebind(owner, in_library("This assignment", lambda: with_item(owner.copy(), key, settle(value))))
+    elif (lifted := _with_stand_in(owner, is_changed=True)) is not None:
+        set_item(lifted, key, value)
     else:
         unknown = current().unknown(
             "A table of constants is filled from the data.", "Collect its rows in a list."
@@ -282,6 +303,8 @@ def delete_item(owner: Value, key: Value) -> None:
     elif is_stand_in(owner):
         in_library("`del`", partial(operator.delitem, owner, key), owner)
     elif is_constant(key) and not is_open(owner):
+        if is_constant_table(owner):
+            require_fresh(owner)
         del owner[key]
     else:
         call_method(owner, "pop", [key], {})

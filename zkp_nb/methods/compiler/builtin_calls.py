@@ -169,7 +169,7 @@ def _is_instance(value: Value, types: Value) -> Value:
     names = current().library_names
     # The stand-ins for the classes of a library are functions.
     classes: Value = tuple(
-        getattr(pl if "polars" in part.__module__ else pd, names[id(part)][0], part)
+        getattr(pl if "polars" in part.__module__ else pd, names[id(part)][0].rpartition(".")[2], part)
         if id(part) in names and not isinstance(part, type)
         else part
         for part in parts_of(types)

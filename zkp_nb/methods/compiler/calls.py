@@ -14,6 +14,7 @@ from types import GeneratorType, MethodDescriptorType
 from typing import Final
 
 import numpy as np
+import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.scalars import Parts, Row, Scalar
@@ -24,6 +25,7 @@ from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import access, builtin_calls, flow, heap, polars_values
 from zkp_nb.methods.compiler.applying import apply_function
 from zkp_nb.methods.compiler.categories import has_placeholder, unknown_probe
+from zkp_nb.methods.compiler.constant_tables import constant_stand_in, has_constant_table, is_constant_table
 from zkp_nb.methods.compiler.containers import call_method, collect, entries_of, pairs_of, unzipped
 from zkp_nb.methods.compiler.environment import from_environment
 from zkp_nb.methods.compiler.functions import HAS_EFFECTS, with_few_paths
@@ -162,7 +164,7 @@ def _name_of(function: Value) -> str:
     if isinstance(function, Bound):
         return function.name
     known = current().library_names.get(id(function))
-    return known[0] if known else getattr(function, "__name__", type(function).__name__)
+    return known[0].rpartition(".")[2] if known else getattr(function, "__name__", type(function).__name__)
 
 
 def _key_of(function: Value) -> str:
@@ -189,6 +191,10 @@ def _call_library(
         isinstance(value, str) and value.lower() in ("now", "today") for value in given
     ):
         return from_environment("now")
+    if has_constant_table([owner, given]):
+        result = _call_with_constant_table(function, name, owner, args, options)
+        if result is not NotImplemented:
+            return result
     if isinstance(function, Bound) or is_stand_in(function):
         if name == "concat" and (whole := concatenate_listing(args, options)) is not None:
             return whole
@@ -241,6 +247,39 @@ def _call_library(
     if is_constant([owner, given]):
         return _call_natively(function, owner, args, options)
     return _call_on_data(function, name, owner, args, options)
+
+
+def _call_with_constant_table(
+    function: Value, name: str, owner: Value, args: Sequence[Value], options: Mapping[str, Value]
+) -> Value:
+    """Keeps a public table real for as long as no data take part. `NotImplemented` leaves the call as it is."""
+    given = [*args, *options.values()]
+    if isinstance(function, Bound) and name in ("map", "replace", "rename", "isin"):
+        if not (args and isinstance(args[0], pd.Series) and args[0].index.is_unique):
+            return NotImplemented
+        constants = args[0].tolist() if name == "isin" else args[0].to_dict()
+        return call(function, constants, *args[1:], **options)
+    if is_stand_in(function) and is_constant(given):
+        library = current().library_names.get(id(function), ("",))[0].rpartition(".")[0]
+        if library in ("pandas", "numpy"):
+            return _call_natively(getattr(pd if library == "pandas" else np, name), None, args, options)
+    if not is_constant_table(owner):
+        return NotImplemented
+    changes = is_in_place(options) or name in ("insert", "pop", "update")
+    reads_variables = name in ("query", "eval") and any(
+        "@" in text for text in given if isinstance(text, str)
+    )
+    if is_constant(given) and not reads_variables:
+        if changes:
+            require_fresh(owner)
+        result = _call_natively(function, owner, args, options)
+        # A function that was applied to it may have used the data.
+        if is_constant(np.asarray(result) if isinstance(result, pd.DataFrame | pd.Series) else result):
+            return result
+    table = in_library("This table", partial(constant_stand_in, owner))
+    if changes:
+        rebind(owner, table)
+    return call(access.attribute(table, name), *args, **options)
 
 
 def _call_natively(

@@ -94,7 +94,7 @@ def _builtins() -> dict[str, Value]:
         **dict.fromkeys(("eval", "exec"), _refuse_code),
         **{name: lambda *_, name=name: from_environment(name) for name in ("id", "hash", "dir")},
         "get_ipython": lambda: display("get_ipython"),
-        "globals": lambda: next(current().frames()).f_globals,
+        "globals": lambda: next(current().frames(with_libraries=True)).f_globals,
         "locals": lambda: current().variables(with_globals=False),
         "input": ask,
         "print": print_text,

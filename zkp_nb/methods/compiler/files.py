@@ -35,11 +35,12 @@ class OpenFile(Foreign):
     def __init__(self, path: Path, mode: str, encoding: str | None) -> None:
         reason = current().reason(
             f"The value comes from {path.name}, which is not read as a table.",
-            "Write the value in the script, or read the file with pandas or polars.",
+            "Read a table with pandas or polars. If the file is small and not confidential, name it with --public.",
         )
         super().__init__(reason, is_display="r" not in mode)
         self.path, self.mode, self.encoding = path, mode, encoding
         self.has_other_text = False
+        self.is_gzip = False
         with suppress(OSError):
             if "r" in mode and path.stat().st_size <= _MAX_SETTINGS_BYTES:
                 data = BytesIO(path.read_bytes())
@@ -159,6 +160,11 @@ def open_file(
     opened = OpenFile(path, mode, encoding)
     if mode.strip("bt") != "r":
         session.changed_files.add(path)
+    elif session.script.is_public(path) and path not in session.changed_files | session.layouts.keys():
+        session.files.opened.add(path)
+        content = BytesIO(path.read_bytes())
+        content.name = str(path)
+        return content if "b" in mode else TextIOWrapper(content, encoding)
     elif (
         _SETTINGS.fullmatch(path.name)
         and opened.real is not ABSENT
@@ -169,6 +175,23 @@ def open_file(
             f"{session.location()} reads {path.name}. The method takes its present settings."
         )
         return opened.real
+    return opened
+
+
+def _open_gzip(filename: Value, mode: str = "rb", *, encoding: str | None = None, **_: Value) -> Value:
+    """`gzip.open`. A reader of tables gets from the file what it would get from the path."""
+    path = path_of(filename)
+    if path is None:
+        return unknown_path(filename)
+    if mode.strip("bt") != "r":
+        open_file(path, mode)
+        return current().unknown(
+            "The script compresses this file itself.",
+            "Give `to_csv` a path that ends in .gz.",
+        )
+    opened = OpenFile(path, mode, encoding)
+    opened.is_gzip = True
+    opened.real = ABSENT
     return opened
 
 
@@ -256,6 +279,7 @@ FUNCTIONS: Final[dict[str, Callable[..., Value]]] = {
     "os.listdir": partial(list_files, os.listdir),
     "pandas.ExcelWriter": lambda path, *_, mode="w", **__: open_file(path, mode),
     "io.open": open_file,
+    **dict.fromkeys(("gzip.open", "gzip.GzipFile"), _open_gzip),
     "argparse.FileType": lambda mode="r", encoding=None: partial(open_file, mode=mode, encoding=encoding),
 }
 """Take the place of these members of modules."""

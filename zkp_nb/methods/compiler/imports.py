@@ -44,7 +44,11 @@ def run_module(name: str, spec: ModuleSpec) -> ModuleType:
         sys.modules[name] = module  # `dataclass` and `typing` look for it there.
     if spec.origin is None:
         return module
-    text = session.texts[spec.origin] = read_source(Path(spec.origin), session.script.folder)
+    text = read_source(Path(spec.origin), session.script.folder)
+    if name.partition(".")[0] in session.compiled_libraries:
+        session.library_files.add(spec.origin)
+    else:
+        session.texts[spec.origin] = text
     for line in text.unknown_magics:
         cause = "This magic or shell command may change the result."
         session.problems.append(Problem(text.location(line), cause, "Write it in Python, or remove it."))
@@ -63,6 +67,11 @@ def run_module(name: str, spec: ModuleSpec) -> ModuleType:
 def find_local(name: str) -> ModuleSpec | None:
     """Where a module of the script is. It imports the packages around it."""
     session, (package, _, _) = current(), name.rpartition(".")
+    if name.partition(".")[0] in session.compiled_libraries:
+        spec = PathFinder.find_spec(
+            name, vars(import_module(package)).get("__path__", []) if package else None
+        )
+        return spec if spec and str(spec.origin).endswith(".py") else None
     if package:
         parent = import_module(package)
         folders = vars(parent).get("__path__", [])

@@ -17,6 +17,7 @@ from zkp_nb.frontends.polars import expressions
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler import flow, heap, polars_values
 from zkp_nb.methods.compiler.carried import Growing, extend_frame
+from zkp_nb.methods.compiler.constant_tables import constant_stand_in, is_constant_table
 from zkp_nb.methods.compiler.dictionaries import distinct_pairs
 from zkp_nb.methods.compiler.guards import negate
 from zkp_nb.methods.compiler.iteration import KeyList, iterate
@@ -136,6 +137,8 @@ def _unknown_for(name: str, error: Exception) -> Foreign:
 
 def settle(value: Value) -> Value:
     """The value in a form that stand-ins take: without choices, and without open lists or dictionaries."""
+    if is_constant_table(value):
+        return constant_stand_in(value)
     if isinstance(value, Choice):
         options = [option for _, option in live_options(value)]
         if len(options) == 1:

@@ -40,12 +40,17 @@ _PURE: Final = _any_of(r"""
     __future__ abc argparse attrs? bisect calendar click collections contextlib copy dataclasses datetime dateutil
     decimal enum fnmatch fractions functools getopt heapq itertools json math numbers numpy operator optparse pandas
     pathlib pytz re statistics string textwrap tomllib typer types typing typing_extensions unicodedata zlib zoneinfo
+    csv/(reader|DictReader)
     ast/literal_eval io/(String|Bytes)IO os/(path|sep|pardir|curdir|linesep|getcwd|chdir|fspath|PathLike|name)
     sys/(argv|maxsize|float_info|version_info|platform) polars/exceptions scipy/special
     yaml/((safe_|full_)?load|(Safe|Full)Loader|YAMLError) zkp_nb/methods/compiler""")
 _READING: Final = _any_of("""
     pandas polars numpy scipy statsmodels sklearn lifelines linearmodels fairlearn pingouin tableone patsy xgboost
-    lightgbm shap duckdb zkp_nb openpyxl xlsxwriter docx joblib/dump pickle csv yaml hashlib os shutil subprocess""")
+    lightgbm shap duckdb zkp_nb openpyxl xlsxwriter docx joblib/dump pickle csv yaml hashlib os shutil subprocess
+    jinja2 mako markdown great_tables itables prettytable texttable pytablewriter stargazer dataframe_image df2img
+    reportlab fpdf pptx humanize babel wordcloud squarify ydata_profiling pandas_profiling sweetviz skimpy
+    holoviews hvplot cufflinks chart_studio pygal pywaffle joypy upsetplot matplotlib_venn adjustText
+    imblearn catboost yellowbrick""")
 """Libraries that change no argument unless they are asked to."""
 
 
@@ -82,7 +87,7 @@ class Module(Library):
             reason = session.reason(f"`{library}` is not installed.", "Install it with pip.")
             return Foreign(reason, only_reads=bool(_READING.fullmatch(path)), name=name)
         if has_stand_ins and not isinstance(member := self.member(name), Unknown):
-            session.library_names[id(member)] = name, member
+            session.library_names[id(member)] = path, member
             if isinstance(member, Library):
                 return Module(path if member.name == self.name else member.name)
             return member
@@ -97,8 +102,14 @@ class Module(Library):
     def as_function(self) -> Foreign:
         """What stands for it if it is an unsupported function. Stand-ins take those of scikit-learn for modules."""
         path = self.dotted_name
-        reason = current().reason(f"`{path}` is not supported.", "Compute the value with pandas or polars.")
-        return Foreign(reason, only_reads=bool(_READING.fullmatch(path)), name=path.rpartition(".")[2])
+        only_reads = bool(_READING.fullmatch(path))
+        if not only_reads:
+            current().unsupported_members.add(path)
+        rewrite = (
+            "" if path.startswith(("pandas.", "polars.")) else "Compute the value with pandas or polars."
+        )
+        reason = current().reason(f"`{path}` is not supported.", rewrite)
+        return Foreign(reason, only_reads=only_reads, name=path.rpartition(".")[2])
 
     def public_names(self) -> list[str]:
         """What `import *` binds."""
@@ -127,7 +138,7 @@ def display(name: str) -> Foreign:
     """Something that only shows, logs or draws what it is given."""
     reason = current().reason(
         f"The value comes from `{name}`, which is taken only to show things.",
-        "Compute it with pandas or polars.",
+        "Use the table that goes into it, not what it returns.",
     )
     return Foreign(reason, is_display=True, name=name.rpartition(".")[2])
 

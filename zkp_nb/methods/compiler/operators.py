@@ -18,9 +18,11 @@ from zkp_nb.frontends.regression.term_rows import has_term
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler import dictionaries, flow, heap, polars_values
 from zkp_nb.methods.compiler.categories import unknown_probe
+from zkp_nb.methods.compiler.constant_tables import is_constant_table
 from zkp_nb.methods.compiler.containers import add_pairs, collect, entries_of, pairs_of
 from zkp_nb.methods.compiler.control import logic, logical_not
 from zkp_nb.methods.compiler.files import TableText
+from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import in_library, settle
 from zkp_nb.methods.compiler.merging import is_scalar
 from zkp_nb.methods.compiler.session import current
@@ -112,6 +114,8 @@ def augment(name: str, left: Value, right: Value) -> Value:
     if isinstance(left, Choice):
         return flow.for_option(left, lambda option: augment(name, option, right), right)
     if special_method(left, f"__i{name}__") or is_constant([left, right]):
+        if is_constant_table(left):
+            require_fresh(left)
         return getattr(operator, f"__i{name}__")(left, right)
     if isinstance(left, list) and name == "add":
         left.extend(entries_of(right))
@@ -181,6 +185,8 @@ def _is_in(item: Value, container: Value) -> Value:
     container = polars_values.as_iterable(container)
     if is_constant([item, container]):
         return item in container
+    if isinstance(container, pd.Series):
+        container = container.index
     if isinstance(item, Symbolic) and (isinstance(container, Symbolic) or is_constant(container)):
         return in_library("`in`", partial(item.as_argument_of, "in", container))
     if isinstance(container, dict):

@@ -28,6 +28,7 @@ from zkp_nb.methods.compiler.execution import executed
 from zkp_nb.methods.compiler.guards import TooManyPaths
 from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
 from zkp_nb.methods.compiler.probing import relevant_pivots
+from zkp_nb.methods.compiler.pure_libraries import libraries_to_compile
 from zkp_nb.methods.compiler.restriction_search import least_restricted
 from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session, Site
 from zkp_nb.methods.compiler.sources import DummyFiles, compile_with_sources
@@ -73,7 +74,8 @@ class _Passes:
         self._script, self._files = script, files
         self._answers = [*script.answers]
         self._canonical = cache(lambda plan: canonical_plan(plan, files.schemas))
-        self._first = least_restricted(self._run)
+        self._libraries = frozenset[str]()
+        self._first = self._with_libraries(least_restricted(self._run))
         self._restrictions = self._first.session.restrictions
         self._probes: dict[frozenset[int], _Run] = {}
 
@@ -87,6 +89,17 @@ class _Passes:
             typed_columns=frozenset(session.typed_columns),
         )  # fmt: skip
 
+    def _with_libraries(self, best: _Run) -> _Run:
+        """The run that also compiles the pure-Python libraries that caused problems, if that gives more outputs."""
+        trial = best
+        while more := libraries_to_compile(trial.session, trial.problems):
+            self._libraries |= more
+            trial = least_restricted(self._run)
+            if {*filter(trial.plan_of, trial.drafts)} > {*filter(best.plan_of, best.drafts)}:
+                best = trial
+        self._libraries = best.session.compiled_libraries
+        return best
+
     def _run(
         self,
         restrictions: frozenset[Site],
@@ -99,6 +112,7 @@ class _Passes:
             answers=self._answers,
             has_placeholders=is_written is not None,
             restrictions=restrictions,
+            compiled_libraries=self._libraries,
         )
 
         def values_of(_: int | None, plan: op.Project) -> list[Literal]:
@@ -215,6 +229,8 @@ class _Passes:
     def _assumptions(self) -> Iterator[str]:
         session, sources = self._first.session, {file.path for file in self._files.files.values()}
         yield from session.assumptions
+        for library in sorted(self._libraries):
+            yield f"The method holds the steps of the library `{library}`, as it is installed here."
         for path, location in session.tested_files.items():
             if path not in sources | session.folders:
                 name, state = (

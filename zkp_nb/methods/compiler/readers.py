@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from inspect import signature
-from io import BytesIO, StringIO
+from io import BytesIO, StringIO, TextIOWrapper
 from pathlib import Path
 from pkgutil import resolve_name
 from typing import Final, Self
@@ -170,6 +170,8 @@ def _sheet_names(file: Value, engine: Value) -> Value:
 
 def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
     session, path = current(), path_of(file)
+    if path and session.script.is_public(path) and path not in session.changed_files | session.written.keys():
+        return _read_public(reader, path, file, options)
     if isinstance(file, StringIO | BytesIO) and READERS.fullmatch(reader) and is_constant(options):
         require_fresh(file)
         return in_library(f"`{reader}`", partial(_constant_table, reader, file, options))
@@ -179,6 +181,8 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
         return unknown_path(file)
     if isinstance(file, OpenFile) and file.encoding:
         options = {"encoding": file.encoding, **options}
+    if isinstance(file, OpenFile) and file.is_gzip and path.suffix != ".gz":
+        options = {**options, "compression": "gzip"}
     if path in session.written:
         return flow.distribute(
             partial(read_back, reader, options, session.layouts[path]),
@@ -190,6 +194,7 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
             raise FileNotFoundError(path.name)
         name = os.path.relpath(path, session.script.folder)
         return session.unknown(f"{name} does not exist.", "Put dummy data with the same columns there.")
+    session.files.opened.add(path)
     sheets = options.get("sheet_name", 0) if reader == "pandas.read_excel" else 0
     if sheets is None:
         options = {**options, "all_sheets": (sheets := _sheet_names(path, options.get("engine")))}
@@ -198,9 +203,28 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
     return in_library(f"`{reader}`", partial(_stand_in_for, reader, path, {**options}))
 
 
-def _constant_table(reader: str, text: StringIO | BytesIO, options: Mapping[str, Value]) -> Value:
+def _read_public(reader: str, path: Path, file: object, options: Mapping[str, Value]) -> Value:
+    """pandas gives the real frame; see `constant_tables`."""
+    current().files.opened.add(path)
+    if not (READERS.fullmatch(reader) and is_constant(options)):
+        return current().unknown(
+            f"The public file {path.name} cannot be read in this way.",
+            "Use `read_csv` with constant options.",
+        )
+    is_open_file = isinstance(file, TextIOWrapper | BytesIO)
+    if is_open_file:
+        require_fresh(file)
+    origin = file if is_open_file else path
+    if reader.startswith("pandas"):
+        return resolve_name(reader)(origin, **options)
+    return in_library(f"`{reader}`", partial(_constant_table, reader, origin, options))
+
+
+def _constant_table(reader: str, text: object, options: Mapping[str, Value]) -> Value:
     """A table in the script's own text is part of the method, and no source."""
     frame = resolve_name(reader)(text, **options)
+    if isinstance(frame, pl.LazyFrame):
+        return front_end("polars").DataFrame(frame.collect().to_dict(as_series=False)).lazy()
     if isinstance(frame, pl.DataFrame):
         return front_end("polars").DataFrame(frame.to_dict(as_series=False))
     labels = index_columns(frame)

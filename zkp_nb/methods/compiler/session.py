@@ -86,6 +86,9 @@ class Session:
         restrictions: the sites at which this run restricts the data. `sites` has all that it came to.
         sides: the branches on the data that are running. `sides_at` has those around each line that may be a problem.
         library_names: by their ids, members of libraries with their names.
+        unsupported_members: the dotted names that the script took from unknown libraries.
+        compiled_libraries: those that this run compiles like local modules. Their `library_files` are not among
+            `texts`, so a location is always a line of the script.
     """
 
     script: Script
@@ -122,6 +125,9 @@ class Session:
     builtins: dict[str, Value] = field(default_factory=dict)
     substitutes: dict[str, Value] = field(default_factory=dict)
     library_names: dict[int, tuple[str, Value]] = field(default_factory=dict)
+    unsupported_members: set[str] = field(default_factory=set)
+    compiled_libraries: frozenset[str] = frozenset()
+    library_files: set[str] = field(default_factory=set)
     restrictions: frozenset[Site] = frozenset()
     sites: set[Site] = field(default_factory=set)
     sides: list[Site] = field(default_factory=list)
@@ -136,18 +142,19 @@ class Session:
     _tests: dict[Expr, Test] = field(default_factory=dict)
     _numbers: Iterator[int] = field(default_factory=count)
 
-    def frames(self) -> Iterator[FrameType]:
+    def frames(self, *, with_libraries: bool = False) -> Iterator[FrameType]:
         """The running frames of the script, the innermost first."""
         frame: FrameType | None = sys._getframe(1)
         while frame is not None:
-            if frame.f_code.co_filename in self.texts:
+            file = frame.f_code.co_filename
+            if file in self.texts or (with_libraries and file in self.library_files):
                 yield frame
             frame = frame.f_back
 
     def variables(self, *, with_globals: bool = True) -> dict[str, Value]:
         """Those that the running line can read. A block has all those of its function, a lambda only some."""
         variables: dict[str, Value] = {}
-        for frame in self.frames():
+        for frame in self.frames(with_libraries=True):
             variables = {
                 name: value for name, value in frame.f_locals.items() if HOOKS not in name
             } | variables

@@ -48,12 +48,14 @@ class DummyFiles:
 
     Attributes:
         listings: the line of each pattern that the script lists.
+        opened: every file that the script has tried to read, as a table or otherwise.
         untouched: by its id, each stand-in that a reader gave, with its fields then and its source.
     """
 
     def __init__(self, copies: int = 1, *, has_patterns: bool = True) -> None:
         self._copies, self._has_patterns = copies, has_patterns
         self.listings: dict[Path, Location] = {}
+        self.opened: set[Path] = set()
         self._names: dict[Path, list[str]] = {}
         self._inspected: set[Path] = set()
         self.untouched: dict[int, tuple[object, dict[str, object], str]] = {}
@@ -172,6 +174,7 @@ def compile_with_sources(
         )
         for listing, location in files.listings.items()
     )
+    compilation = replace(compilation, opened_files=frozenset(files.opened))
     return _with_final_names(
         replace(compilation, assumptions=(*compilation.assumptions, *dict.fromkeys(notes)))
     )

@@ -11,6 +11,7 @@ from typing import Final
 
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import flow, heap
+from zkp_nb.methods.compiler.constant_tables import is_constant_table
 from zkp_nb.methods.compiler.loops import repeat
 from zkp_nb.methods.compiler.merging import is_scalar, note_change, spoil
 from zkp_nb.methods.compiler.session import current
@@ -74,6 +75,8 @@ def spoil_all(values: Iterable[Value], unknown: Unknown) -> None:
         if isinstance(part, Foreign):
             aliases, part.aliases = part.aliases, ()
             spoil_all(aliases, unknown)
+        elif is_constant_table(part):
+            rebind(part, unknown)
         elif not (is_scalar(part) or callable(part) or isinstance(part, Choice | Unknown)):
             before = heap.read(part)
             spoil(part, Foreign(current().reason(unknown.reason)))
@@ -128,7 +131,7 @@ def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str,
     if not known.is_display or known.aliases:
         run_callbacks([*given, *known.aliases], known)
         if not known.only_reads or known.name in _CHANGE_ARGUMENTS or is_in_place(options):
-            spoil_all(given, known)
+            spoil_all(given, known if known.only_reads else _possibly_changed(known))
     if known.name in MUTATORS or is_in_place(options):
         spoil_all([known], known)
     if known.real is not ABSENT and _READS.fullmatch(known.name):
@@ -139,6 +142,16 @@ def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str,
     # An estimator with `copy=False` changes what it is given later.
     result.only_reads &= options.get("copy") is not False
     return result
+
+
+def _possibly_changed(function: Foreign) -> Foreign:
+    """What the arguments of an unknown function become. The script may not use its result at all."""
+    session = current()
+    cause = session.causes[session.reason(function.reason)][0].cause
+    return session.unknown(
+        f"{cause} It might change the table or list that it is given here.",
+        "If it only reads it, give it a `.copy()`.",
+    )
 
 
 def run_callbacks(values: Sequence[Value], unknown: Foreign) -> None:

@@ -47,10 +47,13 @@ def run(
     if not program or method or publish or rule is not None or program.is_query or session.is_outputs_only():
         # Imported on first use: the front ends and the SQL parser take a second to load.
         from zkp_nb.formats.methods.document import Method
+        from zkp_nb.methods.public_files import with_public_files_of
         from zkp_nb.notebook.publishing.tables import under_rule
         from zkp_nb.notebook.scripts.publishing import Job, audit_run, run_outputs
 
         agreed = Method.read(method) if method else None
+        if agreed and program:
+            program = with_public_files_of(agreed, program)
         with under_rule(agreed.rule if agreed and rule is None else rule):
             return audit_run(run_outputs(Job(program), agreed, publish, out, quiet), agreed)
     ran = follow(program, _note_file, logs_steps=True)

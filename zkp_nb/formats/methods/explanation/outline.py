@@ -66,6 +66,10 @@ def sections_of(method: Method, *, as_steps: bool = False) -> Iterator[Section]:
         if source.signed_by:
             lines.append(f"It must be signed by {' or '.join(source.signed_by)}")
         yield _section(f"Source {identifier(name)}: {columns or 'only its rows are counted'}", lines)
+    for public in method.public_files:
+        # The bar keeps the author's text from passing for our sentences.
+        quoted = (f"| {line}" for line in public.text.replace("\t", "    ").removesuffix("\n").split("\n"))
+        yield _section(f"Public file {identifier(public.path)}, as its author gave it:", quoted)
     explanations = {} if as_steps else explain_outputs(method)
     for name, steps in method.steps.items():
         if name in explanations:

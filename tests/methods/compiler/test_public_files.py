@@ -1,0 +1,96 @@
+"""A public file is part of the method, and its values are constants."""
+
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+import zkp_nb as zkp
+from zkp_nb.cli.method import method as method_command
+from zkp_nb.errors import MethodError
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.public_files import MAX_PUBLIC_BYTES
+from zkp_nb.notebook.scripts import run
+
+TEAMS = "team,title,rate,of\na,Depot,1.5,pay\nb,Office,2,hours\nc,,3,pay\n"
+READ = "teams = pd.read_csv('teams.csv')\n"
+NAMES_COLUMNS = READ + "out = pd.read_csv('staff.csv', usecols=[*teams['of'].unique()]).sum()"
+
+
+@pytest.fixture
+def job(job):
+    Path("teams.csv").write_text(TEAMS)
+    job.public = ("teams.csv",)
+    return job
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        NAMES_COLUMNS,
+        READ + "out = df.merge(teams, how='left').groupby('title').rate.sum()",
+        READ + "out = teams.merge(df, on='team').groupby('of').pay.max()",
+        READ + "out = pd.merge(df, pd.concat([teams, teams])).groupby('team').size()",
+        READ + "out = df.team.map(teams.set_index('team').title).value_counts().sort_index()",
+        READ + "out = df.team.isin(teams[np.sqrt(teams.rate) > 1.3].team).sum()",
+        READ + "out = df.groupby('team').pay.sum() * teams.set_index('team').rate",
+        READ + "teams['people'] = teams.team.map(df.team.value_counts())\nout = teams",
+        READ + "out = teams.team.apply(lambda team: (df.team == team).sum())",
+        READ + "out = teams.loc[teams.rate < len(df) / 5, 'team'].count()",
+        READ + "low = 2\nout = len(df.merge(teams.query('rate >= @low')))",
+        READ + "rates = teams.set_index('team').rate\nout = df.team.apply(lambda team: team in rates).sum()",
+        "import csv\nwith open('teams.csv') as file:\n"
+        "    out = sum(df[row['of']].max() for row in csv.DictReader(file))",
+        "with open('teams.csv') as file:\n    out = df[pd.read_csv(file)['of'][1]].sum()",
+    ],
+)
+def test_the_method_agrees_with_pandas(job, code):
+    job.assert_same(code)
+
+
+def test_the_method_holds_and_shows_the_file(job):
+    method = job.make(NAMES_COLUMNS, check=True).method
+    assert [*method.sources] == ["staff"]
+    assert "| b,Office,2,hours" in str(Method.read(method.save("job.method")))
+    with pytest.raises(MethodError, match="edited"):
+        Method.from_bytes(method.to_bytes().replace(b"Office", b"Shop"), "job.method")
+    Path("teams.csv").write_text(TEAMS, "utf-8-sig", newline="\r\n")
+    assert zkp.make_method("job.py", public=Path("teams.csv"), check=False).id == method.id
+
+
+def test_a_changed_copy_is_refused(job):
+    job.make(NAMES_COLUMNS)
+    CliRunner().invoke(method_command, "make --public teams.csv --no-check job.py", catch_exceptions=False)
+    Path("teams.csv").write_text(TEAMS.replace("Depot", "Yard"))
+    with pytest.raises(MethodError, match="differs from the public file"):
+        run("job.py", method=Path("job.method"))
+    with pytest.raises(MethodError, match="differs from the public file"):
+        CliRunner().invoke(method_command, "check job.method job.py", catch_exceptions=False)
+
+
+def test_a_refusal_names_the_option_only_if_it_helps(job):
+    job.public = ()
+    with pytest.raises(MethodError, match=r"add --public teams\.csv"):
+        job.make(READ + "out = pd.read_csv('staff.csv', usecols=[*teams['of']]).sum()")
+    with pytest.raises(MethodError) as refusal:
+        job.make(READ + "out = np.sin(df.merge(teams).pay)")
+    assert "--public" not in str(refusal.value)
+
+
+@pytest.mark.parametrize(
+    "change", ["teams['rate'] = 0", "teams.rate = 0", "teams.pop('of')", "del teams['of']"]
+)
+def test_a_change_that_the_data_decide_is_refused(job, change):
+    with pytest.raises(MethodError, match="changed in a branch"):
+        job.make(READ + f"if len(df) > 5: {change}\nout = df.merge(teams)")
+
+
+@pytest.mark.parametrize(
+    ("content", "cause"),
+    [(b"a" * (MAX_PUBLIC_BYTES + 1), "larger than"), (b"caf\xe9", "not UTF-8"), (b"a", "does not read")],
+    ids=["large", "latin-1", "unread"],
+)
+def test_an_unsuitable_file_is_refused(job, content, cause):
+    Path("teams.csv").write_bytes(content)
+    with pytest.raises(MethodError, match=cause):
+        job.make("out = len(df)")
