@@ -2,6 +2,8 @@
 
 import os
 import shutil
+import subprocess
+import sys
 from pathlib import Path
 
 import pandas as pd
@@ -37,6 +39,14 @@ def test_the_check_needs_no_data_library(job):
     )
     assert not any(inside_package(file).startswith(("proving/", "table/", "parties/")) for file in files)
     assert job.agreement.id not in Path("r.html").read_text("utf-8")
+
+
+def test_proving_needs_no_notebook_session(job):
+    blocked = ["duckdb", "zkp_nb.notebook.session", "zkp_nb.notebook.scripts", "zkp_nb.notebook.tracking"]
+    code = f"import sys; sys.modules |= dict.fromkeys({blocked}); "
+    code += "from zkp_nb.cli import run; sys.exit(run(sys.argv[1:]))"
+    subprocess.run([sys.executable, "-c", code, "prove", job.handover.path, "--out", "again"], check=True)
+    assert zkp.check_result("again.result", job.agreement.id).ok
 
 
 def test_nothing_in_a_file_confirms_its_setup(job, capsys):

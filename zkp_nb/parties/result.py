@@ -14,7 +14,7 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import FILES, METHOD, SETUP, Bundle, bundle_path, write_bundle
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.notebook import session
+from zkp_nb.methods.proving import prove_outputs
 from zkp_nb.parties.encryption import open_handover
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.parties.sizes import check_unpacked_size
@@ -22,6 +22,7 @@ from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.handover import adopt_file
 from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import audit
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.published import PublishedTable
@@ -49,6 +50,7 @@ class ResultFile:
 
 
 @with_progress_bar
+@sharing_work()
 def prove_result(
     handover: str | os.PathLike[str], *others: str | os.PathLike[str], out: str | os.PathLike[str] | None = None,
     progress: Progress | None = None,
@@ -70,8 +72,6 @@ def prove_result(
         >>> [*zkp.prove_result("payroll.handover").tables]
         ['total']
     """
-    from zkp_nb.notebook.scripts.publishing import Job, run_outputs  # It imports DuckDB.
-
     with ExitStack() as stack:
         scratch = stack.enter_context(confidential_folder())
         bundles = [stack.enter_context(open_handover(path, scratch)) for path in (handover, *others)]
@@ -80,22 +80,15 @@ def prove_result(
         stack.enter_context(under_setup(bundles[0].extract(SETUP, scratch), method, progress))
         project = stack.enter_context(closing(Project.open(scratch / "project")))
         _adopt_sources(project, method, bundles, scratch)
-        with session.using(project):
-            run = run_outputs(Job(None), method, (), scratch / FILES, quiet=True, progress=progress)
-        if run.code:
-            reasons = dict.fromkeys(reason for output in run.outputs for reason in output.reasons)
-            raise MethodError("The result cannot be proven.", why=" ".join(reasons) or run.trouble)
+        proven = prove_outputs(project, method, scratch / FILES, progress)
         checked = audit(scratch / FILES, {"method": {"file": method, "id": method.agreement_id}})
         if not checked.ok:
             raise MethodError("The result would fail its check.", why=checked.failures[0].detail)
         members: dict[str, Path | bytes] = {METHOD: method.to_bytes()}
-        for output in run.outputs:
-            members.update(
-                {path.relative_to(scratch).as_posix(): path for path in (output.file, *output.receipts)}
-            )
+        members |= {path.relative_to(scratch).as_posix(): path for path in proven.paths}
         write_bundle(target, "result", members)
     tables = {table.name: table for table in checked.trace.published.values()}
-    return ResultFile(target, method, tables, tuple(checked.handovers.values()), run.disclosed)
+    return ResultFile(target, method, tables, tuple(checked.handovers.values()), proven.disclosed)
 
 
 def _common_method(bundles: Sequence[Bundle]) -> Method:
