@@ -17,6 +17,7 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.formats.plan import operators
 from zkp_nb.formats.plan.expressions import Column, Expr, columns_of
+from zkp_nb.formats.plan.recursion import cache_recursion
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.verification.provenance.tables import Table
 
@@ -94,6 +95,7 @@ def _combined(first: str, then: str) -> str:
     return first if then in DIRECT else then
 
 
+@cache_recursion
 def _of_plan(plan: operators.Plan, tables: Mapping[str, Lineage]) -> Lineage:
     if isinstance(plan, operators.Scan):
         scanned = tables[plan.table]

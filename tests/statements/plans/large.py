@@ -5,6 +5,7 @@ import pandas as pd
 from tests.statements.plans import building as b
 from tests.statements.plans.building import X, Y, number, select
 from zkp_nb.formats.plan.expressions import TRUE, call
+from zkp_nb.formats.plan.operators import Join, Project
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
 
@@ -16,6 +17,20 @@ def doubling(times):
     for _ in range(times):
         plan = select(b.joined(plan, select(plan, y=X), TRUE), x=call("greatest", X, Y))
     return plan
+
+
+def self_matching(times):
+    rows = Project(input=TOTAL, columns=())
+    for _ in range(times):
+        rows = Join(how="semi", left=rows, right=rows)
+    return select(Join(how="semi", left=TOTAL, right=rows), X)
+
+
+def doubling_formula(times):
+    expr = X
+    for _ in range(times):
+        expr = call("greatest", expr, expr)
+    return select(TOTAL, x=expr)
 
 
 def deep(depth):

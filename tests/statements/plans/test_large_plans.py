@@ -11,9 +11,13 @@ from tests.statements.plans import large
 from tests.statements.plans.building import T, X, select
 from tests.statements.plans.checking import check
 from zkp_nb.circuits.plans import circuit
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import MethodSource
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.output_rules.rewriting import Rewrite
+from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
+from zkp_nb.formats.plan.equivalence import Forms
 from zkp_nb.formats.plan.expressions import Unsupported, call
 from zkp_nb.formats.plan.sharing import MAX_DEPTH, from_shared, to_shared
 from zkp_nb.formats.plan.text import describe
@@ -27,7 +31,13 @@ def method_of(plan):
 
 @pytest.mark.parametrize(
     ("build", "size"),
-    [(large.doubling, 15), (large.deep, MAX_DEPTH - 1), (large.nested, MAX_DEPTH - 1), (large.wide, 1000)],
+    [
+        (large.doubling, 40),
+        (large.self_matching, 40),
+        (large.deep, MAX_DEPTH - 1),
+        (large.nested, MAX_DEPTH - 1),
+        (large.wide, 1000),
+    ],
 )
 def test_a_plan_near_a_limit_is_proven_and_audited(tmp_path, build, size):
     path = method_of(build(size)).save(tmp_path / "m.method")
@@ -37,12 +47,32 @@ def test_a_plan_near_a_limit_is_proven_and_audited(tmp_path, build, size):
     assert zkp.verify(receipt.save(tmp_path / "out.zkp"), verifier="both").ok
     (failure,) = zkp.audit(receipt, LENIENT, method=path).failures
     assert "No receipt holds the values" in failure.detail
+    assert "`out`, 1 row" in str(receipt.disclosed)
+    assert "Output out" in str(zkp.Method.read(path))
+
+
+def test_only_a_strict_plan_may_be_huge_as_a_tree(tmp_path):
+    with closing(zkp.Project.open(tmp_path / "owner")) as project:
+        with pytest.raises(Unsupported, match="1,000,000"):
+            large.prove(project, large.doubling(20))
+        with strict_plans():
+            document = large.prove(project, large.doubling(20)).file.entry.statement
+    del document["parameters"]["strict"]
+    with pytest.raises(Unsupported, match="1,000,000"):
+        parse(document)
+
+
+def test_analyses_of_each_occurrence_refuse_a_huge_tree():
+    with pytest.raises(Unsupported, match="1,000,000"):
+        Forms({"t": ["x"]}).of(large.doubling(40))
+    with pytest.raises(OutputRuleError, match="too often"):
+        Rewrite(large.doubling(40), OutputRule.read("threshold=5"), {"t": ["x"]})
 
 
 @pytest.mark.parametrize(
     ("build", "size", "limit"),
     [
-        (large.doubling, 60, "1,000,000"),
+        (large.doubling_formula, 60, "1,000,000"),
         (large.deep, 201, "200"),
         (large.nested, 3000, "200"),
         (large.wide, 1100, "1,048,576"),
@@ -55,7 +85,7 @@ def test_a_method_beyond_a_limit_is_refused(build, size, limit):
 
 def test_a_reader_refuses_a_short_list_that_stands_for_a_huge_tree():
     with pytest.raises(Unsupported, match="1,000,000"):
-        from_shared(to_shared(large.doubling(60)))
+        from_shared(to_shared(large.doubling_formula(60)))
 
 
 def test_shared_operators_are_pruned_and_printed_once():

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from functools import reduce
+from itertools import islice
 
 from zkp_nb.circuits.plans.quantizing import find_quantize_calls
 from zkp_nb.circuits.wording import listed, quoted
@@ -15,7 +16,7 @@ from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import Condition, conditions_of, has_one_row, is_check, is_guard
 from zkp_nb.formats.plan.expressions import TRUE, Node, Opaque, Unsupported, columns_of, rewrite
-from zkp_nb.formats.plan.sharing import check_extent
+from zkp_nb.formats.plan.sharing import MAX_SIZE, check_extent, check_size
 from zkp_nb.formats.plan.ties import number_tie_sites
 
 
@@ -68,7 +69,8 @@ class Separation:
 
     def _filter(self, condition: Condition) -> op.Filter:
         inputs, read = op.inputs_of(condition.operator), columns_of(condition.predicate)
-        rows, factors = reduce(_product, inputs), [*_factors(inputs)]
+        rows, factors = reduce(_product, inputs), [*islice(_factors(inputs), MAX_SIZE + 1)]
+        check_size(len(factors))  # A product of shared products has a factor for each occurrence.
         if sum(not has_one_row(factor) for factor in factors) > 1:
             # The pairs of a product are too many to list. Of an unread factor it only matters whether it is empty.
             used = [factor for factor in factors if read.intersection(self._names[factor])] or factors[:1]

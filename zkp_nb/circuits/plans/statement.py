@@ -46,7 +46,14 @@ from zkp_nb.formats.cells.types import MAX_SCALE
 from zkp_nb.formats.plan.expressions import Opaque
 from zkp_nb.formats.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
 from zkp_nb.formats.plan.positions import has_total_order, position_dependence, top_sort
-from zkp_nb.formats.plan.sharing import check_limits, from_shared, from_tree, to_shared
+from zkp_nb.formats.plan.sharing import (
+    check_limits,
+    check_size,
+    from_shared,
+    from_tree,
+    to_shared,
+    tree_size,
+)
 from zkp_nb.formats.plan.shuffles import is_free_numbering, is_plain_split
 from zkp_nb.formats.plan.text import describe
 from zkp_nb.formats.plan.ties import number_tie_sites, ties_in_order
@@ -162,6 +169,8 @@ class PlanStatement(Lowered):
             self.version < 4 or (self.floats and self.floats.floating) or self._quantized_digits("nearest")
         ):
             raise StatementError("A strict plan needs version 4, and leaves no rounding to its prover.")
+        if self.version > 3 and not (self.strict and type(self) is PlanStatement):
+            check_size(tree_size(self.plan))
         self._quantized_digits()  # refuses malformed digits and rules
         return self
 

@@ -25,6 +25,7 @@ from zkp_nb.formats.plan.conditions import without_checks as without_conditions
 from zkp_nb.formats.plan.expressions import NULL, AnyNode, Expr, distinct_nodes
 from zkp_nb.formats.plan.guards import split_guards, with_guards
 from zkp_nb.formats.plan.recursion import cache_recursion
+from zkp_nb.formats.plan.sharing import MAX_SIZE, tree_size
 
 _TOTALS: Final = ("count", "sum", "avg")
 
@@ -47,6 +48,10 @@ class Rewrite:
         self, plan: op.Plan, rule: OutputRule, schemas: op.Schemas, only: str | None = None, version: int = 4
     ) -> None:
         op.names_of(plan, schemas)  # refuses unknown and repeated columns
+        if tree_size(plan) > MAX_SIZE:
+            raise OutputRuleError(
+                "It reuses its tables too often to be traced.", todo="Split it into several outputs."
+            )
         if any(isinstance(operator, op.Regress) for operator in op.operators_of(plan)):
             raise OutputRuleError(
                 "No rule covers the estimates of a regression.", todo="Publish counts, sums or means."

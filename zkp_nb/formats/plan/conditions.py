@@ -15,6 +15,7 @@ from zkp_nb.formats.plan.expressions import (
     Node,
     Unsupported,
     all_of,
+    cached_on_node,
     call,
     distinct_nodes,
     rewrite,
@@ -63,6 +64,7 @@ def is_guard(plan: op.Plan) -> bool:
     return isinstance(plan, op.Project) and not plan.columns and has_one_row(plan)
 
 
+@cached_on_node
 def has_one_row(plan: op.Plan) -> bool:
     """Whether its form shows that it has exactly one row on any data."""
     return op.fold(plan, _gives_one_row)[plan]

@@ -9,6 +9,7 @@ from typing import NamedTuple, TypeAlias
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, conjuncts
 from zkp_nb.formats.plan.operators import Measure, Plan, Schemas, SortKey
+from zkp_nb.formats.plan.sharing import check_size, tree_size
 
 _Columns: TypeAlias = dict[str, int]
 
@@ -35,7 +36,8 @@ class Forms:
         self._copies: set[int] = set()
 
     def of(self, plan: Plan) -> Form:
-        """The form of a valid plan."""
+        """The form of a valid plan. Raises `Unsupported` if it is too large as a tree."""
+        check_size(tree_size(plan))
         self._seen.clear()
         top = plan.input if isinstance(plan, op.Project) else plan
         rows, columns = self._row_and_column_ids(top)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Sequence
 from functools import cache
+from itertools import accumulate
 from typing import Annotated, Final, NamedTuple
 
 from pydantic import Field, JsonValue, TypeAdapter
@@ -20,14 +21,14 @@ from zkp_nb.formats.plan.expressions import (
     children_of,
     distinct_nodes,
 )
-from zkp_nb.formats.plan.operators import Operator
+from zkp_nb.formats.plan.operators import Operator, Project, Scan
 from zkp_nb.util.shared_work import shared_by
 
 MAX_BYTES: Final = 1024 * 1024
 """Of the shared form."""
 
 MAX_SIZE: Final = 1_000_000
-"""Of a plan as a tree. A hundred shared nodes can stand for 2^100, and sentences write some of them out."""
+"""Of a plan as it is printed. A hundred shared expressions can stand for 2^100, and sentences write them out."""
 
 MAX_DEPTH: Final = 200
 
@@ -44,25 +45,53 @@ class Extent(NamedTuple):
 
 @shared_by(tuple)
 def check_extent(roots: Sequence[Node]) -> Extent:
-    """The extent of some nodes together. Raises `Unsupported` if it is beyond the limits."""
+    """The extent of some nodes together. Raises `Unsupported` if they are too deep, or too large to print."""
+    extent = _extent_of(roots)
+    if extent.depth > MAX_DEPTH:
+        raise _too_deep()
+    if extent.size > MAX_SIZE:
+        for size in accumulate(map(_printed_size, roots)):
+            check_size(size)
+    return extent
+
+
+@cached_on_node
+def tree_size(root: Node) -> int:
+    """An analysis that visits each occurrence of a shared operator must first compare this with `MAX_SIZE`."""
+    return _extent_of([root]).size
+
+
+def _extent_of(roots: Sequence[Node]) -> Extent:
     extents: dict[Node, Extent] = {}
     try:
         for node in distinct_nodes(roots):
             below = _total(extents[child] for child in children_of(node))
-            own = sum(
-                len(text) // _CHARACTERS_PER_NODE for text in vars(node).values() if isinstance(text, str)
-            )
-            extents[node] = Extent(below.size + own + 1, below.depth + 1)
+            extents[node] = Extent(below.size + _own_size(node), below.depth + 1)
     except RecursionError:
         raise _too_deep() from None
     return _total(extents[root] for root in roots)
 
 
+def _printed_size(root: Node) -> int:
+    """Its size as a tree, in which an operator that a sentence defines by name counts only once."""
+    sizes: dict[Node, int] = {}
+    named: dict[Node, int] = {}
+    for node in distinct_nodes([root]):
+        size = _own_size(node) + sum(sizes.get(child, 0) for child in children_of(node))
+        is_plain = isinstance(node, Scan) or (isinstance(node, Project) and node.input not in named)
+        if isinstance(node, Operator) and not is_plain:
+            named[node] = size
+        else:
+            sizes[node] = size
+    return sizes.get(root, 0) + sum(named.values())
+
+
+def _own_size(node: Node) -> int:
+    return 1 + sum(len(text) // _CHARACTERS_PER_NODE for text in vars(node).values() if isinstance(text, str))
+
+
 def _total(extents: Iterable[Extent]) -> Extent:
     sizes, depths = zip(Extent(0, 0), *extents, strict=True)
-    if max(depths) > MAX_DEPTH:
-        raise _too_deep()
-    check_size(sum(sizes))
     return Extent(sum(sizes), max(depths))
 
 

@@ -36,6 +36,7 @@ from zkp_nb.formats.plan.select_text import (
     join_selects,
     sorted_projection,
 )
+from zkp_nb.formats.plan.sharing import MAX_SIZE, tree_size
 from zkp_nb.util.shared_work import shared_by
 
 
@@ -49,9 +50,10 @@ def describe(
         has_rowid: a table has a column called `rowid`, so that name cannot stand for row numbers.
         columns: those of the tables and of the result, if they are known. No intermediate column gets such a name.
     """
-    return _Printer(
-        _project_joined_scans(with_readable_names(plan, columns), None), names, has_rowid=has_rowid
-    ).text()
+    readable = with_readable_names(plan, columns)
+    if tree_size(plan) <= MAX_SIZE:  # It may copy each occurrence.
+        readable = _project_joined_scans(readable, None)
+    return _Printer(readable, names, has_rowid=has_rowid).text()
 
 
 class _Printer:
@@ -135,6 +137,7 @@ class _Printer:
 
     # Joins of tables whose columns were only renamed are printed with the tables' own names: `t.k = u.k`.
 
+    @cache_recursion
     def _is_flat_join(self, plan: Plan) -> bool:
         if not isinstance(plan, Join) or plan.how in ("semi", "anti") or _output_names(plan) is None:
             return False
@@ -247,7 +250,7 @@ def _output_names(plan: Plan) -> list[str] | None:
             return [output.name for output in plan.outputs]
         case Join(how="inner" | "left" | "right" | "full"):
             left, right = _output_names(plan.left), _output_names(plan.right)
-            return None if left is None or right is None else left + right
+            return None if left is None or right is None else [*dict.fromkeys(left + right)]
     inherited = _output_names(inputs_of(plan)[0])
     return inherited and [*inherited, *_added_names(plan)]
 

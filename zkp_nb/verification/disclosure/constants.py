@@ -85,6 +85,8 @@ def _related_columns(model: BaseModel) -> tuple[str, ...]:
 
 
 def _column_references(formula: object) -> Iterator[str]:
+    if getattr(formula, "op", None) == "join":
+        return  # Its sides are plans, which may be shared, and not formulas.
     if getattr(formula, "op", None) == "column":
         yield getattr(formula, "name", "")
     for name in ("left", "right", "of"):

@@ -187,7 +187,8 @@ def _disclosure_clauses(
 def _describe_choices(model: BaseModel) -> Iterator[str]:
     for name, value in model:
         role = role_of(type(model), name)
-        if role is Role.PART and isinstance(value, BaseModel):
+        # A plan holds no choice, and may be huge as a tree.
+        if role is Role.PART and isinstance(value, BaseModel) and name != "plan":
             yield from _describe_choices(value)
         elif role is Role.CHOICE and (describe := DESCRIPTIONS.get(field_key(type(model), name))):
             yield from describe(value)

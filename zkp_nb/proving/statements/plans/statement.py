@@ -33,7 +33,7 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.operators import Plan, Regress, operators_of, tables_of
-from zkp_nb.formats.plan.sharing import check_extent, check_limits
+from zkp_nb.formats.plan.sharing import check_extent, check_limits, check_size
 from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
 from zkp_nb.proving.bound_table import BoundTable, records_of
 from zkp_nb.proving.statements.plans import settings
@@ -51,6 +51,8 @@ _MAX_TREE_DEPTH: Final = 80
 def version_for(plan: Plan) -> Version:
     """The lowest version that holds a plan and proves its conditions. Raises `Unsupported` if it is too large."""
     size, depth = check_extent([plan])
+    if not settings.is_strict():
+        check_size(size)
     is_small = (
         depth <= _MAX_TREE_DEPTH
         and size <= _MAX_TREE_BYTES

@@ -15,6 +15,7 @@ from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, Opaque, columns_of, walk
 from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.formats.plan.sharing import check_size, tree_size
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph
 
@@ -323,6 +324,7 @@ class _PlanReader:
     """
 
     def __init__(self, parts: Parts, plan: op.Plan, step: Derivation) -> None:
+        check_size(tree_size(plan))
         self._parts, self._step = parts, id(step.edge)
         self._tables = dict(zip(op.tables_of(plan), step.edge.inputs, strict=True))
         self.read: list[tuple[str, Part | None]] = []

@@ -11,6 +11,7 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expression_text import Sql, identifier, to_sql
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, call
+from zkp_nb.formats.plan.sharing import check_size, tree_size
 from zkp_nb.verification.auditing.flow.graph import Derivation
 from zkp_nb.verification.auditing.flow.parts import Part, Parts
 
@@ -133,6 +134,7 @@ class Terms:
 
     def relation_of(self, plan: op.Plan, whole: op.Plan, step: Derivation) -> Relation:
         """The result of an operator. `whole` is the plan whose tables are the inputs of the step."""
+        check_size(tree_size(whole))
         tables = dict(zip(op.tables_of(whole), step.edge.inputs, strict=True))
         view = self.parts.operator_view(plan, whole, step)
         if isinstance(plan, op.Scan):
