@@ -43,6 +43,21 @@ method.add_command(check)
     help="A global variable as an output: a frame, a series, a number or a fitted model. Repeatable.",
 )  # fmt: skip
 @click.option(
+    "--shown",
+    is_flag=True,
+    help="Confirm what SCRIPT displays, prints and plots. That is the default if it writes no table.",
+)
+@click.option(
+    "--with-code", is_flag=True, help="Show the code in the confirmed notebook. It may hold secrets."
+)
+@click.option(
+    "--with-rows",
+    multiple=True,
+    metavar="NAME",
+    help="Publish a shown result, such as cell_4, although it has rows of the data. Repeatable.",
+)
+@click.option("--without", multiple=True, metavar="NAME", help="Leave out a shown result. Repeatable.")
+@click.option(
     "--public",
     multiple=True,
     metavar="FILE",
@@ -71,6 +86,7 @@ def make(
     script: str, arguments: Sequence[str], module: bool, out: Path | None, name: str | None, publish: Sequence[str],
     custodians: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,
     rule: str | None, example: Path | None, public: Sequence[str],
+    shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str],
     variables: Sequence[str], organisation: str, period: str, named_in_handovers: bool,
 ) -> None:  # fmt: skip
     """Compile a script into a method. Its dummy data give the columns and their types.
@@ -87,7 +103,7 @@ def make(
     # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
     from zkp_nb.formats.methods.document import SUFFIX, output_name, parse_custodian
     from zkp_nb.methods.making import make_method
-    from zkp_nb.methods.script import Script
+    from zkp_nb.methods.script import Script, ShownOptions
     from zkp_nb.progress import progress_bar
 
     signers, new_names = [*map(parse_custodian, custodians)], dict(map(parse_rename, renames))
@@ -95,6 +111,9 @@ def make(
         "--custodian",
         "--publish",
         "--public",
+        "--shown",
+        "--with-code",
+        "--with-rows",
         "--variable",
         "--no-check",
         "--named-in-handovers",
@@ -111,6 +130,7 @@ def make(
         module,
         variables=(*dict.fromkeys(variables),),
         public=tuple(public),
+        shown=ShownOptions.of(shown, with_code, with_rows, without),
     )
     if example:
         from zkp_nb.parties.example_page import check_has_example, write_example_page

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import click
@@ -28,11 +29,12 @@ def check(path: Path, script: str, arguments: Sequence[str], module: bool, quiet
     from zkp_nb.methods.checking import check_method
     from zkp_nb.methods.making import compilation_of
     from zkp_nb.methods.public_files import with_public_files_of
-    from zkp_nb.methods.script import Script
+    from zkp_nb.methods.script import Script, ShownOptions
     from zkp_nb.progress import progress_bar
 
     method, job = Method.read(path), Script(script, Path.cwd(), tuple(arguments), module)
     job = with_public_files_of(method, job)
+    job = replace(job, shown=ShownOptions(is_on=method.notebook is not None))
     with progress_bar(quiet) as progress:
         report = check_method(method, job, compilation_of(job), progress=progress)
     for line in report.lines():

@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Container, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import NamedTuple
 
 from zkp_nb.formats.methods.files import OutputFile
+from zkp_nb.formats.methods.notebook import Kind, ShownResult
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.methods.running.written import Frame
@@ -63,6 +65,33 @@ class CompiledOutput:
     report: Path | None = None
 
 
+class ShownSite(NamedTuple):
+    """Where something is shown: the top-level statement that is running, and the line of the call."""
+
+    statement: Location
+    location: Location
+    kind: Kind
+
+
+@dataclass(frozen=True)
+class CompiledResult:
+    """Something that a script shows.
+
+    Attributes:
+        is_once: it is shown exactly once on any data.
+        outputs: their paths in `Compilation.outputs`, where each may have problems of its own.
+        file: the text file that it is written to. That has an `encoding` if the script writes it in one go.
+    """
+
+    result: ShownResult
+    site: ShownSite
+    is_once: bool
+    outputs: tuple[Path, ...] = ()
+    problems: tuple[Problem, ...] = ()
+    file: Path | None = None
+    encoding: str | None = None
+
+
 @dataclass(frozen=True)
 class Compilation:
     """A compiled script.
@@ -92,3 +121,4 @@ class Compilation:
     variables: tuple[str, ...] = ()
     typed_columns: frozenset[str] = frozenset()
     opened_files: frozenset[Path] = frozenset()
+    shown: tuple[CompiledResult, ...] = ()

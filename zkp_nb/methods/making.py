@@ -3,61 +3,36 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from typing import Final, NamedTuple
-
-from pydantic import ValidationError
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
-from zkp_nb.formats.documents import first_error_text
-from zkp_nb.formats.methods.document import Method, MethodSource, output_name
-from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.methods.document import output_name
 from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule
-from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import columns_of
+from zkp_nb.methods.assembling import MadeMethod, assemble_method, method_notes, reporting_invalid_names
+from zkp_nb.methods.assembling import ScriptRefused as ScriptRefused
 from zkp_nb.methods.checking import check_method
-from zkp_nb.methods.checking.evaluation import Tables
 from zkp_nb.methods.checking.rehearsal import dummy_tables, rehearse
 from zkp_nb.methods.checking.report import CheckReport
-from zkp_nb.methods.choosing import Selection, joined_files, variable_advice
+from zkp_nb.methods.choosing import Selection, variable_advice
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler import compile_script
 from zkp_nb.methods.output_rules import with_rule
 from zkp_nb.methods.public_files import public_file_advice, read_public_files, require_public_files_read
-from zkp_nb.methods.script import Script
+from zkp_nb.methods.script import Script, ShownOptions, read_source
+from zkp_nb.methods.shown.making import ShownMaker
+from zkp_nb.methods.shown.selection import ShownSelection
 from zkp_nb.progress import Progress
-from zkp_nb.util.text import printable
 from zkp_nb.verification.standard.binding import bind_method
 from zkp_nb.verification.standard.catalogue import STANDARDS
 from zkp_nb.verification.standard.settings import parse_settings
 
 _ANY_REWRITE: Final = "Write it with filters, arithmetic, `groupby` and `merge`, or leave that column out."
-
-
-class ScriptRefused(MethodError):
-    """A script has no method.
-
-    Attributes:
-        lines: its problems.
-    """
-
-    def __init__(self, what: str, lines: Iterable[str], *, todo: str) -> None:
-        super().__init__(what, todo=todo)
-        self.lines = [*map(printable, lines)]
-
-    def __str__(self) -> str:
-        return "\n".join([self.what, *self.lines, self.todo])
-
-
-class MadeMethod(NamedTuple):
-    """A method, the lines that its maker should read, and the dummy data of its sources."""
-
-    method: Method
-    report: Sequence[str]
-    dummies: Tables
+_WRITES_TABLE: Final = re.compile(r"\b(to|write|sink)_(csv|parquet|feather|ipc|excel)\(")
 
 
 def make_method(
@@ -73,6 +48,11 @@ def make_method(
         ScriptRefused: it lists the problems of all outputs.
     """
     public_files = read_public_files(script)
+    if script.shown.is_on and (script.is_standard or script.is_query):
+        raise MethodError(
+            "Only a Python script or a notebook shows results.",
+            todo="Leave out --shown, --with-code, --with-rows and --without.",
+        )
     if script.is_standard:
         if publish or renames or rule or script.variables:
             raise MethodError(
@@ -82,6 +62,20 @@ def make_method(
         return _make_standard(script, name, signers)
     output_rule = None if rule is None else OutputRule.read(rule)
     compilation, title = compilation_of(script), name or output_name(script.path)
+    if not (publish or script.shown.is_on) and _writes_no_table(script, compilation):
+        showing = replace(script, shown=ShownOptions(is_on=True), answers=compilation.answers)
+        trial = compile_script(showing)
+        if any(compiled.outputs or compiled.problems for compiled in trial.shown):
+            script = showing
+            compilation = trial
+    if script.shown.is_on:
+        results = ShownSelection(script, compilation, publish)
+        maker = ShownMaker(script, compilation, results, title, renames or {}, signers, output_rule)
+        made = maker.make(check=check, progress=progress)
+        if public_files:
+            require_public_files_read(script, compilation)
+            return made._replace(method=made.method.with_public_files(public_files))
+        return made
     selection = Selection(script, compilation, publish)
     problems, report = [*problem_lines(script, compilation, selection.outputs)], CheckReport()
     # The options may name a source that only a refused output reads.
@@ -96,7 +90,7 @@ def make_method(
         dummies = dummy_tables(method, compilation, renames or {})
         report = rehearse(method, dummies, report)
         if not (problems or report.differences):
-            notes = (*selection.notes, *_notes(method, compilation))
+            notes = (*selection.notes, *method_notes(method, compilation))
             if public_files:
                 require_public_files_read(script, compilation)
                 method = method.with_public_files(public_files)
@@ -123,22 +117,27 @@ def make_method(
     )
 
 
+def _writes_no_table(script: Script, compilation: Compilation) -> bool:
+    """A report in which tables stand among other text does not count."""
+    if script.is_query or script.variables:
+        return False
+    if compilation.problems:  # The run may have stopped before the line that writes.
+        return not (
+            script.is_module
+            or _WRITES_TABLE.search(read_source(script.folder / script.path, script.folder).code)
+        )
+    return all(output.report and output.problems for output in compilation.outputs)
+
+
 def _make_standard(script: Script, name: str | None, signers: Sequence[tuple[str, str]]) -> MadeMethod:
     """Its plans were compiled in advance, so nothing is run."""
     standard = STANDARDS[script.path]
     settings = parse_settings(standard, script.arguments)
     if unknown := {source for source, _ in signers} - {"", standard.source}:
         raise MethodError(f"There is no source {fence(min(unknown))}.", todo=f"Use {fence(standard.source)}.")
-    with _reporting_invalid_names():
+    with reporting_invalid_names():
         method = bind_method(settings, name or standard.name, tuple(key for _, key in signers))
     return MadeMethod(method, [f"Its script is zkp_nb/methods/standard/{standard.script}."], {})
-
-
-def _notes(method: Method, compilation: Compilation) -> Iterator[str]:
-    yield from compilation.assumptions
-    for output, template in method.outputs.items():
-        for rule in (rule for rule in template.categories if rule.values):
-            yield f"{output} treats the categories of {rule.name} one by one, so the real data must have the same."
 
 
 def compilation_of(script: Script) -> Compilation:
@@ -162,68 +161,3 @@ def problem_lines(
             yield f"✗ {listed(names)}"
         for problem in dict.fromkeys(problems):
             yield f"    {problem.location}: {problem.cause} {problem.rewrite or _ANY_REWRITE}"
-
-
-def assemble_method(
-    name: str, compilation: Compilation, outputs: Sequence[CompiledOutput], renames: Mapping[str, str] | None = None,
-    signers: Sequence[tuple[str, str]] = (),
-) -> Method:  # fmt: skip
-    """The method of the outputs that have a template.
-
-    Args:
-        renames: other names for sources.
-        signers: pairs of a source, or "" for all, and the key of its custodian.
-
-    Raises:
-        MethodError: a name is unknown or ambiguous.
-    """
-    renames, templates = renames or {}, dict[str, Template]()
-    names = {source: renames.get(source, source) for source in compilation.sources}
-    read: dict[str, set[str]] = {}
-    for path, template in ((output.path, output.template) for output in outputs if output.template):
-        for source in template.sources:
-            read.setdefault(source, set()).update(_columns_read_by(template), compilation.typed_columns)
-        renamed = template.with_sources(renames)
-        first = templates.setdefault(output_name(path), renamed)
-        if first.plans != renamed.plans or templates.keys() & {names[source] for source in read}:
-            raise MethodError(
-                f"Two tables are called {fence(output_name(path))}.",
-                todo="Give the output file another name.",
-            )
-    if len({names[source] for source in read}) < len(read):
-        raise MethodError("Two sources would have the same name.", todo="Check --rename.")
-    sources = {
-        names[source]: MethodSource(
-            columns={
-                column: family
-                for column, family in compilation.sources[source].columns.items()
-                if column in own
-            },
-            reading=compilation.sources[source].reading_of(own),
-            signed_by=tuple(key for signed, key in signers if signed in ("", names[source])),
-        )
-        for source, own in read.items()
-    }
-    if unknown := (renames.keys() - read.keys()) | (
-        {source for source, _ in signers if source} - sources.keys()
-    ):
-        raise MethodError(
-            f"There is no source {fence(min(unknown))}.", todo=f"Use {listed(map(fence, sources), 'or')}."
-        )
-    with _reporting_invalid_names():
-        return Method(name=name, sources=sources, outputs=templates, files=joined_files(outputs))
-
-
-@contextmanager
-def _reporting_invalid_names() -> Iterator[None]:
-    try:
-        yield
-    except ValidationError as error:
-        raise MethodError(
-            "The method cannot be written.", why=first_error_text(error), todo="Change that name."
-        ) from None
-
-
-def _columns_read_by(template: Template) -> set[str]:
-    operators = [operator for plan in template.plans for operator in op.operators_of(plan)]
-    return {*columns_of(*(expr for operator in operators for expr in op.expressions_of(operator)))}

@@ -7,7 +7,8 @@ import json
 import os
 import re
 from bisect import bisect_right
-from dataclasses import dataclass
+from collections.abc import Sequence
+from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from importlib.util import decode_source
 from pathlib import Path
@@ -26,6 +27,30 @@ _HARMLESS: Final = re.compile(
 _TEXT_CELLS: Final = re.compile(r"%%(html|markdown|latex|javascript|js|svg)\b", re.IGNORECASE)
 
 
+class ShownOptions(NamedTuple):
+    """What becomes of the results that a script displays, prints and plots.
+
+    Attributes:
+        is_on: they are outputs.
+        with_code: the method holds the text of the code.
+        with_rows: the names of results to publish although they show rows of the data.
+        without: the names of results to leave out.
+    """
+
+    is_on: bool = False
+    with_code: bool = False
+    with_rows: tuple[str, ...] = ()
+    without: tuple[str, ...] = ()
+
+    @staticmethod
+    def of(shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str]) -> ShownOptions:
+        """From the user's options, each of which implies `shown`."""
+        rows, left_out = (
+            (names,) if isinstance(names, str) else tuple(names) for names in (with_rows, without)
+        )
+        return ShownOptions(bool(shown or with_code or rows or left_out), with_code, rows, left_out)
+
+
 @dataclass(frozen=True)
 class Script:
     """What `python PATH ARGUMENTS`, or `python -m PATH ARGUMENTS`, runs in a folder, given the answers to `input`.
@@ -42,6 +67,7 @@ class Script:
     answers: tuple[str, ...] = ()
     variables: tuple[str, ...] = ()
     public: tuple[str, ...] = ()
+    shown: ShownOptions = field(default_factory=ShownOptions)
 
     @property
     def is_query(self) -> bool:

@@ -11,8 +11,12 @@ def variable_path(name: str) -> str:
 
 
 def model_table(results: Any) -> Any:
-    """The coefficients of a fitted model of statsmodels, with the digits of its summary."""
+    """The coefficients of a fitted model of statsmodels or linearmodels, with the digits of its summary."""
     limits = results.conf_int()
+    if hasattr(type(results), "tstats"):
+        estimates = {"std_err": results.std_errors, "statistic": results.tstats, "p_value": results.pvalues}
+        estimates |= {"ci_lower": limits["lower"], "ci_upper": limits["upper"]}
+        return results.params.to_frame("coef").assign(**estimates).round(4).rename_axis("term")
     columns = {"std_err": results.bse, "statistic": results.tvalues, "p_value": results.pvalues}
     columns |= {"ci_lower": limits[0], "ci_upper": limits[1]}
     table = results.params.round(4).to_frame("coef")

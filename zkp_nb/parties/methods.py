@@ -10,7 +10,7 @@ from typing import TypeAlias
 from zkp_nb.formats.methods.document import Method, file_stem, parse_custodian
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.methods import making
-from zkp_nb.methods.script import Script
+from zkp_nb.methods.script import Script, ShownOptions
 from zkp_nb.notebook.cell_script import notebook_title, write_cells
 from zkp_nb.progress import Progress, with_progress_bar
 
@@ -24,6 +24,7 @@ def make_method(
     custodians: str | Sequence[str] = (), name: str | None = None, rule: AnyOutputRule | None = None,
     publish: Sequence[str] = (), variables: Sequence[str] = (), renames: Mapping[str, str] | None = None,
     check: bool = True, progress: Progress | None = None, public: Paths = (),
+    shown: bool = False, with_code: bool = False, with_rows: Sequence[str] = (), without: Sequence[str] = (),
 ) -> Method:  # fmt: skip
     """Returns the method of a script or of this notebook, to read or to propose, and prints what its check found.
 
@@ -40,8 +41,9 @@ def make_method(
     if script is None:
         name = name or notebook_title()
         script = write_cells(file_stem(name))
+    showing = ShownOptions.of(shown, with_code, with_rows, without)
     method, notes, _ = making.make_method(
-        script_at(script, arguments, variables, public), name, publish, renames, parse_custodians(custodians),
+        script_at(script, arguments, variables, public, showing), name, publish, renames, parse_custodians(custodians),
         check=check, progress=progress, rule=rule,
     )  # fmt: skip
     for note in notes:
@@ -50,7 +52,11 @@ def make_method(
 
 
 def script_at(
-    path: str | os.PathLike[str], arguments: Arguments, variables: Sequence[str], public: Paths = ()
+    path: str | os.PathLike[str],
+    arguments: Arguments,
+    variables: Sequence[str],
+    public: Paths = (),
+    shown: ShownOptions | None = None,
 ) -> Script:
     """The script, as run in the working directory."""
     names = [variables] if isinstance(variables, str) else dict.fromkeys(variables)
@@ -68,6 +74,7 @@ def script_at(
         tuple(arguments),
         variables=tuple(names),
         public=tuple(map(os.fspath, files)),
+        shown=shown or ShownOptions(),
     )
 
 

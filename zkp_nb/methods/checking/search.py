@@ -50,14 +50,14 @@ def check_method(
     """
     compilation = compilation or Compilation()
     script = replace(script, answers=compilation.answers)
-    if not (script.is_module or script.is_query):
+    if not (script.is_module or script.is_query or method.notebook):
         read_source(script.folder / script.path, script.folder).refuse_unknown_magics()
     if progress:
         progress(_STAGE, 0, MAX_TABLES)
     with TemporaryDirectory(ignore_cleanup_errors=True) as scratch, closing(Worker(Path(scratch))) as worker:
         trials = Trials(method, script, compilation, renames or {}, worker)
         run = trials.dummy_run
-        if run.failure and not run.frames.written:
+        if run.failure and not (run.frames.written or run.shown.showings):
             return CheckReport((Difference("", DUMMY, f"{run.failure} before it writes a table"),))
         try:
             dummies = trials.dummies
@@ -121,6 +121,8 @@ class _Search:
             self._retries += case.halves()
 
     def _difference(self, output: str, case: Case, cause: str) -> Difference:
+        if self._trials.is_shown(output):  # It does not refuse the method, so it needs no example.
+            return Difference(output, f"a table with {case.title}", cause)
         deadline = self._trials.seconds + _SHRINKING_SECONDS / (1 + len(self._differences))
         causes = [cause]
 

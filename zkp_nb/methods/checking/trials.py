@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
 from types import NoneType
@@ -27,6 +27,8 @@ from zkp_nb.methods.checking.evaluation import (
 )
 from zkp_nb.methods.checking.float32 import tolerance_for
 from zkp_nb.methods.checking.report import Outcome, condition_cause
+from zkp_nb.methods.checking.shown import ShownFrames, ShownResults
+from zkp_nb.methods.checking.shown_frames import ShownDifferently
 from zkp_nb.methods.checking.variants import Variant, column_names, select_columns
 from zkp_nb.methods.compilation import Compilation
 from zkp_nb.methods.running.capture import Captured, ReadCall
@@ -68,8 +70,14 @@ class Trials:
         self._old_names = {new: old for old, new in renames.items()}
         self._worker_seconds, self._time_limit = 0.0, float(DUMMY_TIME_LIMIT)
         self.unreached = compilation.branches
+        self._shown = ShownResults(method, compilation)
+        self._shown_request = self._shown.request()
         start = time.monotonic()
         self.dummy_run = self._run({})
+        if self._shown_request and self.dummy_run.failure and self.dummy_run.failure.is_error:
+            # The script may need a plot that was skipped, as when it styles the bars.
+            self._shown_request = self._shown_request._replace(draws=True)
+            self.dummy_run = self._run({})
         read = self.dummy_run.frames.read
         confidential = {call: frame for call, frame in read.items() if not script.is_public(call.path)}
         self.dummy_run.frames.read = merge_patterns(confidential, method)
@@ -97,7 +105,8 @@ class Trials:
     def dummy_problems(self) -> dict[str, str]:
         """Why outputs differ on the dummy data."""
         tables = self._bind({source: frame for source, (_, frame) in self.dummies.items()})
-        problems = {output: self._dummy_problem(output, tables) for output in self._method.outputs}
+        shown = ShownFrames(self._shown, self.dummy_run.shown, tables)
+        problems = {output: self._dummy_problem(output, tables, shown) for output in self._method.outputs}
         return {output: problem for output, problem in problems.items() if problem}
 
     def verdicts(self, variants: Mapping[str, Variant], outputs: Collection[str]) -> dict[str, Verdict]:
@@ -115,13 +124,19 @@ class Trials:
             if self._is_same_table(call, other)
         }
         run = self._run(same | calls)
-        return {output: self._verdict(output, run, tables) for output in outputs}
+        shown = ShownFrames(self._shown, run.shown, tables)
+        return {output: self._verdict(output, run, tables, shown) for output in outputs}
+
+    def is_shown(self, output: str) -> bool:
+        """Whether it belongs to a shown result."""
+        return output in self._shown.by_output
 
     def _run(self, replacements: Mapping[ReadCall, Frame]) -> Run:
         if self._script.is_query:
             return _run_queries(self._script, replacements)
         run = self._worker.run(
-            Request(self._script, replacements, self.unreached, self._method.files), self._time_limit
+            Request(self._script, replacements, self.unreached, self._method.files, self._shown_request),
+            self._time_limit,
         )
         self._worker_seconds += run.seconds
         self.unreached -= run.reached
@@ -167,27 +182,37 @@ class Trials:
         )
         return [path for path in run.frames.written if output_name(path) == output and path not in unfinished]
 
-    def _dummy_problem(self, output: str, tables: Tables) -> str:
+    def _dummy_problem(self, output: str, tables: Tables, shown: ShownFrames) -> str:
         run = self.dummy_run
-        if not self._paths_of(output, run):
+        if not (self._paths_of(output, run) or self.is_shown(output)):
             return f"{run.failure or 'the script ends'} without writing it"
-        verdict = self._verdict(output, run, tables)
+        verdict = self._verdict(output, run, tables, shown)
         if verdict.outcome is Outcome.CONDITION:
             return condition_cause(verdict.cause)
         return "" if verdict.outcome in (Outcome.SAME, Outcome.TIE) else verdict.cause
 
-    def _verdict(self, output: str, run: Run, tables: Tables) -> Verdict:
-        template, paths, failure = self._method.outputs[output], self._paths_of(output, run), run.failure
+    def _verdict(self, output: str, run: Run, tables: Tables, shown: ShownFrames) -> Verdict:
+        template = self._method.outputs[output]
+        failure = run.failure or next(filter(None, run.shown.statements.values()), None)
         tolerance = tolerance_for(self._method, output)
         try:
-            for path in paths:
-                if mismatch := first_mismatch(template, tables, run.frames.written[path], tolerance):
+            frames: Sequence[Frame] = [run.frames.written[path] for path in self._paths_of(output, run)]
+            if self.is_shown(output):
+                frames = shown.frames_of(output)
+                own_failure = shown.failure_of(output)
+                if not (frames or own_failure):
+                    return Verdict(Outcome.ACCIDENT, str(failure or "the script ends before it"))
+                failure = own_failure
+            for frame in frames:
+                if mismatch := first_mismatch(template, tables, frame, tolerance):
                     return Verdict(
                         Outcome.TIE if mismatch.is_tie else Outcome.DIFFERENT, f"they differ in {mismatch}"
                     )
-            if paths:
+            if frames:
                 return Verdict(Outcome.SAME)
             result = evaluate_plan(instantiate(template, tables), tables)
+        except ShownDifferently as error:
+            return Verdict(Outcome.DIFFERENT, str(error))
         except ConditionFailed as error:
             return Verdict(Outcome.CONDITION, error.describe(template) if run is self.dummy_run else "")
         except ZkpError as error:
@@ -198,12 +223,21 @@ class Trials:
         is_excused = failure and (
             failure.origin != "script" or self._compilation.fallible.intersection(failure.stack)
         )
-        if is_excused or not has_values:
+        if is_excused or not has_values or (failure and self._is_unrelated(failure, output, shown)):
             return Verdict(Outcome.ACCIDENT, str(failure or "the script ends without an output"))
         return Verdict(
             Outcome.DIFFERENT,
             f"{failure or 'the script ends'} without writing it, but the method gives values",
         )
+
+    def _is_unrelated(self, failure: Failure, output: str, shown: ShownFrames) -> bool:
+        """Whether the script has failed in the statements of another output, and not on purpose."""
+        if failure.is_explicit:
+            return False
+        lines = {output_name(compiled.path): compiled.location for compiled in self._compilation.outputs}
+        if lines.get(output) not in failure.stack and any(line in failure.stack for line in lines.values()):
+            return True
+        return any(map(shown.fails_condition, self._method.outputs))
 
 
 def _run_queries(script: Script, replacements: Mapping[ReadCall, Frame]) -> Run:

@@ -27,6 +27,8 @@ from zkp_nb.methods.compiler.flow import Join
 from zkp_nb.methods.compiler.imports import compile_code, find_local, run_module
 from zkp_nb.methods.compiler.modules import display
 from zkp_nb.methods.compiler.session import SESSION, Session, Stop, current
+from zkp_nb.methods.compiler.shown.hooks import observing_builtins
+from zkp_nb.methods.compiler.shown.log import LOG, Log
 from zkp_nb.methods.compiler.values import HOOKS, Value
 from zkp_nb.methods.compiler.variables import write_variables
 
@@ -50,6 +52,9 @@ def executed(session: Session, spreads: Spreads) -> Iterator[None]:
         invalidate_caches()
         session.builtins = _builtins()
         session.substitutes = _substitutes()
+        if script.shown.is_on:
+            stack.callback(LOG.reset, LOG.set(Log()))
+            session.builtins = session.builtins | observing_builtins()
         with suppress(Stop), decimal.localcontext():
             with flow.entered(end := Join("script", [context.state, session.environment])):
                 flow.run_path(end, _run_main)

@@ -80,7 +80,7 @@ class Ended(BaseException):
 def snapshot(*roots: Value) -> Snapshot:
     """The script's state, with all objects that an earlier snapshot still in use has."""
     session = current()
-    objects = [*roots, session.written, *map(vars, session.modules.values())]
+    objects = [*roots, session.written, session.shown, *map(vars, session.modules.values())]
     for join in session.stack:
         objects += join.roots
         objects += join.parked[-1].state.targets if join.parked else ()
@@ -252,7 +252,8 @@ def _fail(error: BaseException) -> None:
     is_accident = not vars(error).get("is_explicit") and any(test.is_unknown for test in tests_in(guard))
     if is_accident:
         session.fallible.add(location)
-    session.failures.append(Failure(session.path, location, False if is_accident else guard))
+    is_explicit = bool(vars(error).get("is_explicit"))
+    session.failures.append(Failure(session.path, location, False if is_accident else guard, is_explicit))
 
 
 def current_guard() -> Guard:

@@ -18,16 +18,20 @@ from zkp_nb.methods.compiler.modules import Module
 from zkp_nb.methods.compiler.rewrite_statements import rewrite_module
 from zkp_nb.methods.compiler.session import Stop, current
 from zkp_nb.methods.compiler.values import Value
-from zkp_nb.methods.script import read_source
+from zkp_nb.methods.script import SourceText, read_source
+from zkp_nb.methods.shown.marks import mark_statements
 from zkp_nb.util.installed import is_installed
 
 
 @lru_cache(maxsize=64)
-def compile_code(code: str, file: str) -> tuple[CodeType, frozenset[object]]:
-    """The rewritten module, and the numbers and strings in it."""
+def compile_code(
+    code: str, file: str, marked: SourceText | None = None
+) -> tuple[CodeType, frozenset[object]]:
+    """The rewritten module, and the numbers and strings in it. With its source as `marked`, see `shown.marks`."""
     tree = ast.parse(code, file)
     literals = (node.value for node in ast.walk(tree) if isinstance(node, ast.Constant))
     constants = frozenset(value for value in literals if isinstance(value, str | int | float))
+    tree = mark_statements(tree, marked) if marked else tree
     # Annotations stay text, since most name classes that have no stand-in.
     flags = __future__.annotations.compiler_flag
     return compile(rewrite_module(tree), file, "exec", flags, dont_inherit=True), constants
@@ -53,7 +57,8 @@ def run_module(name: str, spec: ModuleSpec) -> ModuleType:
         cause = "This magic or shell command may change the result."
         session.problems.append(Problem(text.location(line), cause, "Write it in Python, or remove it."))
     try:
-        code, constants = compile_code(text.code, spec.origin)
+        is_marked = name == "__main__" and session.script.shown.is_on
+        code, constants = compile_code(text.code, spec.origin, text if is_marked else None)
     except SyntaxError as error:
         session.problems.append(
             Problem(text.location(error.lineno or 1), f"This is not valid Python: {error.msg}.")

@@ -37,6 +37,7 @@ class Layout:
         places: of its columns, if it is the row of a document's single values.
         ignored: the arguments that `options` cannot express.
         is_renumbered: the script shows an index that the output lacks.
+        is_numbered: its rows are numbered from 0, whatever labels they have.
         is_optional: see `CompiledOutput.report`.
     """
 
@@ -51,6 +52,7 @@ class Layout:
     file: Path = Path()
     is_renumbered: bool = False
     is_optional: bool = False
+    is_numbered: bool = False
 
     @property
     def path(self) -> Path:
@@ -83,7 +85,7 @@ class Layout:
                 output=output_name(self.path),
                 sheet=str(self.part[0]) if self.format == "excel" else None,
                 index=tuple(_heading(level.name) for level in levels),
-                row_numbers=self.has_index and not levels,
+                row_numbers=self.is_numbered or (self.has_index and not levels),
                 column_levels=tuple(map(_heading, frame.columns.names)),
                 numbers={name: style for name, style in styles.items() if name in fixed},
                 other_numbers=others[0] if len({*others}) == 1 else "int",
@@ -92,19 +94,23 @@ class Layout:
                 options=self.options,
             )
             return OutputFile(
-                path=self._relative_path(folder), format=self.format, library=self.library, tables=(table,)
+                path=relative_path(self.file, folder),
+                format=self.format,
+                library=self.library,
+                tables=(table,),
             )
         except ValidationError as error:
             raise MethodError(
                 f"The file cannot be recorded. {first_error_text(error)}", todo="Change that name."
             ) from None
 
-    def _relative_path(self, folder: Path) -> str:
-        """A file outside the script's folder goes to `out`."""
-        for root in (os.path.abspath(folder), os.path.realpath(folder)):
-            if self.file.is_relative_to(root) and all(map(is_plain_name, self.file.relative_to(root).parts)):
-                return self.file.relative_to(root).as_posix()
-        return f"out/{self.file.name}"
+
+def relative_path(file: Path, folder: Path) -> str:
+    """The path that a method records. A file outside the script's folder goes to `out`."""
+    for root in (os.path.abspath(folder), os.path.realpath(folder)):
+        if file.is_relative_to(root) and all(map(is_plain_name, file.relative_to(root).parts)):
+            return file.relative_to(root).as_posix()
+    return f"out/{file.name}"
 
 
 def _heading(name: object) -> str | None:

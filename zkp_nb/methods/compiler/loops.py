@@ -225,5 +225,5 @@ def _fail_outside(failure: Failure, loop: Loop | None, unknown: Foreign) -> None
     session = current()
     if failure.guard is not False:
         guard = holds_in_some_iteration(loop, failure.guard) if loop else session.unknown_guard(unknown)
-        session.failures.append(Failure(both(session.path, guard), failure.location, guard))
+        session.failures.append(failure._replace(path=both(session.path, guard), guard=guard))
         session.path = both(session.path, negate(guard))

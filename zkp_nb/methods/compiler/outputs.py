@@ -14,7 +14,7 @@ from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compilation import Problem
 from zkp_nb.methods.compiler.guards import Guard, column_of, negate, simplify, without_failures
 from zkp_nb.methods.compiler.records import one_row
-from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.session import Failure, current
 from zkp_nb.methods.compiler.values import ABSENT, Value, options_of
 from zkp_nb.methods.script import Location
 from zkp_nb.proving.planner.rewriting import pruned
@@ -43,11 +43,14 @@ def draft_outputs() -> dict[Path, Draft]:
             if table is not ABSENT
         ]
         if tables := [(guard, table) for guard, table in guarded if guard is not False]:
-            drafts[file] = _draft(tables, location)
+            drafts[file] = draft_table(tables, location, session.failures)
     return drafts
 
 
-def _draft(tables: Sequence[tuple[Guard, Value]], location: Location) -> Draft:
+def draft_table(
+    tables: Sequence[tuple[Guard, Value]], location: Location, failures: Sequence[Failure]
+) -> Draft:
+    """The output that is one of these tables, on data that cause none of the failures."""
     session = current()
     try:
         if unknowns := [table for _, table in tables if isinstance(table, Unknown)]:
@@ -56,7 +59,7 @@ def _draft(tables: Sequence[tuple[Guard, Value]], location: Location) -> Draft:
         is_written, table = max(tables, key=lambda option: len(vars(option[1]).get("cols", ())))
         plan = whole_plan(table.as_result(), session.files.schemas)
         conditions = {is_written: location} | {
-            negate(failure.guard): failure.location for failure in session.failures
+            negate(failure.guard): failure.location for failure in failures
         }
         plan = _with_conditions(
             plan, {guard: place for guard, place in conditions.items() if guard is not True}

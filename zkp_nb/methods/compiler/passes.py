@@ -23,7 +23,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of
 from zkp_nb.frontends.categories import Spread, Spreads
 from zkp_nb.frontends.pandas.frame import DataFrame
-from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
+from zkp_nb.methods.compilation import Compilation, CompiledOutput, CompiledResult, Problem
 from zkp_nb.methods.compiler.execution import executed
 from zkp_nb.methods.compiler.guards import TooManyPaths
 from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
@@ -31,6 +31,7 @@ from zkp_nb.methods.compiler.probing import relevant_pivots
 from zkp_nb.methods.compiler.pure_libraries import libraries_to_compile
 from zkp_nb.methods.compiler.restriction_search import least_restricted
 from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session, Site
+from zkp_nb.methods.compiler.shown.results import draft_shown, without_dummy_texts
 from zkp_nb.methods.compiler.sources import DummyFiles, compile_with_sources
 from zkp_nb.methods.compiler.variables import computed_variables
 from zkp_nb.methods.script import Script, read_source
@@ -57,16 +58,19 @@ class _Run:
     spreads: Sequence[Spread]
     drafts: Mapping[Path, Draft]
     variables: tuple[str, ...]
+    shown: Sequence[CompiledResult] = ()
 
     @property
     def problems(self) -> list[Problem]:
         """Without those of reports, which a method can leave out."""
         tables = [draft for path, draft in self.drafts.items() if not self.session.layouts[path].is_optional]
-        drafts = tables or self.drafts.values()
+        # A restriction for one shown result could fail the handover of all.
+        drafts = tables if tables or self.shown else self.drafts.values()
         return [*self.session.problems, *(problem for draft in drafts for problem in draft.problems)]
 
     def plan_of(self, path: Path) -> op.Project | None:
-        return self.drafts[path].plan if path in self.drafts and not self.session.problems else None
+        is_valid = self.shown or not self.session.problems
+        return self.drafts[path].plan if path in self.drafts and is_valid else None
 
 
 class _Passes:
@@ -82,10 +86,14 @@ class _Passes:
     def compilation(self) -> Compilation:
         session = self._first.session
         outputs = tuple(map(self._output, self._first.drafts))
+        shown = self._first.shown
+        if shown and self._first.spreads:
+            shown = [*without_dummy_texts(shown, self._general.shown)]
         return Compilation(
             self._files.files, outputs, tuple(session.problems), frozenset(session.constants),
             frozenset(session.branches), frozenset(session.fallible), tuple(dict.fromkeys(self._assumptions())),
             tuple(self._answers), self._first.variables,
+            shown=tuple(shown),
             typed_columns=frozenset(session.typed_columns),
         )  # fmt: skip
 
@@ -127,7 +135,8 @@ class _Passes:
         spreads = Spreads(values_of, is_written, only)
         try:
             with executed(session, spreads):
-                return _Run(session, spreads.all, draft_outputs(), tuple(computed_variables()))
+                shown, drafts = draft_shown() if self._script.shown.is_on else ([], draft_outputs())
+                return _Run(session, spreads.all, drafts, tuple(computed_variables()), shown)
         except TooManyPaths as error:
             cause = "The tests of the data up to here have too many combinations."
             rewrite = "List the columns or values by name, or filter a table instead of a list."

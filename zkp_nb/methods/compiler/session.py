@@ -50,11 +50,13 @@ class Failure(NamedTuple):
 
     Attributes:
         guard: the data that a condition of the method must exclude, beyond those of earlier failures.
+        is_explicit: the script fails on purpose, as with `assert`.
     """
 
     path: Guard
     location: Location
     guard: Guard
+    is_explicit: bool = False
 
 
 @dataclass(eq=False)
@@ -66,6 +68,7 @@ class Session:
         stack: where paths will meet again, the outermost first.
         texts: the script's files, by their names in code objects.
         written: the table in each file. It is part of the script's state, so branches apply to it.
+        shown: what the running statement has shown, if that is an output. Branches and loops apply to it.
         layouts: of the tables in `written`, by the same keys.
         assignments: where each name was last given a value of the data.
         tested_files: where the script asked whether they exist.
@@ -99,6 +102,7 @@ class Session:
     modules: dict[str, ModuleType] = field(default_factory=dict)
     texts: dict[str, SourceText] = field(default_factory=dict)
     written: dict[Path, Value] = field(default_factory=dict)
+    shown: list[object] = field(default_factory=list)
     layouts: dict[Path, Layout] = field(default_factory=dict)
     assignments: dict[str, Location] = field(default_factory=dict)
     write_locations: dict[Path, Location] = field(default_factory=dict)

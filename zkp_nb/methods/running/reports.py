@@ -32,7 +32,10 @@ class Reports:
     """
 
     def __init__(self, files: Sequence[OutputFile], path_of: Callable[[object], Path | None]) -> None:
-        self.files, self._path_of = [file for file in files if file.format not in TABLE_FORMATS], path_of
+        self.files, self._path_of = (
+            [file for file in files if file.format not in (*TABLE_FORMATS, "text")],
+            path_of,
+        )
         self._sheets: dict[Path, dict[object, Frame]] = {}
         self._texts: dict[str, Frame] = {}
         self._open_files = WeakSet[IO[Any]]()

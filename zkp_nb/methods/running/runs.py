@@ -15,6 +15,7 @@ from typing import Final, Literal
 
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.methods.running.capture import Captured, ReadCall
+from zkp_nb.methods.running.shown_records import ShownRequest, ShownRun
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Location, Script
 
@@ -38,6 +39,7 @@ class Request:
     replacements: Mapping[ReadCall, Frame] = field(default_factory=dict)
     watched: frozenset[Location] = frozenset()
     files: tuple[OutputFile, ...] = ()
+    shown: ShownRequest | None = None
 
 
 @dataclass(frozen=True)
@@ -50,12 +52,14 @@ class Failure:
             no answer.
         stack: the script's own lines that were running, the innermost last.
         is_error: false for an exit with the code 0.
+        is_explicit: the script stops on purpose, with `assert`, `raise` or an exit.
     """
 
     text: str
     origin: Literal["script", "accident", "process"]
     stack: tuple[Location, ...] = ()
     is_error: bool = True
+    is_explicit: bool = False
 
     def __str__(self) -> str:
         return f"the script {self.text}{f' at {self.stack[-1]}' if self.stack else ''}"
@@ -75,6 +79,7 @@ class Run:
     reached: frozenset[Location] = frozenset()
     code: tuple[str, ...] = ()
     seconds: float = 0
+    shown: ShownRun = field(default_factory=ShownRun)
 
 
 class Worker:

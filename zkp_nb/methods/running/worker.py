@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dis
 import faulthandler
 import os
 import pickle
@@ -13,8 +14,8 @@ import tempfile
 import time
 import traceback
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from functools import cache
+from contextlib import contextmanager, nullcontext
+from functools import cache, partial
 from importlib.util import find_spec
 from io import StringIO
 from pathlib import Path
@@ -31,6 +32,8 @@ from zkp_nb.methods.running.overlay import Overlay
 from zkp_nb.methods.running.reports import write_variables
 from zkp_nb.methods.running.runs import Failure, Request, Run
 from zkp_nb.methods.running.showing import only_shows
+from zkp_nb.methods.running.shown_capture import ShownCapture, display
+from zkp_nb.methods.running.shown_records import ShownRun
 from zkp_nb.methods.running.sorting import stable_sorts
 from zkp_nb.methods.script import Location, Script, notebook_names, read_source
 from zkp_nb.util.installed import is_installed
@@ -78,15 +81,19 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
     _source.cache_clear()
     _location.cache_clear()
     files = [] if script.is_module else [os.path.abspath(script.folder / script.path)]
+    shown = request.shown and ShownCapture(
+        script.folder, request.shown, _is_local, partial(_failure, script=script)
+    )
     with (
         fresh_state(),
         stable_sorts(),
         capture.installed(),
+        shown.installed() if shown else nullcontext(),
         patch.object(sys, "stdin", StringIO("".join(f"{answer}\n" for answer in script.answers))),
         _watch(request) as reached,
     ):
         try:
-            write_variables(request.files, _execute(script, files), script.folder)
+            write_variables(request.files, _execute(script, files, shown), script.folder)
         except BaseException as error:  # noqa: BLE001 - whatever ends a script
             failure = _failure(error, script)
     for name in sorted(sys.modules.keys() - modules):
@@ -96,7 +103,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
     run = Run(
         capture.frames, failure, frozenset(reached),
         tuple(_source(Path(file), script.folder).code for file in files if _is_local(file)),
-        time.process_time() - start,
+        time.process_time() - start, shown.run if shown else ShownRun(),
     )  # fmt: skip
     try:
         return pickle.dumps(run)
@@ -106,7 +113,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
         )
 
 
-def _execute(script: Script, files: list[str]) -> dict[str, object]:
+def _execute(script: Script, files: list[str], shown: ShownCapture | None) -> dict[str, object]:
     """Runs the script as `__main__`, and returns its variables. The file of a module is added to `files`."""
     path = Path(os.path.abspath(script.folder / script.path))
     first = script.folder if script.is_module else path.resolve().parent
@@ -118,10 +125,12 @@ def _execute(script: Script, files: list[str]) -> dict[str, object]:
             return runpy.run_module(script.path, run_name="__main__", alter_sys=True)
         main.__file__ = str(path)
         if path.suffix == ".ipynb":
-            vars(main).update(notebook_names())
+            vars(main).update(notebook_names(), **{"display": display} if shown else {})
         sys.modules["__main__"] = main
         try:
-            exec(compile(_source(path, script.folder).code, path, "exec", dont_inherit=True), vars(main))  # noqa: S102
+            source = _source(path, script.folder).code
+            code = shown.compile(str(path)) if shown else compile(source, path, "exec", dont_inherit=True)
+            exec(code, vars(main))  # noqa: S102
         finally:
             sys.modules["__main__"] = runner
     return vars(main)
@@ -149,14 +158,32 @@ def _failure(error: BaseException, script: Script) -> Failure:
     stack = tuple(_location(file, line, script.folder) for file, line in lines if _is_local(file))
     if isinstance(error, SystemExit):
         return Failure(
-            f"exits with {error.code!r}" if error.code else "exits", "script", stack, bool(error.code)
+            f"exits with {error.code!r}" if error.code else "exits",
+            "script",
+            stack,
+            bool(error.code),
+            is_explicit=True,
         )
     message = str(error).strip().partition("\n")[0][:200]
     is_own = _is_local(lines[-1][0]) or isinstance(error, _MEANINGFUL)
     if own := [(file, line) for file, line in lines if _is_local(file)]:
         file, line = own[-1]
         is_own = is_own and not only_shows(_source(Path(os.path.abspath(file)), script.folder).code, line)
-    return Failure(f"raises {type(error).__name__}({message})", "script" if is_own else "accident", stack)
+    return Failure(
+        f"raises {type(error).__name__}({message})",
+        "script" if is_own else "accident",
+        stack,
+        is_explicit=_is_raised_by_script(error),
+    )
+
+
+def _is_raised_by_script(error: BaseException) -> bool:
+    trace = error.__traceback__
+    while trace and trace.tb_next:
+        trace = trace.tb_next
+    if trace is None or not _is_local(trace.tb_frame.f_code.co_filename):
+        return False
+    return dis.opname[trace.tb_frame.f_code.co_code[trace.tb_lasti]] == "RAISE_VARARGS"
 
 
 @contextmanager

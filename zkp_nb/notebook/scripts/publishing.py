@@ -76,6 +76,8 @@ class Job:
         self.read.update({sources.files[name]: table.digest for name, table in sources.tables.items()})
         tables = [WrittenTable(file, frame, sources) for file, frame in run.frames.written.items()]
         unwritten = {table.output for file in method.files for table in file.tables if table.variable}
+        shown = method.notebook.results() if method.notebook else ()
+        unwritten.update(output for result in shown for output in result.outputs)
         unwritten -= {table.name for table in tables}
         if unwritten and not code:
             tables += (

@@ -1,0 +1,250 @@
+"""Records what a real run of a script shows, for the comparison with its method.
+
+Each call `f(x)` of the script becomes `MARKS.function(f)(x)`. That is `f` itself unless it shows something.
+"""
+
+from __future__ import annotations
+
+import ast
+import builtins
+import io
+import os
+import re
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from functools import partial
+from importlib.machinery import SourceFileLoader
+from pathlib import Path, PurePath
+from types import CodeType, FunctionType
+from typing import Final
+from unittest.mock import patch
+
+import pandas as pd
+
+from zkp_nb.formats.methods.notebook import Kind
+from zkp_nb.methods.compilation import ShownSite
+from zkp_nb.methods.running.runs import Failure
+from zkp_nb.methods.running.shown_records import RealShowing, ShownRequest, ShownRun
+from zkp_nb.methods.running.shown_values import TableTexts, as_data
+from zkp_nb.methods.script import Location, SourceText, read_source
+from zkp_nb.methods.shown.charts import Plot, chart_table, is_chart
+from zkp_nb.methods.shown.containers import joined
+from zkp_nb.methods.shown.marks import MARKS, mark, mark_statements, on_line
+from zkp_nb.methods.shown.summaries import summary_table
+
+_PLOTTING: Final = ("matplotlib", "seaborn", "plotly", "altair", "plotnine", "missingno", "pandas.plotting")
+_MAY_CHANGE: Final = re.compile(r"inplace|\.(append|extend|insert|pop|remove|update|sort|add|fit\w*)\(|:=")
+
+Function = Callable[..., object]
+
+
+class _CallMarker(ast.NodeTransformer):
+    """Marks each call, and each use of a model's `summary`."""
+
+    def __init__(self) -> None:
+        self._discarded: set[ast.expr] = set()
+
+    def visit_Expr(self, node: ast.Expr) -> ast.AST:
+        self._discarded.add(node.value)
+        return self.generic_visit(node)
+
+    def visit_Call(self, node: ast.Call) -> ast.AST:
+        # The compiler gives a call of a method the line of the method's name.
+        line = (node.func.end_lineno if isinstance(node.func, ast.Attribute) else None) or node.lineno
+        self.generic_visit(node)
+        node.func = on_line(mark("function", node.func, node in self._discarded), line)
+        return node
+
+    def visit_Attribute(self, node: ast.Attribute) -> ast.AST:
+        self.generic_visit(node)
+        if node.attr in ("summary", "summary2") and isinstance(node.ctx, ast.Load):
+            return on_line(mark("summary", node.value, node.attr), node.lineno)
+        return node
+
+
+class ShownCapture:
+    """The object that marked code calls.
+
+    Args:
+        is_local: whether a file holds the user's own code.
+        describe: says why an exception stopped the script.
+    """
+
+    def __init__(
+        self,
+        folder: Path,
+        request: ShownRequest,
+        is_local: Callable[[str], bool],
+        describe: Callable[[BaseException], Failure],
+    ) -> None:
+        self.run = ShownRun()
+        self._folder = folder
+        self._request = request
+        self._last = request.last
+        self._is_local = is_local
+        self._describe = describe
+        self._statement = request.last
+        self._sources: dict[str, SourceText] = {}
+        self._expressions: set[int] = set()
+        self._may_have_changed = False
+        self._texts = TableTexts()
+
+    @contextmanager
+    def installed(self) -> Iterator[None]:
+        """Captures what runs inside it, and marks the local modules that it imports."""
+        get_code = SourceFileLoader.get_code
+
+        def get_marked_code(loader: SourceFileLoader, name: str) -> CodeType | None:
+            return self.compile(loader.path) if self._is_local(loader.path) else get_code(loader, name)
+
+        with (
+            patch.object(SourceFileLoader, "get_code", get_marked_code),
+            patch.object(builtins, MARKS, self, create=True),
+            patch.object(builtins, "display", display, create=True),
+            self._texts.installed(),
+        ):
+            yield
+
+    def compile(self, file: str) -> CodeType:
+        """The marked code of one of the script's files."""
+        text = self._sources[file] = read_source(Path(os.path.abspath(file)), self._folder)
+        tree = ast.parse(text.code, file)
+        is_main = text.name == self._last.file
+        if is_main:
+            changing = {
+                node.lineno
+                for node in tree.body
+                if not isinstance(node, ast.Expr) or _MAY_CHANGE.search(ast.unparse(node))
+            }
+            self._expressions = {node.lineno for node in tree.body} - changing
+        tree = ast.fix_missing_locations(_CallMarker().visit(tree))
+        return compile(mark_statements(tree, text) if is_main else tree, file, "exec", dont_inherit=True)
+
+    def statement(self, line: int) -> ShownCapture:
+        """Starts a top-level statement."""
+        self._statement = self._caller()
+        if (self._statement.cell, self._statement.line) > (self._last.cell, self._last.line):
+            raise SystemExit
+        self._may_have_changed = line not in self._expressions
+        return self
+
+    def __enter__(self) -> None:
+        self.run.statements.setdefault(self._statement, None)
+
+    def __exit__(self, _: object, error: BaseException | None, __: object) -> bool:
+        """The run goes on after an error in a statement that only shows something, so that later ones are compared."""
+        if error is not None and (failure := self._describe(error)).is_error:
+            self.run.statements[self._statement] = failure
+        return isinstance(error, Exception) and not self._may_have_changed
+
+    def display(self, value: object) -> None:
+        """The value of a cell."""
+        self._display(self._caller(), value)
+
+    def summary(self, owner: object, name: str) -> object:
+        """`owner.summary`."""
+        return self._texts.summary_of(owner, name)
+
+    def function(self, function: Function, is_discarded: bool) -> Function:
+        """What is called in the place of a function."""
+        if isinstance(function, FunctionType) and function.__code__.co_filename in self._sources:
+            self._may_have_changed = True
+            return function
+        owner = getattr(function, "__self__", function)
+        name = "plot" if isinstance(function, pd.plotting.PlotAccessor) else getattr(function, "__name__", "")
+        module = str(getattr(function, "__module__", ""))
+        if function is print:
+            return partial(self._print, self._caller())
+        if name in ("display", "pprint") and module.startswith(("IPython", "pprint", "zkp_nb")):
+            return partial(self._display_all, self._caller(), 1 if name == "pprint" else None)
+        if name in ("write", "writelines", "write_text") and isinstance(owner, io.TextIOWrapper | PurePath):
+            return partial(self._write, self._caller(), function, owner)
+        if (name == "info" and isinstance(owner, pd.DataFrame)) or name == "print_summary":
+            return partial(self._summarize, self._caller(), owner, name)
+        if name == "tabulate":
+            return self._texts.recording(function)
+        if module.startswith(_PLOTTING) or (module.startswith("lifelines") and name.startswith("plot")):
+            return partial(self._draw, self._caller(), function, name, is_discarded)
+        return function
+
+    def _caller(self) -> Location:
+        frame = sys._getframe(2)
+        return self._sources[frame.f_code.co_filename].location(frame.f_lineno)
+
+    def _record(self, location: Location, kind: Kind, pieces: Sequence[str | pd.DataFrame]) -> None:
+        site = ShownSite(self._statement, location, kind)
+        self.run.showings.setdefault(site, []).append(RealShowing.of(pieces))
+
+    def _display(self, location: Location, value: object) -> None:
+        if value is not None and not type(value).__module__.startswith(_PLOTTING):
+            self._record(location, "value", self._texts.pieces_of(value, is_quoted=True))
+
+    def _display_all(self, location: Location, count: int | None, /, *values: object, **_: object) -> None:
+        for value in values[:count]:
+            self._display(location, value)
+
+    def _print(
+        self,
+        location: Location,
+        /,
+        *values: object,
+        sep: str | None = None,
+        end: str | None = None,
+        file: io.TextIOBase | None = None,
+        flush: bool = False,
+    ) -> None:
+        pieces = joined(map(self._texts.pieces_of, values), [" " if sep is None else sep])
+        pieces.append("\n" if end is None else end)
+        self._record(location, "text" if file in (None, sys.stdout) else "file", pieces)
+        if file is not None:
+            print(*values, sep=sep, end=end, file=file, flush=flush)
+
+    def _write(
+        self,
+        location: Location,
+        write: Function,
+        file: object,
+        text: Sequence[str],
+        /,
+        *args: object,
+        **options: object,
+    ) -> object:
+        texts = [text] if isinstance(text, str) else [*text]
+        for part in texts:
+            self._record(location, "text" if file is sys.stdout else "file", self._texts.pieces_of(part))
+        return write(text if isinstance(text, str) else texts, *args, **options)
+
+    def _summarize(self, location: Location, owner: object, name: str, /, *_: object, **__: object) -> None:
+        with suppress(AttributeError):  # The compiler does not know this object either.
+            self._record(location, "value", [pd.DataFrame(as_data(summary_table(owner, name)))])
+
+    def _draw(
+        self,
+        location: Location,
+        draw: Function,
+        name: str,
+        is_discarded: bool,
+        /,
+        *args: object,
+        **options: object,
+    ) -> object:
+        owner = getattr(draw, "__self__", draw)
+        owner = (
+            vars(owner)["_parent"]
+            if isinstance(owner, pd.plotting.PlotAccessor)
+            else summary_table(owner, "plot")
+        )
+        owner = owner if isinstance(owner, pd.DataFrame | pd.Series) else None
+        if owner is not None or is_chart(name):
+            try:
+                table = chart_table(Plot(name.partition("_")[0], args, options, as_data, owner))
+            except Exception:  # noqa: BLE001 - a chart that the method confirms then counts as different.
+                table = pd.DataFrame()
+            if table is not None:
+                self._record(location, "chart", [pd.DataFrame(table).copy()])
+        return None if is_discarded and not self._request.draws else draw(*args, **options)
+
+
+def display(*_: object, **__: object) -> None:
+    """Stands for Jupyter's built-in function. Marked code calls a recorder in its place."""

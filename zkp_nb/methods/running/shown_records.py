@@ -1,0 +1,54 @@
+"""What the worker of the self-check is asked, and what it answers, about shown results."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import pandas as pd
+
+from zkp_nb.methods.compilation import ShownSite
+from zkp_nb.methods.script import Location
+
+if TYPE_CHECKING:
+    from zkp_nb.methods.running.runs import Failure
+
+TABLE: Final = "\N{OBJECT REPLACEMENT CHARACTER}"
+
+
+class ShownRequest(NamedTuple):
+    """Asks a run to record what it shows.
+
+    Attributes:
+        last: the last top-level statement to run. Its file is the script's main one.
+        draws: whether to make the plotting calls whose results are not used. They take most of a notebook's time.
+    """
+
+    last: Location
+    draws: bool = False
+
+
+class RealShowing(NamedTuple):
+    """What one call has shown. Its text has `TABLE` in the place of each table."""
+
+    text: str
+    tables: Sequence[pd.DataFrame]
+
+    @staticmethod
+    def of(pieces: Sequence[str | pd.DataFrame]) -> RealShowing:
+        """Joins texts and tables."""
+        text = "".join(piece if isinstance(piece, str) else TABLE for piece in pieces)
+        return RealShowing(text, [piece for piece in pieces if not isinstance(piece, str)])
+
+
+@dataclass
+class ShownRun:
+    """What a run has shown.
+
+    Attributes:
+        statements: the top-level statements that it has started, each with its failure or None.
+    """
+
+    showings: dict[ShownSite, list[RealShowing]] = field(default_factory=dict)
+    statements: dict[Location, Failure | None] = field(default_factory=dict)

@@ -1,0 +1,54 @@
+"""Finds, in the dummy data, the group-bys whose keys tell people apart."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.conditions import without_checks
+from zkp_nb.formats.plan.expressions import Column
+from zkp_nb.methods.checking.evaluation import Tables, evaluate_plan
+from zkp_nb.proving.planner.rewriting import pruned
+
+_MIN_GROUPS: Final = 4
+
+
+class Identifiers:
+    """Answers for one set of dummy tables."""
+
+    def __init__(self, tables: Tables) -> None:
+        self._tables = tables
+        self._schemas = {name: table.data_names for name, table in tables.items()}
+        self._counts: dict[op.Plan, int] = {}
+
+    def identifies(self, aggregate: op.Aggregate) -> bool:
+        """Whether its keys have more than half as many values as there are rows.
+
+        Filters are left out: a few selected rows differ in most columns, and may be none of the dummy data.
+        """
+        groups = _unfiltered(aggregate)
+        count = self._count(groups)
+        return count >= _MIN_GROUPS and 2 * count > self._count(*op.inputs_of(groups))
+
+    def _count(self, rows: op.Plan) -> int:
+        counted = op.Aggregate(input=rows, measures=(op.Measure(name="(count)", function="count"),))
+        column = op.Named(name="count", expr=Column(name="(count)"))
+        plan = pruned(op.Project(input=counted, columns=(column,)), ["count"], self._schemas)
+        assert isinstance(plan, op.Project)
+        if plan not in self._counts:
+            ((count,),) = evaluate_plan(plan, self._tables).rows
+            assert isinstance(count, int)
+            self._counts[plan] = count
+        return self._counts[plan]
+
+
+def _unfiltered(plan: op.Plan) -> op.Plan:
+    """The plan without its filters, and without the conditions, which need hold only on the filtered rows."""
+
+    def step(operator: op.Plan, inputs: list[op.Plan]) -> op.Plan:
+        if isinstance(operator, op.Filter):
+            return inputs[0]
+        return op.with_inputs(op.map_expressions(operator, without_checks), inputs)
+
+    plans: dict[op.Plan, op.Plan] = op.fold(plan, step)
+    return plans[plan]

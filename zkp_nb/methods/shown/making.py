@@ -1,0 +1,105 @@
+"""Makes the method of a script whose shown results are outputs. One that fails does not refuse the others."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from zkp_nb.circuits.wording import count_of
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.output_rules.rule import OutputRule
+from zkp_nb.methods.assembling import MadeMethod, ScriptRefused, assemble_method, method_notes
+from zkp_nb.methods.checking import check_method
+from zkp_nb.methods.checking.rehearsal import dummy_tables, rehearse
+from zkp_nb.methods.checking.report import CheckReport, Outcome
+from zkp_nb.methods.compilation import Compilation
+from zkp_nb.methods.output_rules import with_rule
+from zkp_nb.methods.public_files import public_file_advice
+from zkp_nb.methods.script import Script
+from zkp_nb.methods.shown.cells import notebook_of
+from zkp_nb.methods.shown.selection import FAILS_ON_DUMMY, ShownSelection
+from zkp_nb.progress import Progress
+
+
+@dataclass
+class ShownMaker:
+    """One compiled script, and the settings of its method as in `make_method`."""
+
+    script: Script
+    compilation: Compilation
+    selection: ShownSelection
+    title: str
+    renames: Mapping[str, str]
+    signers: Sequence[tuple[str, str]]
+    rule: OutputRule | None
+
+    def make(self, *, check: bool, progress: Progress | None) -> MadeMethod:
+        """Raises `ScriptRefused` if no result is left."""
+        method = self._assemble()
+        while True:
+            rehearsal = rehearse(method, dummy_tables(method, self.compilation, self.renames), CheckReport())
+            method = self._without(method, rehearsal, FAILS_ON_DUMMY)
+            # Under a rule, one of the outputs carries the checks of all, so the rest is rehearsed again.
+            if not (self.rule and rehearsal.differences):
+                break
+        report = CheckReport()
+        if check:
+            report = check_method(method, self.script, self.compilation, self.renames, progress)
+            method = self._without(
+                method, report, "Its compiled steps did not match the script on test data."
+            )
+        notes = (*report.notes, *rehearsal.notes, *method_notes(method, self.compilation))
+        lines = [*(f"Note: {note}" for note in notes), *self._left_out_lines(), *self._summary(report)]
+        return MadeMethod(method, lines, dummy_tables(method, self.compilation, self.renames))
+
+    def _assemble(self) -> Method:
+        selection = self.selection
+        if not selection.outputs or selection.refused_files:
+            raise ScriptRefused(
+                f"{self.script.path} has no method.",
+                [*(f"✗ {problem}" for problem in self.compilation.problems), *self._left_out_lines()],
+                todo="Change the script, so that it shows or writes an aggregate that can be compiled."
+                + public_file_advice(self.script, self.compilation),
+            )
+        method = assemble_method(self.title, self.compilation, selection.outputs, self.renames, self.signers)
+        fields = {name: getattr(method, name) for name in Method.model_fields}
+        fields |= {
+            "version": 3,
+            "notebook": notebook_of(self.script, selection.results),
+            "files": selection.files(),
+        }
+        method = Method.model_validate(fields)
+        return with_rule(method, self.rule) if self.rule else method
+
+    def _without(self, method: Method, report: CheckReport, reason: str) -> Method:
+        causes = {difference.output: next(difference.lines()) for difference in report.differences}
+        if "" in causes:
+            raise ScriptRefused(
+                f"{self.script.path} has no method.",
+                [f"✗ {causes['']}"],
+                todo="Change the script, or leave out a result with --without NAME.",
+            )
+        self.selection.drop(causes, reason)
+        return self._assemble() if causes else method
+
+    def _left_out_lines(self) -> Iterator[str]:
+        by_cause: dict[str, list[str]] = {}
+        for name, detail in self.selection.details.items():
+            by_cause.setdefault(detail, []).append(name)
+        for detail, names in by_cause.items():
+            yield f"Not confirmed: {', '.join(names)}. {detail}"
+        if withheld := [it.result.name for it in self.selection.results if it.result.status == "withheld"]:
+            yield f"Withheld as rows of the data: {', '.join(withheld)}. To publish one, add --with-rows NAME."
+
+    def _summary(self, report: CheckReport) -> Iterator[str]:
+        counts = Counter(compiled.result.status for compiled in self.selection.results)
+        yield (
+            f"{count_of(counts['confirmed'], 'shown result')} will be confirmed, {counts['withheld']} withheld "
+            f"and {counts['unconfirmed']} not confirmed."
+        )
+        if compared := sorted(outcomes[Outcome.SAME] for outcomes in report.outcomes.values()):
+            yield (
+                "Each output agrees with the script on the dummy data and on at least "
+                f"{count_of(compared[0], 'generated table')}."
+            )
