@@ -8,6 +8,7 @@ exclude_docs: |
   site/
   examples/
   screenshots.py
+  lab_page.py
 theme:
   name: material
   font: false

@@ -1,6 +1,6 @@
-"""Makes the pictures in docs/images: a session's graph and card, and a tutorial's report, light and dark.
+"""Makes the pictures in docs/images: JupyterLab, a session's graph and card, and a report, light and dark.
 
-    .venv/bin/python docs/screenshots.py
+    .venv/bin/python docs/screenshots.py [notebook] [cards]
 
 Needs Chromium. The frames are made and proven for it; nothing is drawn by hand.
 """
@@ -9,10 +9,16 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
+import sys
 import tempfile
 from pathlib import Path
 from typing import Any
+
+import nbformat
+from lab_page import open_in_lab, run_command, save_both_themes
+from playwright.sync_api import Browser, sync_playwright
 
 IMAGES = Path(__file__).resolve().parent / "images"
 TUTORIAL = Path(__file__).parents[1] / "notebooks" / "10-a-pay-gap.ipynb"
@@ -77,10 +83,29 @@ def page(theme: str, body: str) -> str:
     return f'<html style="background: {back}; color-scheme: {theme}"><body style="margin: 12px">{body}</body></html>'
 
 
-def main() -> None:
-    """Takes every picture anew."""
-    from playwright.sync_api import sync_playwright
+def take_notebook(browser: Browser) -> None:
+    """Runs the README's first cell in JupyterLab, beside the graph panel."""
+    readme = (IMAGES.parents[1] / "README.md").read_text("utf-8")
+    code = re.findall(r"```python\n(.*?)\n```", readme, re.DOTALL)[0]
+    notebook = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(code)])
+    notebook.metadata.kernelspec = {"name": "python3", "display_name": "Python 3"}
+    nbformat.write(notebook, "flights.ipynb")
+    with open_in_lab(browser, Path("flights.ipynb"), width=1400, height=730) as view:
+        view.wait_for_function(
+            "jupyterapp.shell.currentWidget.sessionContext.session?.kernel?.status === 'idle'"
+        )
+        view.wait_for_timeout(
+            5000
+        )  # A cell that runs while the extensions connect to the kernel can get lost.
+        run_command(view, "notebook:run-all-cells")
+        view.get_by_text("Checked just now").nth(1).wait_for()
+        run_command(view, "zkp-nb:show-graph")
+        view.locator("#zkp-nb-graph .zkp-node", has_text="counts").first.wait_for()
+        save_both_themes(view, IMAGES / "notebook")
 
+
+def take_cards(browser: Browser) -> None:
+    """Takes the graph, the card and the report."""
     graph, receipt, report = session()
     static = Path(__file__).parents[1] / "zkp_nb/notebook/views/static"
     script = f"showGraph(document.getElementById('here'), {json.dumps(graph)}, {{ saveReceipt() {{}} }});"
@@ -88,23 +113,32 @@ def main() -> None:
         f"<style>{(static / 'panel.css').read_text()}</style><div id=here></div><script type=module>"
         f"{(static / 'graph.js').read_text()}\n{script}</script>"
     )
+    for theme in ("light", "dark"):
+        view = browser.new_page(viewport={"width": 1100, "height": 380}, color_scheme=theme)
+        view.set_content(page(theme, drawing))
+        view.locator(".zkp-node", has=view.locator(".zkp-name", has_text="totals")).click()
+        view.screenshot(path=IMAGES / f"graph-{theme}.png", full_page=True)
+        view.set_content(page(theme, receipt))
+        view.locator(".zkp-card").screenshot(path=IMAGES / f"card-{theme}.png")
+        view.set_viewport_size({"width": 1000, "height": 1000})
+        view.goto(report.as_uri())
+        first_page = view.locator(".zkp-front").bounding_box()
+        assert first_page is not None
+        clip = {"x": 0, "y": 0, "width": 1000, "height": first_page["y"] + first_page["height"] + 16}
+        view.screenshot(path=IMAGES / f"report-{theme}.png", clip=clip, full_page=True)
+
+
+PICTURES = {"notebook": take_notebook, "cards": take_cards}
+
+
+def main(names: list[str]) -> None:
+    """Takes the named pictures anew."""
     IMAGES.mkdir(exist_ok=True)
     with sync_playwright() as driver:
         path = shutil.which("chromium")
         browser = driver.chromium.launch(executable_path=path, args=["--no-sandbox", "--disable-gpu"])
-        for theme in ("light", "dark"):
-            view = browser.new_page(viewport={"width": 1100, "height": 380}, color_scheme=theme)
-            view.set_content(page(theme, drawing))
-            view.locator(".zkp-node", has=view.locator(".zkp-name", has_text="totals")).click()
-            view.screenshot(path=IMAGES / f"graph-{theme}.png", full_page=True)
-            view.set_content(page(theme, receipt))
-            view.locator(".zkp-card").screenshot(path=IMAGES / f"card-{theme}.png")
-            view.set_viewport_size({"width": 1000, "height": 1000})
-            view.goto(report.as_uri())
-            first_page = view.locator(".zkp-front").bounding_box()
-            assert first_page is not None
-            clip = {"x": 0, "y": 0, "width": 1000, "height": first_page["y"] + first_page["height"] + 16}
-            view.screenshot(path=IMAGES / f"report-{theme}.png", clip=clip, full_page=True)
+        for name in names:
+            PICTURES[name](browser)
         browser.close()
 
 
@@ -115,4 +149,5 @@ if __name__ == "__main__":
             "ZKP_NB_DATA": f"{folder}/data",
             "ZKP_NB_QUIET": "1",
         }
-        main()
+        os.chdir(folder)
+        main(sys.argv[1:] or [*PICTURES])

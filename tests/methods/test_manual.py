@@ -63,7 +63,7 @@ def with_local_addresses(code, timestamp_url):
 
 def run_pay_gap(folder, python=sys.executable):
     # `.ci/run` runs the first two blocks, which install the package.
-    script = "".join(code for language, code in code_blocks("README.md")[2:] if language == "sh")
+    script = "".join([code for language, code in code_blocks("README.md") if language == "sh"][2:])
     script = script.removeprefix(". .venv/bin/activate\n").replace("$(mktemp -d)", '"$WORK"')
     env = {name: value for name, value in os.environ.items() if not name.startswith("ZKP_NB_")}
     run_shell(f'exec > "$WORK/printed.txt"\n{script}', env | {"WORK": str(folder)}, cwd=ROOT, python=python)
@@ -75,6 +75,11 @@ def pay_gap(tmp_path_factory):
     folder = tmp_path_factory.mktemp("pay_gap")
     run_pay_gap(folder)
     return folder
+
+
+def test_the_first_cell_of_the_readme_gives_a_proof(notebook):
+    receipt = notebook.run(code_blocks("README.md")[0][1])
+    assert receipt.verify().status == "proven"
 
 
 def test_the_pay_gap_passes_its_audit_until_it_is_edited(pay_gap, tmp_path, monkeypatch):
