@@ -55,13 +55,18 @@ class Result:
     Attributes:
         cells: as they are published, row by row.
         ranks: ascending, one for each row. The plan leaves open the order of rows of equal rank.
-        most_rows: of a table that its proof commits.
+        sizes: the row counts of the tables that its proof commits.
     """
 
     columns: tuple[str, ...]
     cells: Sequence[tuple[Cell, ...]]
     ranks: Sequence[int]
-    most_rows: int = 1
+    sizes: frozenset[int] = frozenset([1])
+
+    @property
+    def most_rows(self) -> int:
+        """Of the largest table that its proof commits."""
+        return max(self.sizes)
 
     @cached_property
     def rows(self) -> list[tuple[Cell, ...]]:
@@ -120,7 +125,7 @@ def instantiate(template: Template, tables: Tables, columns: Sequence[str] = ())
 def evaluate_plan(
     plan: op.Project, tables: Tables, *, hides_groups: bool = False, runs_deferred: bool = False
 ) -> Result:
-    """The result of a plan. Raises as `evaluate`. The options change only `most_rows`.
+    """The result of a plan. Raises as `evaluate`. The options change only `sizes`.
 
     Args:
         hides_groups: as in `Circuit`.
@@ -185,7 +190,7 @@ def _read_witness(
         tuple(column.name for column in plan.columns),
         [tuple(column.get(row) for column in cells) for row in live],
         [ranks[row] for row in live],
-        max([1, len(live), *circuit.witness_types]),
+        frozenset([1, len(live), *circuit.witness_types]),
     )
 
 

@@ -20,7 +20,7 @@ def describe_origin(template: Template, column: str | None) -> str:
 
     def describe(operators: Iterator[op.Plan]) -> str:
         steps = sorted({numbers[operator] for operator in operators}, reverse=True)
-        return listed(first_few([_step_text(template, step) for step in steps], 6)) if steps else ""
+        return listed(first_few([step_text(template, step) for step in steps], 6)) if steps else ""
 
     computing = describe(_computing_operators(template, column)) if column is not None else ""
     choosing = describe(filter(_chooses_rows, op.operators_of(template.plan)))
@@ -31,10 +31,11 @@ def describe_origin(template: Template, column: str | None) -> str:
 def describe_columns(template: Template) -> str:
     """A sentence on the columns. It has the template's names, since those of an instance hold categories."""
     names = listed(first_few([quoted(column.name) for column in template.plan.columns], 12))
-    return f"The method outputs {names} in {_step_text(template, step_numbers(template)[template.plan])}."
+    return f"The method outputs {names} in {step_text(template, step_numbers(template)[template.plan])}."
 
 
-def _step_text(template: Template, step: int) -> str:
+def step_text(template: Template, step: int) -> str:
+    """The number of a step, with its lines in the script."""
     places = {
         Location(note.file, cell=note.cell, line=note.line) for note in template.notes if note.step == step
     }

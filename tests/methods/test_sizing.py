@@ -1,0 +1,73 @@
+"""The setup that a method needs is estimated from its dummy data, and compared here with real tables."""
+
+import numpy as np
+import pandas as pd
+import pytest
+
+from zkp_nb.methods.checking.evaluation import bind_frames, evaluate_plan, instantiate
+from zkp_nb.methods.making import make_method
+from zkp_nb.methods.script import Script
+from zkp_nb.methods.sizing.estimate import OutputSize
+from zkp_nb.methods.sizing.setup import MAX_DEFAULT_SETUP, oversized_outputs, setup_size, source_capacity
+from zkp_nb.util.shared_work import sharing_work
+
+CLEANING = """for old in "abcdefghi":
+    staff["name"] = staff.name.str.replace(old, old.upper())
+out = staff.groupby("team").name.nunique()"""
+JOBS = {
+    "groups": "out = staff.groupby('team').pay.median()",
+    "strings of few values": "out = staff.groupby(staff.team.str.upper()).pay.sum()",
+    "strings of each row": CLEANING,
+    "stacked rows": "out = pd.concat([staff, staff, staff]).groupby('team').pay.sum()",
+    "stacked groups": "out = pd.concat([staff[staff.pay > n].groupby('team').pay.sum() for n in range(3)])",
+    "a join by an identifier": "out = staff.merge(staff, on='name').groupby('team_x').pay_y.sum()",
+    "a pivot": "out = pd.crosstab(staff.pay > 50, staff.team, margins=True)",
+}
+
+
+def staff(rows):
+    random = np.random.default_rng(rows)
+    names = ["".join(letters) for letters in random.choice([*"abcdefghiklmnop"], (rows, 9))]
+    return pd.DataFrame(
+        {"name": names, "team": np.resize([*"xyz"], rows), "pay": random.integers(9, 99, rows)}
+    )
+
+
+@pytest.fixture
+def script(tmp_path, monkeypatch):
+    def write(code):
+        staff(30).to_csv("staff.csv", index=False)
+        head = "import pandas as pd\nstaff = pd.read_csv('staff.csv')"
+        (tmp_path / "job.py").write_text(f"{head}\n{code}\nout.to_csv('out.csv')")
+        return Script("job.py", tmp_path)
+
+    monkeypatch.chdir(tmp_path)
+    with sharing_work():
+        yield write
+
+
+@pytest.mark.parametrize("job", JOBS)
+def test_the_estimate_suffices_and_is_not_far_too_large(script, job):
+    made = make_method(script(JOBS[job]), check=False)
+    size = OutputSize(made.method, "out", made.dummies)
+    needed = 0
+    for rows in (1500,) if JOBS[job] == CLEANING else (4096, 30_000):
+        tables = bind_frames({"staff": staff(rows)})
+        result = evaluate_plan(instantiate(made.method.outputs["out"], tables), tables, runs_deferred=True)
+        needed = max(needed, rows, result.most_rows)
+        assert needed <= size.setup_rows(rows) <= 2 * needed
+
+
+def test_the_costly_step_is_named(script):
+    made = make_method(
+        script(f"{CLEANING}\nstaff.groupby('team').pay.sum().to_csv('cheap.csv')"), check=False
+    )
+    rows, (note,) = setup_size(made.method, made.dummies, 500)
+    assert rows > 9 * 9 * 500
+    assert "`out`" in note
+    assert "job.py:4" in note
+    assert "`replace`" in note
+    assert not oversized_outputs(made.method, made.dummies, 500)
+    assert [refusal.output for refusal in oversized_outputs(made.method, made.dummies, 10**6)] == ["out"]
+    assert setup_size(made.method, made.dummies, None).rows == MAX_DEFAULT_SETUP
+    assert 1500 < source_capacity(made.method, made.dummies, MAX_DEFAULT_SETUP) < 3000
