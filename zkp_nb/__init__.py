@@ -40,6 +40,7 @@ if TYPE_CHECKING:
     from zkp_nb.parties.handover import make_handover
     from zkp_nb.parties.keys import public_key
     from zkp_nb.parties.methods import make_method
+    from zkp_nb.parties.register import file_result, withdraw_handover
     from zkp_nb.parties.result import prove_result
     from zkp_nb.parties.setup_file import Setup
     from zkp_nb.proving.claims import *  # noqa: F403
@@ -87,6 +88,8 @@ _HOMES = {
     "load_ipython_extension": "zkp_nb.notebook",
     "make_handover": "zkp_nb.parties.handover",
     "make_method": "zkp_nb.parties.methods",
+    "file_result": "zkp_nb.parties.register",
+    "withdraw_handover": "zkp_nb.parties.register",
     "make_slips": "zkp_nb.proving.project.slips",
     "of": "zkp_nb.notebook.accessors",
     "prove_result": "zkp_nb.parties.result",
@@ -128,6 +131,7 @@ __all__ = [
     "create_key",
     "encryption_key",
     "evaluate",
+    "file_result",
     "handover",
     "load_ipython_extension",
     "make_handover",
@@ -144,6 +148,7 @@ __all__ = [
     "sql",
     "trace",
     "verify",
+    "withdraw_handover",
 ]
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
@@ -12,12 +11,12 @@ import click
 from zkp_nb.cli.audit import audit
 from zkp_nb.cli.ceremony import ceremony
 from zkp_nb.cli.commit import commit, open_
-from zkp_nb.cli.common import open_project
 from zkp_nb.cli.custody import adopt, handover, slip
 from zkp_nb.cli.endorse import key, sign, stamp
 from zkp_nb.cli.export import export
+from zkp_nb.cli.log import log
 from zkp_nb.cli.method import method
-from zkp_nb.cli.output import data_file, project_option, say
+from zkp_nb.cli.output import data_file
 from zkp_nb.cli.parties import agree, check
 from zkp_nb.cli.policy import policy
 from zkp_nb.cli.prove import prove
@@ -25,39 +24,6 @@ from zkp_nb.cli.reveal import reveal
 from zkp_nb.cli.running import run
 from zkp_nb.cli.setup import setup
 from zkp_nb.cli.verify import page, trace, verify
-from zkp_nb.errors import ZkpError
-from zkp_nb.notebook.views.words import SHAPES, grade_of_line
-
-
-@click.command()
-@click.option(
-    "-n",
-    "--limit",
-    type=click.IntRange(min=1),
-    default=50,
-    show_default=True,
-    help="Number of entries to show.",
-)
-@click.option("--json", "as_json", is_flag=True, help="Print a JSON array.")
-@project_option
-def log(limit: int, as_json: bool, folder: Path) -> None:
-    """Show the ledger's public key and latest entries."""
-    from zkp_nb.proving.project import is_project
-
-    if not is_project(folder):
-        raise ZkpError(
-            f"There is no project in {folder}.", todo="Commit a file first, or name one with --project."
-        )
-    project = open_project(folder)
-    lines = project.log(limit)
-    if as_json:
-        click.echo(json.dumps([vars(line) for line in lines], indent=2))
-        return
-    say(f"ledger {project.ledger_id}, {project.ledger.size:,} entries")
-    say(f"key    {project.ledger.key}")
-    for line in lines:
-        grade = grade_of_line(line)
-        say(f"{line.index:>6,}  {line.when:<20}  {SHAPES[grade]} {grade:<9}  {line.text}")
 
 
 @click.command()

@@ -10,7 +10,7 @@ import click
 
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say, tell
-from zkp_nb.cli.parties import write_handover
+from zkp_nb.cli.parties import withdraw, write_handover
 from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
 
 _custodian_option = click.option(
@@ -19,13 +19,22 @@ _custodian_option = click.option(
 
 
 @click.command()
-@click.argument("files", nargs=-1, required=True, metavar="FILE...", type=table_source)
+@click.argument("files", nargs=-1, metavar="FILE...", type=table_source)
 @click.option("--name", help="The table's public name. Default: the file's name.")
 @click.option(
     "--method", type=data_file, help="Sign the file for this agreement or method, and check its conditions."
 )
 @click.option("--organisation", default="", help="Whose data these are. Default: as the method requires.")
 @click.option("--period", default="", help="The period that they cover. Default: as the method requires.")
+@click.option(
+    "--correction", metavar="REASON", help="Replace a table that you handed over. The reason is public."
+)
+@click.option(
+    "--withdraw",
+    "withdrawal",
+    metavar="REASON",
+    help="Withdraw your handover in the agreement's ledger. Give no FILE.",
+)
 @click.option("--any-method", is_flag=True, help="Do not limit the handover to --method.")
 @click.option("--outputs-only", is_flag=True, help="Pad the table, so that its row count stays private.")
 @click.option("--out", type=data_file, help="With an agreement, the file to write. Default: NAME.handover.")
@@ -39,6 +48,8 @@ def handover(
     method: Path | None,
     organisation: str,
     period: str,
+    correction: str | None,
+    withdrawal: str | None,
     any_method: bool,
     outputs_only: bool,
     reading: FileOptions,
@@ -58,6 +69,13 @@ def handover(
     from zkp_nb.proving.project.handover import hand_over
     from zkp_nb.verification.handovers import handover_sentence
 
+    if withdrawal is not None:
+        if method is None or files or correction is not None or organisation or period or out:
+            raise click.UsageError("--withdraw needs --method, and takes only --name besides.")
+        withdraw(method, withdrawal, name)
+        return
+    if not files:
+        raise click.UsageError("Missing argument 'FILE...'.")
     sources = [reading.file(file, files) for file in files]
     if method and bundle_kind(method):
         if any_method or (name and len(files) > 1):
@@ -71,6 +89,7 @@ def handover(
             out,
             folder,
             quiet,
+            correction=correction,
         )
         return
     if out or len(files) > 1:
@@ -90,6 +109,7 @@ def handover(
             organisation=organisation,
             period=period,
             any_method=any_method,
+            correction=correction,
         )
     handovers = first, *first.others
     for signed in handovers:

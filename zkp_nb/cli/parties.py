@@ -15,6 +15,7 @@ from zkp_nb.cli.running import print_disclosed
 from zkp_nb.errors import MethodError
 
 if TYPE_CHECKING:
+    from zkp_nb.formats.methods.document import Method
     from zkp_nb.verification.verdict import Verifier
 
 _OF_MAKE: Final = (
@@ -33,20 +34,24 @@ _OF_AUDIT: Final = ("policy", "report", "verifier", "as_json")
 @click.option(
     "--setup", metavar="public|FILE", help="Use the public setup, or that of a ceremony or an agreement."
 )
+@click.option(
+    "--ledger", metavar="URL", help="File the agreement, its handovers and its results on this server."
+)
 @click.option("--rows", type=click.IntRange(min=1), help="Rows of the largest table. Default: 31,231.")
 @click.option("--out", type=data_file, metavar="FILE", help="Default: SCRIPT's name with .agreement.")
 def agree(
     script: str, arguments: Sequence[str], by: str, setup: str | None, rows: int | None, out: Path | None,
     name: str | None, custodians: Sequence[str], organisation: str, period: str, rule: str | None,
     publish: Sequence[str], variables: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,
-    example: Path | None, public: Sequence[str],
+    example: Path | None, public: Sequence[str], ledger: str | None,
 ) -> None:  # fmt: skip
     """Approve a script, its custodians and a trusted setup.
 
     This RUNS the script on its dummy data, as zkp method make does. Put -- before the script's own options.
 
     SCRIPT may also be a method or an agreement that somebody proposes. Nothing is run then. Unless its setup is
-    public, you contribute to it, so that its author cannot forge proofs.
+    public, you contribute to it, so that its author cannot forge proofs. Give --custodian all the same, with the
+    keys that you have from the custodians themselves.
 
     SCRIPT may be a standard method, which needs no data. zkp method make NAME lists the settings of each:
 
@@ -61,21 +66,44 @@ def agree(
             script, arguments, by=by, custodians=custodians, name=name, organisation=organisation, period=period,
             rule=rule, setup=setup, rows=rows, publish=publish, variables=variables,
             renames=dict(map(parse_rename, renames)), check=not no_check, out=out, force=force, progress=progress,
-            example=example, public=public,
+            example=example, public=public, ledger=ledger,
         )  # fmt: skip
     for line in agreed.notes if quiet else (*method_lines(agreed.method), "", *agreed.notes):
         say(line)
     if example:
         say(f"Wrote the example {example}, which shows dummy rows and the script.")
     say(f"Wrote {agreed.path}, for tables of up to {agreed.rows:,} rows.")
+    _say_filed(agreed.method)
     say(f"Send it to each custodian, who runs: zkp handover FILE --method {agreed.path.name}")
     say(f"Give readers the agreement id: {agreed.id}")
 
 
+def _say_filed(method: Method) -> None:
+    if method.ledger:
+        say(f"Filed in the register: {method.page}")
+
+
+def withdraw(agreement: Path, reason: str, source: str | None) -> None:
+    """`zkp handover --withdraw`."""
+    from zkp_nb.circuits.naming import fence
+    from zkp_nb.parties.register import withdraw_handover
+
+    for name in withdraw_handover(agreement, reason, sources=source or ()):
+        tell("✓", f"The handover of {fence(name)} is withdrawn, so no result from it is current.")
+    say(f"To replace it, run: zkp handover FILE --method {agreement} --correction REASON")
+
+
 def write_handover(
-    tables: object, agreement: Path, organisation: str, period: str, outputs_only: bool, out: Path | None, folder: Path,
+    tables: object,
+    agreement: Path,
+    organisation: str,
+    period: str,
+    outputs_only: bool,
+    out: Path | None,
+    folder: Path,
     quiet: bool,
-) -> None:  # fmt: skip
+    correction: str | None = None,
+) -> None:
     """`zkp handover` with an agreement."""
     from zkp_nb.parties.handover import CONFIDENTIAL, make_handover
     from zkp_nb.progress import progress_bar
@@ -84,32 +112,39 @@ def write_handover(
     with progress_bar(quiet) as progress:
         handover = make_handover(
             tables, agreement, organisation=organisation, period=period, outputs_only=outputs_only, out=out,
-            project=folder, progress=progress,
+            project=folder, correction=correction, progress=progress,
         )  # fmt: skip
     for statement in handover.statements:
-        tell("✓", handover_sentence(statement))
+        tell("✓", handover_sentence(statement, names_method=False))
     for note in handover.notes:
         say(f"Note on {note}", err=True)
     say(f"Wrote {handover.path}. {CONFIDENTIAL}")
+    _say_filed(handover.method)
     say(f"The analyst runs: zkp prove {handover.path.name}")
 
 
 def write_result(handovers: Sequence[str | Path], out: Path | None, quiet: bool) -> None:
     """`zkp prove` with handovers."""
     from zkp_nb.circuits.naming import fence
+    from zkp_nb.formats.bundles import bundle_kind
+    from zkp_nb.parties.register import file_result
     from zkp_nb.parties.result import prove_result
     from zkp_nb.progress import progress_bar
     from zkp_nb.verification.handovers import handover_sentence
 
+    if len(handovers) == 1 and out is None and bundle_kind(handovers[0]) == "result":
+        _say_filed(file_result(handovers[0]))
+        return
     with progress_bar(quiet) as progress:
         result = prove_result(*handovers, out=out, progress=progress)
     for statement in result.statements:
-        tell("✓", handover_sentence(statement))
+        tell("✓", handover_sentence(statement, names_method=False))
     for name, table in result.tables.items():
         tell("✓", "\n".join([f"{fence(name)} is proven:", *table.lines()]))
     if not quiet:
         print_disclosed(result.disclosed)
     say(f"Wrote {result.path}. It holds only the method, these outputs and their receipts.")
+    _say_filed(result.method)
     say(f"Send it to readers, who run: zkp check {result.path.name} --method AGREEMENT")
 
 
@@ -118,7 +153,14 @@ def write_result(handovers: Sequence[str | Path], out: Path | None, quiet: bool)
 @click.option(
     "--method", metavar="FILE|ID", help="Your agreement or method, or its id from a party that you trust."
 )
+@click.option(
+    "--online/--offline",
+    default=None,
+    help="Require an answer from the agreement's ledger, or do not ask it. Default: ask, and without an answer "
+    "use the history in the result.",
+)
 def check(
+    online: bool | None,
     result: Path,
     method: str | None,
     policy: Path | None,
@@ -134,7 +176,7 @@ def check(
     from zkp_nb.verification.result_check import check_result
 
     try:
-        checked = check_result(result, method, policy, verifier=verifier)
+        checked = check_result(result, method, policy, verifier=verifier, online=online)
     except (PolicyError, MethodError) as error:
         say(f"Error: {error}", err=True)
         return click.UsageError.exit_code

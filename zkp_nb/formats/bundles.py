@@ -27,6 +27,7 @@ MANIFEST: Final = "bundle.json"
 METHOD: Final = "method.method"
 SETUP: Final = "setup.powers"
 NOTICE: Final = "CONFIDENTIAL.txt"
+HISTORY: Final = "history.json"
 FILES: Final = "files"
 
 MAX_MEMBERS: Final = 25_000
@@ -68,7 +69,7 @@ class Manifest(Document):
     """
 
     kind: Kind
-    version: Literal[1]
+    version: Literal[1, 2]
     tables: Annotated[tuple[str, ...], Field(max_length=1024)] = ()
 
 
@@ -93,6 +94,8 @@ class Bundle:
             raise BadZipFile(fault)
         kind = self.manifest.kind
         own = {name for name in names if kind == "agreement" or not name.startswith(f"{FILES}/")}
+        if kind == "result" and self.manifest.version > 1:
+            own.discard(HISTORY)
         if odd := own ^ _MEMBERS[kind]:
             raise BadZipFile(f"{min(odd)!r} is missing, or does not belong in it")
 
@@ -226,6 +229,20 @@ def write_bundle(
     finally:
         with suppress(OSError):
             partial.unlink()
+
+
+def with_history(result: AnyBundle, history: bytes | None) -> bytes:
+    """A result with this history of its ledger in place of its own, or with none."""
+    packed = BytesIO()
+    manifest = Manifest(kind="result", version=1 if history is None else 2)
+    with open_bundle(result, "result") as bundle, ZipFile(packed, "w") as archive:
+        archive.writestr(ZipInfo(MANIFEST), manifest.canonical())
+        for name in bundle.names:
+            if name not in (MANIFEST, HISTORY):
+                archive.writestr(ZipInfo(name), bundle.read(name, MAX_READ_BYTES))
+        if history is not None:
+            archive.writestr(ZipInfo(HISTORY), history)
+    return packed.getvalue()
 
 
 def name_fault(names: Iterable[str]) -> str:

@@ -77,7 +77,16 @@ def embedded_receipts(path: str | PathLike[str]) -> list[tuple[str, bytes]]:
 
 def embedded_method(path: str | PathLike[str]) -> bytes | None:
     """Returns the method file in a report, if it has one. Nothing shows that it is the agreed one."""
-    match = re.search(rb' data-method="([^"]*)"', beginning(path, MAX_HTML_BYTES, "The report"))
+    return _attribute(path, b"data-method")
+
+
+def embedded_history(path: str | PathLike[str]) -> bytes | None:
+    """Returns the ledger's history in a report, if it has one."""
+    return _attribute(path, b"data-history")
+
+
+def _attribute(path: str | PathLike[str], name: bytes) -> bytes | None:
+    match = re.search(rb' %b="([^"]*)"' % name, beginning(path, MAX_HTML_BYTES, "The report"))
     return _decode_or_empty(match[1]) if match else None
 
 

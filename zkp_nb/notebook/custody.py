@@ -18,6 +18,7 @@ def handover(
     organisation: str = "",
     period: str = "",
     any_method: bool = False,
+    correction: str | None = None,
     quiet: bool = False,
 ) -> Handover:
     """Commits and signs the table in a file, and returns the two files that an analyst needs beside it.
@@ -28,6 +29,7 @@ def handover(
         method: a method that has the table as a source. The file is read as it says, and its conditions are checked.
         organisation, period: what you state that the table covers; by default what the method requires.
         any_method: do not limit the handover to `method`.
+        correction: the public reason why this table replaces one that you signed for the same terms.
         quiet: show no progress bar.
 
     Raises:
@@ -52,6 +54,7 @@ def handover(
             organisation=organisation,
             period=period,
             any_method=any_method,
+            correction=correction,
         )
 
 

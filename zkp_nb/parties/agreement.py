@@ -12,10 +12,13 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import METHOD, SETUP, bundle_kind, bundle_path, write_bundle
 from zkp_nb.formats.methods.document import SUFFIX, AnyMethod, Method, file_stem, output_name
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
+from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.making import make_method
 from zkp_nb.notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.example_page import check_has_example, write_example_page
 from zkp_nb.parties.methods import Arguments, Paths, parse_custodians, script_at
+from zkp_nb.parties.proposals import approved_ledger, with_approved_custodians
+from zkp_nb.parties.register import file_agreement
 from zkp_nb.parties.setups import write_setup
 from zkp_nb.progress import Progress, with_progress_bar
 
@@ -48,7 +51,7 @@ def agree(
     setup: str | os.PathLike[str] | None = None, rows: int | None = None, publish: Sequence[str] = (),
     variables: Sequence[str] = (), renames: Mapping[str, str] | None = None, check: bool = True,
     out: str | os.PathLike[str] | None = None, force: bool = False, progress: Progress | None = None,
-    example: str | os.PathLike[str] | None = None, public: Paths = (),
+    example: str | os.PathLike[str] | None = None, public: Paths = (), ledger: str | None = None,
 ) -> Agreement:  # fmt: skip
     """Approves a computation, and returns the agreement: its file for the custodians, and its id for readers.
 
@@ -59,7 +62,10 @@ def agree(
             agreement that somebody proposes, of which nothing is run. By default, the cells that this notebook has run.
             Or the name of a standard method, with a dict of its settings, in which a list gives several labels.
         by: your public name as a contributor.
-        custodians: the keys that may hand the sources over, each as `KEY` or `SOURCE=KEY`.
+        custodians: the keys that may hand the sources over, each as `KEY` or `SOURCE=KEY`. Get them from the
+            custodians themselves. A proposal that lists other keys is refused.
+        ledger: the address of a server, in which the agreement, its handovers and its results are then filed.
+            You need a signing key, and a token in `$ZKP_NB_TOKEN`.
         name: the title.
         organisation, period: what every handover must state.
         setup: "public", or a ceremony or an agreement whose setup to use. By default a proposal's own, or a new one.
@@ -90,10 +96,11 @@ def agree(
             todo="Name another file with --out, or replace it with --force (force=True).",
         )
     notes: Sequence[str] = ()
+    proposal = None
     if isinstance(script, Method) or is_bundle or path.endswith(SUFFIX):
-        if arguments or custodians or name or rule or publish or variables or renames or public:
+        if arguments or name or rule or publish or variables or renames or public:
             raise MethodError(
-                "Only the organisation, the period and the setup of a finished method can be changed.",
+                "Only the organisation, the period, the setup and the ledger of a finished method can be changed.",
                 todo="Leave out the other options, or give its script.",
             )
         if example:
@@ -101,31 +108,49 @@ def agree(
                 "A finished method has no script and no dummy data for an example.",
                 todo="Leave out --example, or give its script.",
             )
-        method = Method.read(script)
-        if method.version == 1:
+        proposal = Method.read(script)
+        if proposal.version == 1:
             raise MethodError("A method of version 1 cannot name a setup.", todo="Give its script.")
-    elif not custodians:
+        organisation = organisation or proposal.organisation
+        period = period or proposal.period
+    if not custodians:
         raise MethodError(
-            "An agreement needs a custodian.", todo="Give the key of their `zkp key create` with --custodian."
+            "An agreement needs a custodian.",
+            why="The keys in a proposal are only its author's word." if proposal else "",
+            todo="Ask each custodian for the key of their `zkp key create`, and give it with --custodian.",
         )
+    signers = parse_custodians(custodians)
+    named_ledger = approved_ledger(ledger, proposal, organisation, period)
+    if proposal:
+        method = with_approved_custodians(proposal, signers)
     else:
-        job, signers = script_at(path, arguments, variables, public), parse_custodians(custodians)
+        job = script_at(path, arguments, variables, public)
         if example:
             check_has_example(job)
         method, notes, dummies = make_method(
             job, name, publish, renames, signers, check=check, progress=progress, rule=rule
         )
-    agreed = method.with_handover_terms(
-        organisation or method.organisation, period or method.period, named=True
-    )
+    agreed = method.with_handover_terms(organisation, period, named=True)
     with TemporaryDirectory() as scratch:
         powers = Path(scratch, SETUP)
         described, capacity = write_setup(
             powers, setup or (Path(path) if is_bundle else None), by, rows, progress
         )
         agreed = agreed.with_setup(described)
-        agreed = method if agreed.id == method.id else agreed  # An unchanged method keeps its signatures.
+        if named_ledger:
+            agreed = agreed.with_ledger(named_ledger)
+        if proposal and agreed.id == proposal.id:
+            agreed = proposal  # It keeps its signatures.
+            notes = [
+                "Nothing has changed, so this is the same agreement. For a new id, agree on its script again."
+            ]
+        else:
+            agreed = agreed.with_new_nonce()
+        if named_ledger:
+            agreed = agreed.with_approval(required_signer())
         if example:
             write_example_page(example, agreed, job, dummies)
         write_bundle(target, "agreement", {METHOD: agreed.to_bytes(), SETUP: powers})
+    if named_ledger:
+        file_agreement(agreed, target)
     return Agreement(target, agreed.agreement_id, agreed, capacity, tuple(notes))

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import os
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from urllib.parse import quote
 
@@ -46,6 +49,19 @@ def file_of(table: object, name: str | None, folder: Path) -> str | os.PathLike[
             todo="Give each column a name of its own and a single type.",
         ) from None
     return path
+
+
+@contextmanager
+def restored_on_failure(folder: Path, spare: Path) -> Iterator[Path]:
+    """Yields the folder of saved frames. If a new frame is refused, the signed one must stay, for its slips."""
+    if folder.exists():
+        shutil.copytree(folder, spare)
+    try:
+        yield folder
+    except BaseException:
+        if spare.exists():
+            shutil.copytree(spare, folder, dirs_exist_ok=True)
+        raise
 
 
 def relative_path(file: DataFile) -> str:

@@ -17,11 +17,13 @@ from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.preflight import check_sources
-from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path
+from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path, restored_on_failure
 from zkp_nb.parties.encryption import parse_recipients, write_encrypted
+from zkp_nb.parties.register import file_handovers, filed_state
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.corrections import StatementSigner
 from zkp_nb.proving.project.handover import hand_over
 from zkp_nb.proving.project.signed_files import default_name
 from zkp_nb.table import Table
@@ -61,7 +63,7 @@ class HandoverFile:
 def make_handover(
     tables: object, agreement: str | os.PathLike[str], *, organisation: str = "", period: str = "",
     outputs_only: bool = False, out: str | os.PathLike[str] | None = None, project: str | Path | None = None,
-    to: str | Sequence[str] = (), progress: Progress | None = None,
+    to: str | Sequence[str] = (), correction: str | None = None, progress: Progress | None = None,
 ) -> HandoverFile:  # fmt: skip
     """Signs your tables for an agreement, and returns the CONFIDENTIAL file for the analyst, which holds the data.
 
@@ -73,10 +75,12 @@ def make_handover(
         out: the file; by default the first table's name with `.handover`.
         project: the folder of your project, which logs the commitments.
         to: the analyst's `encryption_key`, or several keys. Only their owners can then open the file.
+        correction: the public reason why these tables replace ones that you handed over for the same terms.
         progress: is called with a stage, the work done and its total. If it is left out, a bar is shown.
 
     Raises:
-        ZkpError: your key is not the custodian's, or the tables do not fit the method or its setup.
+        ZkpError: your key is not the custodian's, or the tables do not fit the method or its setup,
+            or they differ from those that you handed over before and are no correction.
 
     Examples:
         >>> payroll = pd.DataFrame({"sex": ["F", "M"], "pay": [3100, 2900]})
@@ -93,15 +97,27 @@ def make_handover(
             SETUP: powers,
         }
         statements, notes = list[HandoverStatement](), list[str]()
-        with under_setup(powers, method, progress), closing(Project.open(project)) as opened:
+        filed = filed_state(method)
+        with (
+            under_setup(powers, method, progress),
+            closing(Project.open(project)) as opened,
+            restored_on_failure(opened.folder / "frames" / method.id, scratch / "frames") as frames,
+        ):
+            signer = StatementSigner(opened.endorser, method, correction, filed.latest if filed else None)
             opened.policy = replace(opened.policy, outputs_only=outputs_only or opened.policy.outputs_only)
-            files = [
-                data_file(file_of(table, name, opened.folder / "frames" / method.id)) for name, table in named
-            ]
+            files = [data_file(file_of(table, name, frames)) for name, table in named]
             contents = [*map(enclosed_files, files)]
             for number, ((name, _), file, content) in enumerate(zip(named, files, contents, strict=True)):
                 first = hand_over(
-                    opened, file, name, method, progress, _check, organisation=organisation, period=period
+                    opened,
+                    file,
+                    name,
+                    method,
+                    progress,
+                    _check,
+                    organisation=organisation,
+                    period=period,
+                    signer=signer,
                 )
                 for signed in (first, *first.others):
                     assert signed.statement
@@ -109,6 +125,9 @@ def make_handover(
                     notes += (f"{file.name}: {note}" for note in signed.notes)
                     content.update({path.name: path for path in (signed.receipt, signed.opening)})
                 members.update({f"{FILES}/{number}/{place}": path for place, path in content.items()})
+            if filed:
+                file_handovers(method, statements)
+            signer.remember()
         target = target or bundle_path(default_name(files[0]), "handover")
         plain = scratch / target.name if recipients else target
         write_bundle(

@@ -16,6 +16,7 @@ from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.proving import prove_outputs
 from zkp_nb.parties.encryption import open_handover
+from zkp_nb.parties.register import file_result, filed_state
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.parties.sizes import check_unpacked_size
 from zkp_nb.progress import Progress, with_progress_bar
@@ -26,6 +27,8 @@ from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import audit
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.published import PublishedTable
+from zkp_nb.verification.register.rules import statement_ids
+from zkp_nb.verification.register.standing import without_standing
 
 
 @dataclass(frozen=True)
@@ -59,6 +62,7 @@ def prove_result(
 
     No code of the other parties is run. The data are unpacked into a temporary project, which is then deleted.
     An encrypted handover is opened with the private half of your `encryption_key`.
+    If the agreement names a ledger, the result is filed there.
 
     Args:
         handover, others: the files of `make_handover`, which together hold each source once.
@@ -77,16 +81,22 @@ def prove_result(
         bundles = [stack.enter_context(open_handover(path, scratch)) for path in (handover, *others)]
         method = _common_method(bundles)
         target = bundle_path(out or method.file_stem, "result")
+        filed = filed_state(method)
         stack.enter_context(under_setup(bundles[0].extract(SETUP, scratch), method, progress))
         project = stack.enter_context(closing(Project.open(scratch / "project")))
-        _adopt_sources(project, method, bundles, scratch)
+        statements = _adopt_sources(project, method, bundles, scratch)
+        if filed:
+            filed.check_current(statement_ids(statements))
         proven = prove_outputs(project, method, scratch / FILES, progress)
         checked = audit(scratch / FILES, {"method": {"file": method, "id": method.agreement_id}})
+        checked = without_standing(checked)
         if not checked.ok:
             raise MethodError("The result would fail its check.", why=checked.failures[0].detail)
         members: dict[str, Path | bytes] = {METHOD: method.to_bytes()}
         members |= {path.relative_to(scratch).as_posix(): path for path in proven.paths}
         write_bundle(target, "result", members)
+    if filed:
+        file_result(target)
     tables = {table.name: table for table in checked.trace.published.values()}
     return ResultFile(target, method, tables, tuple(checked.handovers.values()), proven.disclosed)
 
@@ -100,15 +110,20 @@ def _common_method(bundles: Sequence[Bundle]) -> Method:
     return first
 
 
-def _adopt_sources(project: Project, method: Method, bundles: Sequence[Bundle], scratch: Path) -> None:
+def _adopt_sources(
+    project: Project, method: Method, bundles: Sequence[Bundle], scratch: Path
+) -> list[HandoverStatement]:
+    statements = []
     for number, bundle in enumerate(bundles):
         folder = bundle.extract(FILES, scratch / str(number))
         check_unpacked_size(bundle, folder, method)
         for table in bundle.manifest.tables:
-            adopt_file(project, folder / table)
+            for dataset, receipt in adopt_file(project, folder / table):
+                statements += receipt.handovers_of(dataset.id)
     adopted = project.workspace.tables.adopted()
     if odd := [fence(name) for name in method.sources if len(adopted.named(name)) != 1]:
         raise MethodError(
             f"The handovers do not hold exactly one table for {listed(odd)}.",
             todo="Give the latest handover of each custodian, all in one command.",
         )
+    return statements

@@ -82,7 +82,8 @@ def contribute(path: str | PathLike[str], name: str, progress: Progress | None =
     """
     if bundle_kind(path):
         raise SetupError(
-            "A contribution changes the whole agreement.", todo="Run `zkp agree FILE --by NAME`."
+            "A contribution changes the whole agreement.",
+            todo="Run `zkp agree FILE --by NAME --custodian KEY`.",
         )
     before, powers = _state(Path(path)), _read(path)
     with _translated():

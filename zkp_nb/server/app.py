@@ -13,12 +13,14 @@ from pydantic.json_schema import models_json_schema
 from zkp_nb.server import problems
 from zkp_nb.server.api import routers
 from zkp_nb.server.api.admin import KeyRequest
+from zkp_nb.server.api.register import CustodyFiling, RegisterAccess
 from zkp_nb.server.api.submissions import Batch, Submission
 from zkp_nb.server.envelope import Envelope
 from zkp_nb.server.http import known_query
 from zkp_nb.server.jobs.model import CommitRequest, OpenRequest, ProveRequest
 from zkp_nb.server.namespaces import NamespacePrefix
 from zkp_nb.server.node import EntryVerifier, Node, verify_with_catalogue
+from zkp_nb.server.register import routes as register_pages
 from zkp_nb.server.settings import Settings
 from zkp_nb.server.tus import TusMiddleware
 
@@ -75,6 +77,7 @@ def create_app(
     problems.install(app)
     for router in routers:
         app.include_router(router, dependencies=[Depends(known_query)])
+    app.include_router(register_pages.router)
     app.add_middleware(Envelope, node=node)
     app.add_middleware(TusMiddleware)
     app.add_middleware(NamespacePrefix)
@@ -92,6 +95,8 @@ def _openapi(app: FastAPI) -> dict[str, Any]:
             [
                 (Submission, "validation"),
                 (Batch, "validation"),
+                (CustodyFiling, "validation"),
+                (RegisterAccess, "validation"),
                 (KeyRequest, "validation"),
                 (CommitRequest, "validation"),
                 (ProveRequest, "validation"),

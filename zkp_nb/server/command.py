@@ -134,6 +134,44 @@ def create_namespace(name: str, config: Path | None) -> None:
         click.echo(f"namespace {name} is served under /namespaces/{name}")
 
 
+@namespaces.command("open")
+@click.argument("name")
+@_config
+def open_namespace(name: str, config: Path | None) -> None:
+    """Let anyone read a namespace's register.
+
+    This publishes its agreements, their histories and their results. The other entries of its log stay private.
+    """
+    _set_public(config, name, is_public=True)
+    click.echo(f"anyone can now read /namespaces/{name}/register/")
+
+
+@namespaces.command("close")
+@click.argument("name")
+@_config
+def close_namespace(name: str, config: Path | None) -> None:
+    """Make a namespace's register private again."""
+    _set_public(config, name, is_public=False)
+    click.echo(f"/namespaces/{name}/register/ now needs a token")
+
+
+def _set_public(config: Path | None, name: str, *, is_public: bool) -> None:
+    from zkp_nb import server
+
+    settings = server.Settings.load(config)
+    from zkp_nb.server.register.access import set_public
+    from zkp_nb.server.storage import open_storage
+
+    with closing(open_storage(settings)) as storage:
+        if name == settings.server.namespace:
+            set_public(storage.written, storage.state, is_public, "command line")
+        elif name in storage.directory.names():
+            with closing(storage.directory.open(name)) as own:
+                set_public(own.written, own.state, is_public, "command line")
+        else:
+            raise LedgerError(f"There is no namespace {name!r}.", todo="See `zkp namespaces list`.")
+
+
 @namespaces.command("list")
 @_config
 def list_namespaces(config: Path | None) -> None:

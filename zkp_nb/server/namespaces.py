@@ -17,11 +17,12 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.store import LogStore
+from zkp_nb.server.register.tables import RegisterTables
 from zkp_nb.server.sequencer import Sequencer
 from zkp_nb.server.state import NodeState
 from zkp_nb.server.storage import NAME, NamespaceStorage, Storage
 
-_PREFIX: Final = re.compile(r"/namespaces/([a-z0-9-]{1,64})(?=/)")
+_PREFIX: Final = re.compile(r"/namespaces/([a-z0-9-]{1,64})(?=/|$)")
 _PAGE: Final = 1000
 
 
@@ -40,6 +41,7 @@ class Namespace:
         self.state: NodeState = storage.state
         self.sequencer = Sequencer(Ledger(self.written), storage.marks, storage.state)
         with storage.written.writing() as writer:
+            RegisterTables(writer).create()
             if not writer.prepare_submitters() and (size := writer.size()):
                 # The log is older than this table; its audit log knows who submitted each entry.
                 for page in _audited_submitters(self.state):
@@ -130,8 +132,8 @@ class NamespacePrefix:
         async def sending(message: Message) -> None:
             if message["type"] == "http.response.start":
                 headers = MutableHeaders(scope=message)
-                if "location" in headers:  # without the prefix it could lead to another namespace
-                    location = URL(headers["location"])
+                location = URL(headers.get("location", ""))
+                if location.path.startswith("/"):  # without the prefix it could lead to another namespace
                     headers["location"] = str(location.replace(path=prefix[0] + location.path))
             await send(message)
 

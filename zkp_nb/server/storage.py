@@ -88,6 +88,7 @@ class Storage(NamespaceStorage):
         archive_fails: whether the database cannot archive its write-ahead log.
         failures: how often each service did not answer, by its name.
         setups: the trusted setups of a cluster; None for a single node, which has its own.
+        is_fenced: whether the database was restored and not yet resumed. A single node does not start then.
     """
 
     directory: Directory
@@ -98,6 +99,7 @@ class Storage(NamespaceStorage):
     archive_fails: Callable[[], bool] = lambda: False
     failures: Callable[[], Mapping[str, int]] = dict
     setups: SetupStore | None = None
+    is_fenced: Callable[[], bool] = lambda: False
 
     def close(self) -> None:
         """Release files and connections."""

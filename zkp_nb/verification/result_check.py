@@ -13,6 +13,7 @@ from typing import Final
 from zkp_nb.errors import MethodError, ReceiptError
 from zkp_nb.formats.bundles import (
     FILES,
+    HISTORY,
     MANIFEST,
     METHOD,
     AnyBundle,
@@ -23,14 +24,17 @@ from zkp_nb.formats.bundles import (
 )
 from zkp_nb.formats.embedded import embedded_method, is_html
 from zkp_nb.formats.handovers import METHOD_ID
-from zkp_nb.formats.methods.document import AGREED, AnyMethod, Method
+from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.methods.files import with_default_files
+from zkp_nb.formats.methods.ids import AGREED, is_mistyped, with_check_digits
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import is_apple_double
 from zkp_nb.verification.auditing import Audit, AuditPolicy, Finding, audit
 from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.policy import AnyPolicy
 from zkp_nb.verification.edges import order_edges, read_edges
+from zkp_nb.verification.register.carried import carried_history
+from zkp_nb.verification.register.standing import with_standing
 from zkp_nb.verification.verdict import Verifier
 
 METHOD_SUFFIXES: Final = (".method", ".agreement")
@@ -53,6 +57,7 @@ def check_result(
     policy: AnyPolicy | None = None,
     *,
     verifier: Verifier = "auto",
+    online: bool | None = None,
 ) -> Audit:
     """Returns the audit of a result. It works offline, and runs no code of the sender.
 
@@ -61,6 +66,8 @@ def check_result(
         method: what you have confirmed: an agreement, a method, or the id of either. Only an agreement id also
             confirms a private setup to which you did not contribute. Without it, no result is confirmed.
         policy, verifier: as in `zkp_nb.audit`.
+        online: if your agreement names a ledger, it is asked whether the result is current. Without an answer, the
+            verdict is as of the history that the result carries. True requires an answer, and False never asks.
 
     Raises:
         BundleError: the file is damaged, or is no result.
@@ -85,7 +92,13 @@ def check_result(
         else:
             checked = _audit_files(paths, demanded, given_id, verifier)
     if checked.method and not is_confirmed:
-        return replace(checked, findings=(_ENCLOSED, *checked.findings))
+        checked = replace(checked, findings=(_ENCLOSED, *checked.findings))
+    if checked.method and checked.method.ledger:
+        sources: Sequence[AnyBundle] = [result] if isinstance(result, bytes) else paths
+        histories = (history for history in map(carried_history, sources) if history is not None)
+        return with_standing(checked, next(histories, None), online)
+    if online and checked.status == "confirmed":
+        raise MethodError("The method names no ledger that could be asked.", todo="Leave out --online.")
     if checked.ok and checked.unconfirmed:
         missing = Finding("method", False, "No method was given.", unconfirmed=checked.unconfirmed[0])
         return replace(checked, findings=(missing, *checked.findings))
@@ -111,6 +124,8 @@ def _audit_bundle(result: AnyBundle, policy: AuditPolicy, given_id: str, verifie
 def _check_members(bundle: Bundle, method: Method) -> Iterator[Finding]:
     """The verdict is on the whole file, so nothing unchecked may come with it."""
     agreed = {Path(MANIFEST), Path(METHOD)}
+    if method.ledger:
+        agreed.add(Path(HISTORY))
     for file in with_default_files(method.files, method.outputs):
         path = Path(FILES, file.path)
         agreed |= {path, *(Path(f"{table}{SUFFIX}") for table in file.table_paths(path).values())}
@@ -172,16 +187,29 @@ def parse_id(method: AnyMethod | None) -> str:
     text = "".join(method.split()).lower()
     if re.fullmatch(f"({AGREED})?{METHOD_ID}", text):
         return text
+    if match := re.fullmatch(f"{AGREED}({METHOD_ID})-[a-z2-7]{{2}}", text):
+        if text != AGREED + with_check_digits(match[1]):
+            raise _typing_error(text)
+        return text
     if re.fullmatch(r"\w{6}(-\w+)+-?", text) and not os.path.exists(method):
         raise MethodError(
             f"{text} is neither a file nor a whole id.",
-            todo="An id ends in five groups of six letters or digits.",
+            todo="Check it for a typing error. Its groups have only letters and the digits 2 to 7.",
         )
     return ""
 
 
+def _typing_error(text: str) -> MethodError:
+    return MethodError(
+        f"The id {text} has a typing error, so nothing was checked.", todo="Copy all of it again."
+    )
+
+
 def _with_id(policy: AuditPolicy, given_id: str) -> AuditPolicy:
     rule = policy.method
+    # Earlier ids have no check digits.
+    if rule and is_mistyped(given_id, rule.file.id, rule.file.agreement_id):
+        raise _typing_error(given_id)
     # A wrong id in the policy must still fail.
     if not (rule and given_id) or (rule.id and not rule.file.has_id(rule.id)):
         return policy

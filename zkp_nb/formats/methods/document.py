@@ -32,6 +32,7 @@ from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import Document, Frozen, first_error_text, is_printable
 from zkp_nb.formats.handovers import Label
 from zkp_nb.formats.methods.files import OutputFile
+from zkp_nb.formats.methods.ids import AGREED, reference_of, with_check_digits
 from zkp_nb.formats.methods.ledger import MethodLedger
 from zkp_nb.formats.methods.notebook import Notebook
 from zkp_nb.formats.methods.public_files import PublicFile, PublicFiles
@@ -50,7 +51,6 @@ from zkp_nb.util.files import beginning, save
 from zkp_nb.util.text import printable
 
 SUFFIX: Final = ".method"
-AGREED: Final = "agreed-"
 VERSION: Final = 3
 MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_OUTPUTS: Final = 10_000
@@ -267,10 +267,7 @@ class Method(Document):
         for key in (key for source in self.sources.values() for key in source.signed_by):
             VerifierKey.parse(key, "signer")
         for approval in self.approvals:
-            signer = VerifierKey.parse(approval.key, "signer")
-            signature = decode_base64(approval.signature, "a signature")
-            if not signer.verify(self._signed_message(signer.name), signature):
-                raise MethodError(f"The signature of {signer.name} is not for this method.")
+            self.check_approval(approval)
         for response in self.timestamps:
             decode_base64(response, "a timestamp")
         return self
@@ -293,7 +290,25 @@ class Method(Document):
         Anyone can write a method around their own setup. So no id that a reader gets by looking at a file may
         confirm a setup.
         """
-        return AGREED + _short_id(b"zkp-nb/agreement/v1\n" + self.message)
+        digits = _short_id(b"zkp-nb/agreement/v1\n" + self.message)
+        return AGREED + (with_check_digits(digits) if self.version > 2 else digits)
+
+    @property
+    def reference(self) -> str:
+        """The name under which a ledger files it. Unlike an id, it confirms nothing."""
+        return reference_of(self.agreement_id)
+
+    @property
+    def page(self) -> str:
+        """The address of its page in the register; "" if it names no ledger."""
+        return f"{self.ledger.address}/register/{self.reference}" if self.ledger else ""
+
+    def check_approval(self, approval: Approval) -> None:
+        """Raises `ZkpError` unless the approval is a signature on this method."""
+        signer = VerifierKey.parse(approval.key, "signer")
+        signature = decode_base64(approval.signature, "a signature")
+        if not signer.verify(self._signed_message(signer.name), signature):
+            raise MethodError(f"The signature of {signer.name} is not for this method.")
 
     def has_id(self, text: str) -> bool:
         """Whether that is its id or its agreement id."""
@@ -344,6 +359,21 @@ class Method(Document):
     def with_setup(self, setup: MethodSetup) -> Method:
         """The method with this trusted setup, without approvals and timestamps."""
         return self._with_fields(setup=setup, approvals=(), timestamps=())
+
+    def with_custodians(self, keys: Mapping[str, tuple[str, ...]]) -> Method:
+        """The method with these keys for its sources, without approvals and timestamps."""
+        sources = {
+            name: source.model_copy(update={"signed_by": keys[name]}) for name, source in self.sources.items()
+        }
+        return self._with_fields(sources=sources, approvals=(), timestamps=())
+
+    def with_ledger(self, ledger: MethodLedger | None) -> Method:
+        """The method with this ledger, without approvals and timestamps."""
+        return self._with_fields(ledger=ledger, approvals=(), timestamps=())
+
+    def with_new_nonce(self) -> Method:
+        """The method with a new id, without approvals and timestamps."""
+        return self._with_fields(nonce=os.urandom(16).hex(), approvals=(), timestamps=())
 
     def with_approval(self, signer: Signer) -> Method:
         """The method with one more signature."""

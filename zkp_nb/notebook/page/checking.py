@@ -25,6 +25,7 @@ from zkp_nb.notebook.views.method import method_view
 from zkp_nb.notebook.views.verdicts import audit_view, slip_view
 from zkp_nb.verification.auditing import Audit, AuditPolicy, PolicyError
 from zkp_nb.verification.auditing.conclusions import trace_as_trusted
+from zkp_nb.verification.register.standing import Fetch, with_standing
 from zkp_nb.verification.result_check import METHOD_SUFFIXES, check_result, parse_id
 from zkp_nb.verification.slips import check_slip
 
@@ -42,8 +43,13 @@ class Confirmations(NamedTuple):
     log: str = ""
 
 
-def check_files(received: Mapping[str, bytes], own: Confirmations) -> tuple[Content, Audit | None]:
+def check_files(
+    received: Mapping[str, bytes], own: Confirmations, fetch: Fetch | None = None
+) -> tuple[Content, Audit | None]:
     """Returns the verdicts on a result and on slips, and the audit if there was a result.
+
+    Args:
+        fetch: asks the register that serves the page for a history. A page on a disk has none.
 
     Raises:
         ZkpError: nothing was checked, because of a mistake of the reader's.
@@ -57,7 +63,10 @@ def check_files(received: Mapping[str, bytes], own: Confirmations) -> tuple[Cont
         audit, view = None, list[Content]()
         if paths := _result_paths(files):
             try:
-                audit = check_result(paths, method, policy)
+                audit = check_result(paths, method, policy, online=False)
+                if fetch and audit.standing:
+                    carried = audit.standing.history
+                    audit = with_standing(audit, carried.canonical() if carried else None, fetch=fetch)
                 audit = replace(audit, trace=trace_as_trusted(audit))
                 view.append(audit_view(audit))
             except (MethodError, PolicyError):

@@ -10,9 +10,12 @@ import json
 import os
 import sys
 from collections.abc import Callable, Iterable
+from functools import partial
 from tempfile import mkdtemp
 from types import ModuleType
 from typing import Any, Protocol
+
+from zkp_nb.errors import LedgerError
 
 
 class Buffer(Protocol):
@@ -92,7 +95,22 @@ def _trust_only(contribution: str) -> None:
         trust.trust_contribution(contribution, f"the maker of contribution {contribution[:8]}")
 
 
-def check(received: Iterable[tuple[str, Buffer]], own: Iterable[tuple[str, Buffer]], entered: str) -> str:
+def _fetch(
+    ask_register: Callable[[str], tuple[int, str]], _: str, reference: str, challenge: str
+) -> tuple[int, bytes]:
+    """Asks the page's own server, whatever address the agreement names. The signature shows who answered."""
+    status, text = ask_register(f"{reference}/history?challenge={challenge}")
+    if not status:
+        raise LedgerError("The ledger cannot be reached.")
+    return status, text.encode(errors="replace")
+
+
+def check(
+    received: Iterable[tuple[str, Buffer]],
+    own: Iterable[tuple[str, Buffer]],
+    entered: str,
+    ask_register: Callable[[str], tuple[int, str]] | None = None,
+) -> str:
     """Returns what page.js draws, as JSON, for the files of both steps and the JSON of the text fields."""
     from zkp_nb.notebook.page.checking import Confirmations, check_files
     from zkp_nb.notebook.views.graphview import graph_json
@@ -104,7 +122,11 @@ def check(received: Iterable[tuple[str, Buffer]], own: Iterable[tuple[str, Buffe
     fields = json.loads(entered)
     _trust_only(fields.pop("contribution", ""))
     confirmations = Confirmations({name: data.to_bytes() for name, data in own}, **fields)
-    content, audit = check_files({name: data.to_bytes() for name, data in received}, confirmations)
+    content, audit = check_files(
+        {name: data.to_bytes() for name, data in received},
+        confirmations,
+        partial(_fetch, ask_register) if ask_register else None,
+    )
     receipts = () if audit is None else audit.trace.receipts
     answer: dict[str, object] = {
         "verdict": element("div", content),

@@ -18,6 +18,11 @@ const fields = [...document.querySelectorAll("input[type=text]")];
 // The files of each step by their paths. Only those of `own` can confirm anything.
 const chosen = { received: new Map(), own: new Map() };
 const embedded = new Set();
+// The register that serves this page, if one does. A link to it may name a result and an agreement id.
+const register = document.body.dataset.served === "true" && location.protocol.startsWith("http") ? new URL(".", location.origin + location.pathname).href : undefined;
+const linked = new URLSearchParams(register ? location.hash.slice(1) : "");
+const idField = document.getElementById("method_id");
+let isIdFromLink = false;
 let revision = 0; // of the inputs; an answer to an earlier one is dropped
 
 // The worker answers questions in the order in which they were asked.
@@ -78,7 +83,7 @@ async function check(current) {
   const { answer, error } =
     size > MAX_BYTES
       ? { error: "The files are larger than 512 MiB. Add only the result, or use `zkp audit`." }
-      : await ask("check", [...chosen.received], [...chosen.own], entered);
+      : await ask("check", [...chosen.received], [...chosen.own], entered, register);
   if (current !== revision) return;
   if (error === undefined) draw(answer);
   else prose(add(verdict, "div", undefined, "zkp-banner"), "p", `Not checked. ${error}`);
@@ -90,6 +95,9 @@ async function check(current) {
 
 function draw(answer) {
   build(verdict, answer.verdict);
+  for (const banner of isIdFromLink ? verdict.querySelectorAll("[data-status=confirmed]") : []) {
+    add(banner, "p", "The agreement id came from the link that you followed. Unless you entered it yourself, this verdict is only as reliable as the link's sender.", "zkp-warning");
+  }
   proofs.hidden = answer.receipts.length === 0;
   for (const [name, view] of answer.receipts) {
     const section = add(receipts, "section");
@@ -209,3 +217,28 @@ for (const [given, data] of held("receipt")) {
   embedded.add(chosen.received.get(name));
 }
 if (embedded.size > 0) take("received", []);
+
+async function takeLinkedResult(path) {
+  try {
+    if (!/^[0-9a-f]{40}\/\d+\.result$/.test(path)) throw new Error("the link is incomplete");
+    const response = await fetch(new URL(path, register));
+    if (!response.ok) throw new Error(`it answers with the status ${response.status}`);
+    const name = decodeURIComponent(response.headers.get("Content-Disposition").split("''").pop());
+    const file = new File([await response.blob()], name);
+    embedded.add(file);
+    take("received", [[name, file]]);
+  } catch (error) {
+    add(add(verdict, "div", undefined, "zkp-banner"), "p", `Not checked. The result cannot be fetched from the register: ${error.message}.`);
+  }
+}
+
+if (register) addEventListener("hashchange", () => location.reload());
+if (linked.has("id")) {
+  idField.value = linked.get("id");
+  isIdFromLink = true;
+  idField.addEventListener("input", () => (isIdFromLink &&= idField.value !== ""));
+}
+if (linked.has("result")) {
+  if (!isIdFromLink) idField.focus();
+  await takeLinkedResult(linked.get("result"));
+}

@@ -1,4 +1,4 @@
-// Runs Python beside the page, out of what the page holds. Nothing is fetched; the page's policy would not let it.
+// Runs Python beside the page, out of what the page holds. It fetches no code.
 
 const module = (source) => import(URL.createObjectURL(new Blob([source], { type: "text/javascript" })));
 let inside;
@@ -29,10 +29,24 @@ const tasks = {
     inside.graphs_by((await module(`${scripts.join(";")}; export { layout };`)).layout);
     inside.preload();
   },
-  async check(received, own, entered) {
-    return JSON.parse(inside.check(await contents(received), await contents(own), JSON.stringify(entered)));
+  async check(received, own, entered, register) {
+    const askRegister = register && ((path) => getSynchronously(new URL(path, register)));
+    return JSON.parse(inside.check(await contents(received), await contents(own), JSON.stringify(entered), askRegister));
   },
 };
+
+// [status, text] of a response, with the status 0 if there is none. Python cannot wait for a promise.
+function getSynchronously(url) {
+  const request = new XMLHttpRequest();
+  try {
+    request.open("GET", url, false);
+    request.timeout = 30_000;
+    request.send();
+    return [request.status, request.responseText];
+  } catch {
+    return [0, ""];
+  }
+}
 
 const contents = (files) => Promise.all(files.map(async ([path, file]) => [path, new Uint8Array(await file.arrayBuffer())]));
 

@@ -24,6 +24,12 @@ from zkp_nb.srs import cache_folder
 from zkp_nb.util.files import save
 from zkp_nb.util.version import package_version
 
+_PRIVACY = "This page works offline, and nothing that you give it leaves your device."
+_SERVED_PRIVACY = (
+    "Your files stay on your device. "
+    'This page only asks <a href="./">this register</a> whether a result is current.'
+)
+
 
 class PageError(ZkpError):
     """The page cannot be put together."""
@@ -49,8 +55,8 @@ def write_page(path: Path, receipts: Iterable[tuple[str, bytes]] = ()) -> tuple[
     return save(path, ".html", html, "The page"), hashlib.sha256(html).hexdigest()
 
 
-def page_html(receipts: Iterable[tuple[str, bytes]] = ()) -> str:
-    """Returns the text of the page; see `write_page`."""
+def page_html(receipts: Iterable[tuple[str, bytes]] = (), *, is_served: bool = False) -> str:
+    """Returns the text of the page; see `write_page`. One that a register serves may contact that server."""
     here, static = files(__package__), files("zkp_nb.notebook.views") / "static"
     runtime = read_bundle() or assemble(_fetched)
     held = {"runtime": runtime.archive, "zkp_nb": _own_archive(runtime)}
@@ -59,7 +65,9 @@ def page_html(receipts: Iterable[tuple[str, bytes]] = ()) -> str:
     views = files("zkp_nb.notebook.views")
     styles = [views / "card.css", views / "report.css", static / "panel.css", here / "page.css"]
     filled = {
-        "policy": _policy(script),
+        "policy": _policy(script) + ("; connect-src 'self'" if is_served else ""),
+        "served": str(is_served).lower(),
+        "privacy": _SERVED_PRIVACY if is_served else _PRIVACY,
         "style": "".join(each.read_text("utf-8") for each in styles),
         "version": package_version(),
         "contents": escape(", ".join(each.name for each in parts())),

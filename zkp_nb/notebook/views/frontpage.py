@@ -24,7 +24,7 @@ from zkp_nb.verification.auditing.conclusions import (
     risks,
     source_signers,
 )
-from zkp_nb.verification.auditing.findings import MARKS, Status, Unconfirmed, unconfirmed_sentence
+from zkp_nb.verification.auditing.findings import MARKS, Status, Unconfirmed
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Table, Trace
@@ -68,18 +68,27 @@ def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool =
         for finding in audit.findings
         if finding.waived or not finding.ok or finding.rule == "unchecked"
     ]
+    if audit.standing and audit.status != "failed":  # The headline says it.
+        reasons = [finding for finding in reasons if finding.rule != "ledger"]
     lines: list[Content] = [_reasons(reasons)] if reasons and has_reasons else []
     headline = audit.summary
     if audit.status == "unconfirmed" and medium == "report":
-        headline = unconfirmed_sentence(audit.unconfirmed, "the report's writer has")
+        headline = audit.headline("the report's writer has")
     elif audit.status == "unconfirmed":
-        headline = unconfirmed_sentence(audit.unconfirmed)
+        headline = audit.headline()
         lines.append(next_steps(audit.unconfirmed, medium))
     elif audit.status == "confirmed" and medium == "report":
-        headline = headline.replace("Confirmed.", "Confirmed by the report's writer.", 1)
+        headline = headline.replace("Confirmed", "Confirmed by the report's writer", 1)
     if audit.status == "confirmed" and medium in ("page", "viewer"):
         lines += quiet([f"Setup: {risk.sentence}" for risk in risks(audit) if risk.topic == "Setup"])
     is_waived = bool(audit.unaccounted) or any(finding.waived for finding in reasons)
+    if audit.standing:
+        is_waived |= not audit.standing.is_online
+        if audit.standing.page:
+            link = element(
+                "a", "See the current result in the register", href=audit.standing.page, rel="noreferrer"
+            )
+            lines.append(element("p", link))
     return banner(audit.status, headline, lines, is_waived=is_waived)
 
 
@@ -209,7 +218,13 @@ def _method(audit: Audit) -> Content:
         else element("span", "✗ The receipts do not pass its checks.", class_="zkp-mark-false")
     )
     return [
-        element("p", element("b", method.name), ", id ", element("code", method.id), ". ", outcome),
+        element(
+            "p",
+            element("b", method.name),
+            None if method.setup else [", id ", element("code", method.id)],
+            ". ",
+            outcome,
+        ),
         [*map(_approval, audit.method_endorsements)] or element("p", "Nobody has signed or dated it."),
         None if audit.status == "failed" else standard_view(audit.standard),
     ]

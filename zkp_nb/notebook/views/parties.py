@@ -82,6 +82,7 @@ def agreement_bundle(agreement: Agreement) -> Bundle:
         "agreement",
         f"Send {fence(agreement.path.name)} to each custodian. It is for tables of up to {agreement.rows:,} rows.",
         element("p", "Give readers the agreement id: ", _code(agreement.id)),
+        _register_link(agreement.method),
         method_parts(agreement.method),
         quiet(agreement.notes),
     )
@@ -115,6 +116,7 @@ def result_bundle(result: ResultFile) -> Bundle:
         f"Send {fence(result.path.name)} to readers. It proves {listed(map(fence, result.tables))}.",
         element("div", values, class_="zkp-published"),
         _statements(result.statements),
+        _register_link(result.method),
         folded("What it discloses", table("", (), disclosed_rows(result.disclosed))),
     )
 
@@ -138,7 +140,12 @@ def _bundle(kind: str, sentence: str, *content: Content) -> Bundle:
 
 
 def _statements(statements: Iterable[HandoverStatement]) -> Element:
-    return bullets(map(handover_sentence, statements))
+    return bullets(handover_sentence(statement, names_method=False) for statement in statements)
+
+
+def _register_link(method: Method) -> Element | None:
+    link = element("a", "the register", href=method.page, target="_blank", rel="noreferrer")
+    return element("p", "It is filed in ", link, ".") if method.ledger else None
 
 
 def _code(text: str) -> Element:

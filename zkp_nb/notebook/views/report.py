@@ -122,9 +122,14 @@ def write_report(
     return save(path, ".html", with_checksum(html.encode()), "The report")
 
 
+def report_style() -> str:
+    """Returns the style sheet of a report."""
+    return style() + minified((files(__package__) / "report.css").read_text("utf-8"))
+
+
 def standalone_page(title: str, body: str) -> str:
     """Returns a page around some HTML, in the style of a report. It can run and load nothing."""
-    css = style() + minified((files(__package__) / "report.css").read_text("utf-8"))
+    css = report_style()
     return (
         f'<!doctype html>\n<html lang="en"><head><meta charset="utf-8">'
         f'<meta http-equiv="Content-Security-Policy" content="{_POLICY}">'
@@ -416,7 +421,10 @@ def _enclosed_method(audit: Audit) -> Element | None:
     """With it, a reader needs only the method's id."""
     if audit.method is None:
         return None
-    return element("span", data_method=base64.b64encode(audit.method.to_bytes()).decode())
+    enclosed = {"data_method": audit.method.to_bytes()}
+    if audit.standing and audit.standing.history:
+        enclosed["data_history"] = audit.standing.history.canonical()
+    return element("span", **{name: base64.b64encode(data).decode() for name, data in enclosed.items()})
 
 
 def _receipts(trace: Trace) -> Content:

@@ -77,7 +77,7 @@ def slip_view(slip: Slip, missing: Sequence[Unconfirmed], medium: Medium) -> Con
         None if medium == "card" else table("", (), cells, "zkp-values zkp-row"),
         element(
             "p",
-            prose(handover_sentence(slip.handover))
+            prose(handover_sentence(slip.handover, names_method=False))
             if slip.handover
             else f"The table is signed. {PLAIN_SIGNATURE}",
             map(key_line, slip.signers),

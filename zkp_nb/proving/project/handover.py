@@ -18,6 +18,7 @@ from zkp_nb.ledger.keys import required_signer
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.adopted import AdoptedTable
+from zkp_nb.proving.project.corrections import StatementSigner
 from zkp_nb.proving.project.handover_terms import HandoverTerms, terms_for
 from zkp_nb.proving.project.openings import SHARED_SETUP
 from zkp_nb.proving.project.output_rules import padding_for
@@ -69,19 +70,24 @@ def hand_over(
     organisation: str = "",
     period: str = "",
     any_method: bool = False,
+    correction: str | None = None,
+    signer: StatementSigner | None = None,
 ) -> Handover:
     """See `zkp_nb.handover`.
 
     Args:
         check: gets these sources before any is committed, those signed earlier, and whether they will be padded.
             It refuses them, or returns notes.
+        signer: of a caller that signs several files, and has it remember the statements at the end.
     """
     required_signer()
     file, agreed = data_file(path), None if method is None else Method.read(method)
     if agreed and agreed.setup:
         require_setup(agreed, project._prover.verification_key())
     terms, tables = terms_for(agreed, organisation, period, any_method), read_tables(file, name, agreed)
-    for table in tables.values():
+    statement_signer = signer or StatementSigner(project.endorser, agreed, correction)
+    for source, table in tables.items():
+        statement_signer.check(source, table.cells, terms)
         if table.cells.n_rows > MAX_ROWS:
             raise TableError(f"A handover holds at most {MAX_ROWS:,} rows.", todo="Hand over fewer rows.")
         _read_back(file, table)
@@ -91,8 +97,11 @@ def hand_over(
         if check and agreed:
             notes = check(agreed, cells, _signed_earlier(project, agreed, cells), project.policy.pads_sources)
         first, *others = (
-            _sign(project, file, source, table, terms, progress) for source, table in tables.items()
+            _sign(project, file, source, table, terms, statement_signer, progress)
+            for source, table in tables.items()
         )
+    if signer is None:
+        statement_signer.remember()
     if agreed and len(agreed.sources) > len(tables):
         for signed, table in zip((first, *others), tables.values(), strict=True):
             note = AdoptedTable.of(signed.dataset.record, table.cells).with_file(file, table.reading)
@@ -169,6 +178,7 @@ def _sign(
     name: str,
     table: ReadTable,
     terms: HandoverTerms,
+    signer: StatementSigner,
     progress: Progress | None,
 ) -> Handover:
     receipt_path = place_for(file, name, table.reading)
@@ -181,14 +191,13 @@ def _sign(
     signature = Signature.of(
         required_signer(), receipt.ledger_id, receipt.inclusion.index, receipt.entry.leaf()
     )
-    statement = HandoverStatement.sign(required_signer(), dataset.record, *terms)
+    statement = signer.sign(name, table.cells, terms, dataset.record)
     # Earlier statements on the same table may be meant for other analysts.
-    sent = receipt.model_copy(update={"handovers": ()}).endorsed([signature]).with_handovers([statement])
+    sent = receipt._without_handovers().endorsed([signature]).with_handovers([statement])
     opening_path = Opening.read(opening.to_bytes()).save(receipt_path.with_suffix(".opening"))
     save(receipt_path, "", sent.to_bytes(), "The receipt")
     if signature not in receipt.signatures:
         project.endorser.keep(sent.signatures_on(dataset.id))
-    project.endorser.keep_handovers([statement])
     return Handover(dataset, receipt_path, opening_path, tuple(table.notes), statement=statement)
 
 

@@ -2,8 +2,16 @@
 
 from __future__ import annotations
 
-from zkp_nb.server.api import admin, entries, health, jobs, log, submissions
+from zkp_nb.server.api import admin, entries, health, jobs, log, register, submissions
 
-routers = (health.router, log.router, submissions.router, entries.router, jobs.router, admin.router)
+routers = (
+    health.router,
+    log.router,
+    submissions.router,
+    entries.router,
+    register.router,
+    jobs.router,
+    admin.router,
+)
 
 __all__ = ["routers"]

@@ -9,6 +9,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from zkp_nb.errors import LedgerInconsistent
+from zkp_nb.formats.bundles import HISTORY, MAX_READ_BYTES, bundle_kind, open_bundle
+from zkp_nb.formats.note import Checkpoint, split_note
+from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.server.backups import logs, single
 from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.logs import log
@@ -20,12 +23,24 @@ if TYPE_CHECKING:
 
 
 def read_checkpoint(path: Path) -> bytes:
-    """The signed checkpoint in a file, which is one or is a receipt."""
-    content = path.read_bytes()
-    with suppress(ValueError, TypeError, KeyError, AttributeError):
+    """The signed checkpoint in a file, which is one, a receipt, a history or a result."""
+    if not bundle_kind(path):
+        return _checkpoint_in(path.read_bytes(), path)
+    with open_bundle(path, "result") as bundle:
+        # The history was signed after all receipts, and those may be from the analyst's own log.
+        receipts = [name for name in bundle.names if name.endswith(SUFFIX)]
+        members = [HISTORY] if HISTORY in bundle.names else receipts
+        notes = [_checkpoint_in(bundle.read(name, MAX_READ_BYTES), path) for name in members]
+    if not notes:
+        raise BackupError(f"{path} holds no receipts.", todo="Ask its sender for it again.")
+    return max(notes, key=lambda note: Checkpoint.parse(split_note(note)[0]).size)
+
+
+def _checkpoint_in(content: bytes, path: Path) -> bytes:
+    with suppress(ValueError, TypeError, KeyError, AttributeError, RecursionError):
         content = json.loads(content)["checkpoint"].encode()
     if "\n\n— ".encode() not in content:
-        raise BackupError(f"{path} is neither a signed checkpoint nor a receipt in JSON.")
+        raise BackupError(f"{path} is neither a signed checkpoint nor a receipt or a result.")
     return content
 
 
@@ -101,5 +116,5 @@ def _check(
         raise BackupError(
             f"Nothing shows that {', '.join(sorted(alone))} has all its entries.",
             why="The high-water mark was lost.",
-            todo="Run `zkp backups resume` with the newest checkpoint or receipt that any reader holds.",
+            todo="Run `zkp backups resume` with the newest checkpoint, receipt or result that any reader holds.",
         )

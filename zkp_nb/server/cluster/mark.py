@@ -60,7 +60,7 @@ class HighWaterMark:
             # Asked for after the mark, so that the log is never older than it unless it has lost entries.
             shown = log.checkpoint()
             head = Checkpoint.open(shown, self._key)
-            if before is None and self._restored():
+            if before is None and self.is_fenced():
                 self._publish(head.size)
                 return head
             if before is not None:
@@ -74,7 +74,7 @@ class HighWaterMark:
     def close(self) -> None:
         """Nothing: the mark outlives every node."""
 
-    def _restored(self) -> bool:
+    def is_fenced(self) -> bool:
         """Whether the log may lack entries (`zkp_nb.server.backups.database`): a mark would vouch for it."""
         with self._database.reading() as connection:
             return connection.execute("SELECT to_regclass('public.restore_fence')").fetchone()[0] is not None

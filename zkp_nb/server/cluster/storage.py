@@ -53,6 +53,7 @@ def open_shared(settings: Settings) -> Storage:
             directory=_Schemas(pool, log, signer, coordination),
             jobs=SqlJobs(jobs, SharedUploads(jobs)),
             coordination=coordination,
+            is_fenced=mark.is_fenced,
             release=pool.close,
             replication_lag=log.replication_lag,
             archive_fails=log.archive_fails,

@@ -140,17 +140,19 @@ class Standing:
         verdict: in words.
         history: the ledger's signed statement, if there is one.
         is_online: the ledger signed that history during this check.
+        page: the agreement's page in the register; "" until the reader has confirmed the agreement.
     """
 
     state: Literal["current", "corrected", "withdrawn", "unlisted", "unknown"]
     verdict: str
     history: History | None = field(default=None, repr=False)
     is_online: bool = False
+    page: str = ""
 
     def to_json(self) -> dict[str, object]:
         """Returns it as JSON values."""
         history = self.history.model_dump(mode="json") if self.history else None
-        return {"state": self.state, "online": self.is_online, "history": history}
+        return {"state": self.state, "online": self.is_online, "page": self.page, "history": history}
 
 
 @dataclass(frozen=True, eq=False, repr=False)

@@ -46,12 +46,15 @@ def explain_outputs(method: Method) -> dict[str, Explanation]:
 
 def header_lines(method: Method) -> Iterator[str]:
     """Yields its title and the terms of its agreement."""
-    yield f"Method {method.name}, id {method.id}"
+    # The readers of an agreement know it by its agreement id, and a second id would look like a mismatch.
+    yield f"Method {method.name}" + ("" if method.setup else f", id {method.id}")
     yield from (f"Signed by {approval.key}" for approval in method.approvals)
     if method.rule:
         yield f"Output rule: {method.rule}"
     if method.setup:
         yield method.setup.sentence()
+    if method.ledger:
+        yield f"Its handovers and results must be filed in the ledger {method.ledger.address}"
     if method.handover_terms:
         yield f"Each source must be handed over for {', and for '.join(method.handover_terms)}"
 

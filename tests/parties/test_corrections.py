@@ -1,0 +1,79 @@
+"""Corrections, ids and signers under an agreement without a ledger."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+import zkp_nb as zkp
+from tests.parties.conftest import PAYROLL, party
+from zkp_nb.cli import run
+
+RAISED = PAYROLL.assign(pay=PAYROLL.pay + 1)
+
+
+def test_a_second_table_must_be_called_a_correction(job):
+    sent = job.handover.path.read_bytes()
+    (signed_file,) = Path("custodian project").rglob("payroll.parquet")
+    signed = signed_file.read_bytes()
+    for project in None, "another project":
+        with pytest.raises(zkp.ZkpError, match="different table was already handed over"):
+            zkp.make_handover(RAISED, job.agreement, project=project)
+    assert (job.handover.path.read_bytes(), signed_file.read_bytes()) == (sent, signed)
+    with pytest.raises(zkp.ZkpError, match="reason is empty"):
+        zkp.make_handover(RAISED, job.agreement, correction=" ")
+    RAISED.to_csv("payroll.csv", index=False)
+    assert run(["handover", "payroll.csv", "--method", "total.agreement", "--correction", "A late rise"]) == 0
+    audit = zkp.check_result(zkp.prove_result("payroll.handover"), job.agreement.id)
+    assert audit.summary.startswith("Confirmed. Its data are a correction: `A late rise`.")
+    assert [statement.corrects for statement in audit.handovers.values()] == [job.handover.statements[0].id]
+    assert "may have signed other tables" in str(audit)
+    # Signing it again elsewhere does not shed the reason.
+    again = zkp.make_handover("payroll.csv", job.agreement, project="another project")
+    assert again.statements[0].reason == "A late rise"
+
+
+def test_the_same_table_or_other_terms_need_no_correction(job):
+    assert zkp.make_handover(PAYROLL, job.agreement).statements == job.handover.statements
+    assert not zkp.make_handover(RAISED, job.agreement, organisation="Branch").statements[0].reason
+
+
+def test_a_handover_that_only_the_project_remembers_counts(job):
+    shutil.rmtree("custodian/handovers")
+    with pytest.raises(zkp.ZkpError, match="already handed over"):
+        zkp.make_handover(RAISED, job.agreement)
+
+
+def test_a_new_agreement_has_a_new_id(job):
+    with party("union"):
+        terms = {"by": "Union", "custodians": job.key, "period": "2026", "setup": job.agreement}
+        again = zkp.agree("total.py", out="again", check=False, **terms)
+    assert again.method.setup == job.agreement.method.setup
+    assert zkp.check_result(job.result, again.id).status == "failed"
+
+
+def test_a_mistyped_id_does_not_blame_the_result(job):
+    def mistyped(text):
+        return text[:9] + ("b" if text[9] == "a" else "a") + text[10:]
+
+    right = job.agreement.id
+    for wrong in mistyped(right), right[:-3], right[:-1], right[:-1] + "0", mistyped(job.agreement.method.id):
+        with pytest.raises(zkp.ZkpError, match="typing error"):
+            zkp.check_result(job.result, wrong)
+
+
+def test_the_approver_supplies_the_keys_and_the_verdict_names_the_one_that_signed(job):
+    with party("analyst"):
+        own = zkp.create_key("payroll@example.org")
+    proposal = job.agreement.method.with_custodians({"payroll": (job.key, own)})
+    options = {"by": "Union", "setup": job.agreement, "out": "approved"}
+    with party("union"):
+        with pytest.raises(zkp.ZkpError, match="needs a custodian"):
+            zkp.agree(proposal, **options)
+        with pytest.raises(zkp.ZkpError, match=own.split("+")[1]):
+            zkp.agree(proposal, custodians=job.key, **options)
+        agreement = zkp.agree(proposal, custodians=[own, job.key], **options)
+    with party("analyst"):
+        verdict = str(zkp.check_result(zkp.prove_result(zkp.make_handover(RAISED, agreement)), agreement.id))
+    assert own.split("+")[1] in verdict
+    assert job.key.split("+")[1] not in verdict

@@ -1,0 +1,150 @@
+"""The client of a server's register. It files events, and verifies every answer with the agreed key."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import closing
+from typing import Any, Final
+
+from pydantic import ValidationError
+
+from zkp_nb.errors import LedgerError
+from zkp_nb.formats.history import History
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.ledger import MethodLedger, server_of
+from zkp_nb.formats.note import Checkpoint, VerifierKey
+from zkp_nb.formats.register import CustodyEvent, RegisterError
+from zkp_nb.ledger.http import Http, Refused, nonsense, safe_url
+from zkp_nb.ledger.remote import PATIENCE, RemoteLedger
+from zkp_nb.progress import Progress
+from zkp_nb.verification.register.fetching import is_own_server
+from zkp_nb.verification.register.rules import AgreementState, verified_state
+from zkp_nb.verification.register.whole_log import WholeLog
+
+_API: Final = "/api/v1/register"
+_BUNDLE_LEAVES: Final = 256
+
+
+def describe_ledger(url: str) -> MethodLedger:
+    """Asks the server that the user typed for the address and key that an agreement names."""
+    url = safe_url(url)
+    if os.environ.get("ZKP_NB_SERVER"):
+        _require_own_server(url)
+    with closing(_connect(url)) as http:
+        described = http.json(_API, missing=True)
+    if not described:
+        raise LedgerError(
+            f"The server {url} has no register.", todo="Check the address, or upgrade the server."
+        )
+    try:
+        address = f"{server_of(url)}/namespaces/{described['namespace']}"
+        return MethodLedger(address=address, key=described["key"])
+    except (KeyError, ValidationError):
+        raise nonsense() from None
+
+
+class RegisterClient:
+    """The ledger of one agreement.
+
+    Args:
+        is_typed: the user typed its address. Otherwise only a file names it, and ZKP_NB_SERVER must agree.
+    """
+
+    def __init__(self, method: Method, *, is_typed: bool = False) -> None:
+        assert method.ledger
+        self._method = method
+        self._address = safe_url(method.ledger.address)
+        if not is_typed:
+            _require_own_server(self._address)
+
+    def state(self) -> AgreementState:
+        """The agreement as the ledger has it now."""
+        history = self._history(f"/register/{self._method.reference}/history")
+        return verified_state(history, self._method)
+
+    def file_agreement(self, approver: str) -> None:
+        """Files the method, which the key `approver` has signed."""
+        history = self._history(
+            f"{_API}/agreements",
+            {"approver": approver},
+            method="POST",
+            content=self._method.to_bytes(),
+            headers={"Content-Type": "application/octet-stream"},
+        )
+        if not verified_state(history, self._method).entries:
+            raise nonsense()
+
+    def file_custody(self, events: Sequence[CustodyEvent]) -> None:
+        """Files handovers or withdrawals: all of them, or none."""
+        body = {"agreement": self._method.reference, "events": [event.model_dump() for event in events]}
+        history = self._history(f"{_API}/handovers", method="POST", json=body)
+        filed = [entry.event for entry in verified_state(history, self._method).entries]
+        if not all(event in filed for event in events):
+            raise nonsense()
+
+    def file_result(self, result: bytes) -> History:
+        """Files a result, and returns the history that it should carry."""
+        headers = {"Content-Type": "application/octet-stream"}
+        history = self._history(f"{_API}/results", method="POST", content=result, headers=headers)
+        if not verified_state(history, self._method).result:
+            raise RegisterError(
+                "The result is no longer current.", todo="Ask each custodian for their latest handover."
+            )
+        return history
+
+    def _history(self, path: str, query: dict[str, str] | None = None, **request: Any) -> History:
+        challenge = os.urandom(16).hex()
+        try:
+            with closing(_connect(self._address)) as http:
+                answer = http.content(path, params={"challenge": challenge, **(query or {})}, **request)
+        except Refused as refusal:
+            if refusal.slug == "register-refused":
+                raise RegisterError("The ledger refuses.", why=refusal.why) from None
+            if refusal.slug == "too-large":
+                todo = "Ask its operator to raise [server] max_body_bytes."
+                raise LedgerError(
+                    "The file is too large for the ledger.", why=refusal.why, todo=todo
+                ) from None
+            raise
+        history = History.parse(answer)
+        if history.challenge != challenge:
+            raise nonsense()
+        return history
+
+
+def download_log(ledger: RemoteLedger, progress: Progress | None = None) -> WholeLog:
+    """Reads and verifies every leaf of the server in ZKP_NB_SERVER."""
+    key = VerifierKey.parse(ledger.key)
+    checkpoint = ledger.checkpoint(ledger.size)
+    with closing(_connect(ledger.url)) as http:
+        return WholeLog(key, checkpoint, _leaves(http, Checkpoint.open(checkpoint, key).size, progress))
+
+
+def _leaves(http: Http, size: int, progress: Progress | None) -> Iterator[bytes]:
+    """Reads the entry bundles of c2sp.org/tlog-tiles."""
+    for number, start in enumerate(range(0, size, _BUNDLE_LEAVES)):
+        *folders, name = (group.zfill(3) for group in f"{number:,}".split(","))
+        path = "".join(f"x{folder}/" for folder in folders) + name
+        if size - start < _BUNDLE_LEAVES:
+            path += f".p/{size - start}"
+        bundle = http.content(f"/api/v1/tile/entries/{path}")
+        if progress:
+            progress("download", min(start + _BUNDLE_LEAVES, size), size)
+        offset = 0
+        for _ in range(min(size - start, _BUNDLE_LEAVES)):
+            length = int.from_bytes(bundle[offset : offset + 2], "big")
+            offset += 2 + length
+            yield bundle[offset - length : offset]
+
+
+def _connect(address: str) -> Http:
+    return Http(address, os.environ.get("ZKP_NB_TOKEN") or None, None, PATIENCE)
+
+
+def _require_own_server(address: str) -> None:
+    if not is_own_server(address):
+        raise LedgerError(
+            f"The agreement's ledger is {address}, which ZKP_NB_SERVER does not name.",
+            todo="If you trust that address, set ZKP_NB_SERVER to it, and ZKP_NB_TOKEN to a token from its operator.",
+        )

@@ -1,0 +1,126 @@
+"""What the parties do only if their agreement names a ledger: file it, withdraw a handover, and file a result."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.errors import LedgerError, MethodError
+from zkp_nb.formats.bundles import open_bundle, with_history
+from zkp_nb.formats.handovers import HandoverStatement
+from zkp_nb.formats.methods.document import AnyMethod, Method
+from zkp_nb.formats.register import HandoverEvent, RegisterError, WithdrawalEvent
+from zkp_nb.ledger.keys import required_signer
+from zkp_nb.proving.project.corrections import parse_reason
+from zkp_nb.util.files import save
+
+if TYPE_CHECKING:
+    from zkp_nb.ledger.register import RegisterClient
+    from zkp_nb.verification.register.rules import AgreementState
+
+
+def filed_state(method: Method) -> AgreementState | None:
+    """What the agreement's ledger holds now; None if it names no ledger."""
+    return _client(method).state() if method.ledger else None
+
+
+def file_handovers(method: Method, statements: Sequence[HandoverStatement]) -> None:
+    """Files all of the statements, or none."""
+    _client(method).file_custody([HandoverEvent(statement=statement) for statement in statements])
+
+
+def file_agreement(method: Method, path: Path) -> None:
+    """Files the agreement that the user has just signed and written."""
+    try:
+        _client(method, is_typed=True).file_agreement(str(required_signer().key))
+    except LedgerError as error:
+        raise LedgerError(
+            f"{path} is written, but it is not filed.",
+            why=str(error),
+            todo=f"To file it, run `zkp agree {path}` with the same --by, --custodian and --ledger.",
+        ) from None
+
+
+def withdraw_handover(
+    agreement: AnyMethod, reason: str, *, sources: str | Sequence[str] = ()
+) -> tuple[str, ...]:
+    """Withdraws your current handovers in the agreement's ledger, and returns the names of their sources.
+
+    From then on, no result from those tables is confirmed online. A later handover must be a correction.
+
+    Args:
+        agreement: the file of `agree`.
+        reason: what was wrong. Every reader sees it.
+        sources: which to withdraw; by default all of which you are a custodian.
+
+    Raises:
+        ZkpError: the agreement names no ledger, or you have no current handover in it.
+
+    Examples:
+        >>> zkp.withdraw_handover("total.agreement", "Two sites were missing")
+        Traceback (most recent call last):
+        zkp_nb.errors.MethodError: The agreement names no ledger, ...
+    """
+    method = Method.read(agreement)
+    if method.ledger is None:
+        raise MethodError(
+            "The agreement names no ledger, so no reader would learn of a withdrawal.",
+            todo="Ask for a new agreement. Its new id excludes all earlier results.",
+        )
+    reason = parse_reason(reason)
+    signer = required_signer()
+    register = _client(method)
+    current = register.state().handovers
+    own = [source for source in current if str(signer.key) in method.sources[source].signed_by]
+    chosen = tuple(dict.fromkeys([sources] if isinstance(sources, str) else sources or own))
+    if not own:
+        raise MethodError("The ledger has no current handover that your key can withdraw.")
+    if others := [source for source in chosen if source not in own]:
+        raise MethodError(
+            f"You have no current handover of {fence(others[0])}.", todo=f"Name one such as {fence(own[0])}."
+        )
+    register.file_custody([WithdrawalEvent.sign(signer, current[source], reason) for source in chosen])
+    return chosen
+
+
+def file_result(result: str | os.PathLike[str]) -> Method:
+    """Files a result in its agreement's ledger, adds the ledger's history to the file, and returns its method.
+
+    `prove_result` does this itself. Call it if that failed, or to give an older file a fresh history.
+
+    Raises:
+        ZkpError: the agreement names no ledger, the ledger cannot be reached, or it refuses the result.
+
+    Examples:
+        >>> zkp.file_result("total.result")
+        Traceback (most recent call last):
+        zkp_nb.errors.MethodError: total.result is no handover, ...
+    """
+    with open_bundle(result, "result") as bundle:
+        method = Method.in_bundle(bundle)
+    if method.ledger is None:
+        raise MethodError(
+            f"{os.fspath(result)} is no handover, but a result whose agreement names no ledger.",
+            todo="Give it to `zkp check`.",
+        )
+    path = os.fspath(result)
+    try:
+        history = _client(method).file_result(with_history(result, None))
+    except LedgerError as error:
+        todo = (
+            ""
+            if isinstance(error, RegisterError)
+            else f"To file it without proving again, run `zkp prove {path}`."
+        )
+        raise LedgerError(f"{path} is not filed in its ledger.", why=str(error), todo=todo) from None
+    save(Path(result), "", with_history(result, history.canonical()), "The result")
+    return method
+
+
+def _client(method: Method, *, is_typed: bool = False) -> RegisterClient:
+    from zkp_nb.ledger import register  # The HTTP client takes long to import, and most jobs need none.
+
+    return register.RegisterClient(method, is_typed=is_typed)

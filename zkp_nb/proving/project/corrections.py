@@ -1,0 +1,162 @@
+"""Keeps a custodian from signing two tables for the same terms without calling the second a correction.
+
+What was signed is remembered in the user's data folder, so that a new project does not forget it. If the agreement
+names a ledger, the ledger's record counts instead.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from pydantic import ValidationError
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.errors import LedgerError, MethodError
+from zkp_nb.formats.canonical import canonical_json
+from zkp_nb.formats.documents import Document, sha256_hex
+from zkp_nb.formats.handovers import HandoverStatement, check_reason
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.formats.register import CustodyEvent, HandoverEvent, WithdrawalEvent
+from zkp_nb.ledger.endorser import Endorser
+from zkp_nb.ledger.keys import required_signer
+from zkp_nb.proving.project.handover_terms import HandoverTerms
+from zkp_nb.table import Table
+from zkp_nb.util.files import data_folder, write_private
+from zkp_nb.verification.auditing.versions import split_version
+
+
+class _Signed(Document):
+    """A statement with the digest of its table. The digest would confirm guessed data, so it stays private."""
+
+    statement: HandoverStatement
+    digest: str
+
+
+def parse_reason(text: str) -> str:
+    """The reason that a user gave for a correction or a withdrawal. Raises `ZkpError` if it cannot be used."""
+    if not text.strip():
+        raise MethodError("The reason is empty.", todo="Say what was wrong. Every reader will see it.")
+    return check_reason(" ".join(text.split()))
+
+
+class StatementSigner:
+    """Signs the statements of one handover.
+
+    Args:
+        correction: the reason, if the custodian calls it a correction.
+        filed: the ledger's last event for each source; None without a ledger.
+    """
+
+    def __init__(
+        self,
+        endorser: Endorser,
+        method: Method | None,
+        correction: str | None = None,
+        filed: Mapping[str, CustodyEvent] | None = None,
+    ) -> None:
+        if method and method.ledger and filed is None:
+            raise MethodError(
+                "The agreement names a ledger, in which the handover must be filed.",
+                todo="Give the .agreement file to `zkp handover --method`, or to `zkp.make_handover`.",
+            )
+        self._endorser = endorser
+        self._signer = required_signer()
+        self._is_agreement = bool(method and method.named_in_handovers)
+        self._reason = "" if correction is None else parse_reason(correction)
+        self._filed = filed
+        self._pending: dict[Path, _Signed] = {}
+
+    def check(self, source: str, table: Table, terms: HandoverTerms) -> None:
+        """Refuses, before it is committed, a table that is known to need a correction."""
+        previous = self._previous(source, terms)
+        if previous and not self._reason:
+            digest = self._digest_of(previous, source, terms)
+            if isinstance(previous, WithdrawalEvent) or digest not in ("", table.digest.hex()):
+                raise _needs_correction(source, previous, is_different=True)
+
+    def sign(
+        self, source: str, table: Table, terms: HandoverTerms, record: DatasetRecord
+    ) -> HandoverStatement:
+        """Returns the statement on a committed table. Handing the same table over again repeats its statement."""
+        previous = self._previous(source, terms)
+        earlier = previous.statement if isinstance(previous, HandoverEvent) else None
+        if earlier and earlier.dataset == record.id:
+            statement = earlier
+        elif previous is None or self._reason:
+            corrects = previous.id if previous else ""
+            statement = HandoverStatement.sign(self._signer, record, *terms, corrects, self._reason)
+        elif (
+            earlier and self._filed is None and self._digest_of(previous, source, terms) == table.digest.hex()
+        ):
+            # Another commitment to the same values contradicts nothing, but a ledger could not see that.
+            statement = HandoverStatement.sign(self._signer, record, *terms, earlier.corrects, earlier.reason)
+        else:
+            raise _needs_correction(source, previous, is_different=False)
+        self._pending[self._path(source, terms)] = _Signed(statement=statement, digest=table.digest.hex())
+        return statement
+
+    def remember(self) -> None:
+        """Records the statements. Call it last, since a handover that failed needs no correction."""
+        for path, signed in self._pending.items():
+            try:
+                write_private(path, signed.canonical())
+            except OSError as error:
+                raise LedgerError(
+                    f"The handover cannot be recorded in {path.parent}.",
+                    why=f"{error.strerror}.",
+                    todo="Set ZKP_NB_DATA to a folder that you can write to.",
+                ) from None
+        self._endorser.keep_handovers([signed.statement for signed in self._pending.values()])
+
+    def _previous(self, source: str, terms: HandoverTerms) -> CustodyEvent | None:
+        if self._filed is not None:
+            return self._filed.get(source)
+        if not (self._is_agreement or terms.period or self._reason):
+            return None  # Without terms, two tables of one name do not contradict each other.
+        if signed := self._remembered(source, terms):
+            return HandoverEvent(statement=signed.statement)
+        # Earlier releases kept their statements only in the project.
+        for statement in self._endorser.handovers_by(str(self._signer.key)):
+            has_terms = (statement.organisation, statement.period, statement.method) == terms
+            if has_terms and split_version(statement.name)[0] == source:
+                return HandoverEvent(statement=statement)
+        return None
+
+    def _digest_of(self, event: CustodyEvent, source: str, terms: HandoverTerms) -> str:
+        signed = self._remembered(source, terms)
+        return signed.digest if signed and signed.statement.id == event.id else ""
+
+    def _remembered(self, source: str, terms: HandoverTerms) -> _Signed | None:
+        path = self._path(source, terms)
+        try:
+            return _Signed.model_validate_json(path.read_bytes())
+        except FileNotFoundError:
+            return None
+        except (OSError, ValidationError, LedgerError):
+            raise LedgerError(
+                f"The record of an earlier handover, {path}, cannot be read.",
+                todo="Restore it. Or delete it, and add --correction REASON if the table has changed.",
+            ) from None
+
+    def _path(self, source: str, terms: HandoverTerms) -> Path:
+        name = sha256_hex(canonical_json([str(self._signer.key), source, *terms]))
+        return data_folder() / "handovers" / f"{name}.json"
+
+
+def _needs_correction(source: str, previous: CustodyEvent, *, is_different: bool) -> MethodError:
+    todo = "To replace it, add --correction REASON (correction= in Python). Every reader will see the reason."
+    if isinstance(previous, WithdrawalEvent):
+        return MethodError(
+            f"The handover of {fence(source)} was withdrawn on {previous.date[:10]}.", todo=todo
+        )
+    if not previous.statement.period:
+        todo += " If this table covers another period, state that with --period."
+    if not is_different:
+        todo += " To send the same table again, use the project folder and the options of that handover."
+    return MethodError(
+        f"{'A different' if is_different else 'A'} table was already handed over as {fence(source)} "
+        f"for the same terms, on {previous.statement.date[:10]}.",
+        todo=todo,
+    )

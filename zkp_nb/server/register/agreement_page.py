@@ -1,0 +1,159 @@
+"""The page of one agreement: its current result, its history, its method and its files."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import Final
+from urllib.parse import urlencode
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.register import RegisterEntry, ResultEvent, WithdrawalEvent
+from zkp_nb.notebook.views.cards import quiet, warnings
+from zkp_nb.notebook.views.frontpage import has_more_values, published_values
+from zkp_nb.notebook.views.markup import Content, Element, element, folded, prose, table, to_html
+from zkp_nb.notebook.views.method import method_view
+from zkp_nb.notebook.views.report import all_published
+from zkp_nb.server.cache import Cache
+from zkp_nb.server.register.layout import badge
+from zkp_nb.server.register.list_page import agreements_table
+from zkp_nb.server.register.service import Register, audit_result
+from zkp_nb.server.register.tables import Progress, listed, progress_of
+from zkp_nb.verification.register.rules import AgreementState
+from zkp_nb.verification.register.wording import event_sentence, minute_text
+
+_MAX_RIVALS: Final = 10
+_WITHOUT_RESULT: Final[Mapping[Progress, str]] = {
+    "agreed": "The data have not all been handed over yet.",
+    "handed over": "The data were handed over, and no result from them has been filed yet.",
+    "withdrawn": "A custodian withdrew the data, so there is no current result.",
+}
+
+
+class AgreementPage:
+    """Renders the page.
+
+    Args:
+        typed_id: the agreement id, if the reader searched for it. The register itself never supplies one.
+    """
+
+    def __init__(self, register: Register, cache: Cache, state: AgreementState, typed_id: str) -> None:
+        self._register = register
+        self._cache = cache
+        self._state = state
+        self._typed_id = typed_id
+        self._row = listed(state)
+
+    def html(self) -> str:
+        """The body of the page."""
+        agreed = self._state.agreement
+        parts = [
+            to_html(
+                element("h1", agreed.organisation),
+                element("p", element("b", agreed.period), f" · {agreed.title}", class_="zkp-subject"),
+                self._standing(),
+                self._rivals(),
+            )
+        ]
+        if self._state.result and isinstance(result := self._state.result.event, ResultEvent):
+            parts.append(self._cached(result.file, lambda: self._result(result)))
+        parts.append(
+            to_html(element("h2", "History"), self._history(), element("h2", "Files"), self._files())
+        )
+        parts.append(
+            self._cached(agreed.file, lambda: [element("h2", "Method"), method_view(self._method())])
+        )
+        return "".join(parts)
+
+    def _cached(self, digest: str, render: Callable[[], Content]) -> str:
+        """The HTML for a stored file, which never changes and takes long to check."""
+        key = f"/register {digest}"
+        html = self._cache.get(key)
+        if html is None:
+            html = to_html(render()).encode()
+            self._cache.put(key, html)
+        return html.decode()
+
+    def _method(self) -> Method:
+        return Method.from_bytes(self._register.stored_file(self._state.agreement.file), "in the register")
+
+    def _result(self, result: ResultEvent) -> Content:
+        audit = audit_result(self._register.stored_file(result.file), self._method())
+        return [
+            element("h2", "Result"),
+            published_values(audit),
+            folded("All published values", all_published(audit)) if has_more_values(audit.trace) else None,
+        ]
+
+    def _standing(self) -> Element:
+        current = self._state.result
+        progress = progress_of(self._state)
+        sentence = f"The result was filed on {current.time[:10]}." if current else _WITHOUT_RESULT[progress]
+        content: list[Content] = [element("p", badge(progress), " ", sentence)]
+        for source, event in self._state.latest.items():
+            if isinstance(event, WithdrawalEvent):
+                content.append(element("p", prose(f"{fence(source)} was withdrawn: {fence(event.reason)}")))
+            elif reason := event.statement.reason:
+                content.append(element("p", prose(f"{fence(source)} was corrected: {fence(reason)}")))
+        if current:
+            button = element(
+                "a", "Check this result in your browser", href=self._check_link(current), class_="zkp-button"
+            )
+            advice = (
+                "This page is the word of the register's operator. The check verifies the proofs on your device, "
+                "and needs the agreement id from a party that you trust."
+            )
+            content += [element("p", button), quiet([advice])]
+        return element("div", content, class_="zkp-standing")
+
+    def _rivals(self) -> Content:
+        with self._register.tables() as tables:
+            rivals = tables.with_same_terms(self._row, _MAX_RIVALS)
+        caution = (
+            "There are other agreements for this organisation and period. Your agreement id fits only one."
+        )
+        return (
+            [warnings([caution]), folded("The other agreements", agreements_table(rivals))]
+            if rivals
+            else None
+        )
+
+    def _history(self) -> Element:
+        rows: list[Sequence[Content]] = []
+        for entry in reversed(self._state.entries):
+            text: list[Content] = [prose(event_sentence(entry.event))]
+            if entry is self._state.result:
+                text.append(" It is the current result.")
+            elif isinstance(entry.event, ResultEvent):
+                text += [
+                    " It is no longer current. ",
+                    element("a", "Download it", href=_result_path(entry)),
+                    " or ",
+                    element("a", "check it", href=self._check_link(entry)),
+                    ".",
+                ]
+            rows.append((element("time", minute_text(entry.time)), text))
+        return table("", (), rows, "zkp-ruled")
+
+    def _files(self) -> Element:
+        reference = self._row.reference
+        links = [
+            ("The method", f"{reference}/method", ", for `zkp method show`"),
+            ("The signed history", f"{reference}/history", ", for `zkp log --audit`"),
+        ]
+        if self._state.result:
+            links.insert(
+                0, ("The result", _result_path(self._state.result), " with its proofs, for `zkp check`")
+            )
+        items = (
+            element("li", element("a", name, href=path, download=""), prose(use)) for name, path, use in links
+        )
+        return element("ul", items)
+
+    def _check_link(self, entry: RegisterEntry) -> str:
+        fragment = {"result": _result_path(entry)} | ({"id": self._typed_id} if self._typed_id else {})
+        return f"check#{urlencode(fragment, safe='/')}"
+
+
+def _result_path(entry: RegisterEntry) -> str:
+    return f"{entry.agreement}/{entry.position}.result"

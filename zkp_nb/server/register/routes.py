@@ -1,0 +1,169 @@
+"""The addresses that a browser opens: the list, the page and files of each agreement, and the verifier page."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Coroutine
+from functools import cache
+from threading import Lock
+from typing import Annotated, Any, Final
+from urllib.parse import quote
+
+from fastapi import APIRouter, Path, Query, Request
+from fastapi.exceptions import RequestValidationError
+from fastapi.responses import HTMLResponse, RedirectResponse, Response, StreamingResponse
+from fastapi.routing import APIRoute
+
+from zkp_nb.errors import MethodError, ZkpError
+from zkp_nb.formats.bundles import with_history
+from zkp_nb.formats.documents import sha256_hex
+from zkp_nb.formats.methods.document import file_stem
+from zkp_nb.formats.methods.ids import AGREED, reference_of
+from zkp_nb.formats.register import REFERENCE, AgreementEvent, ResultEvent
+from zkp_nb.notebook.page.writing import page_html
+from zkp_nb.notebook.views.markup import element, prose, to_html
+from zkp_nb.server.http import node_of
+from zkp_nb.server.problems import Problem, of_error
+from zkp_nb.server.register.access import ReadableRegister, count_anonymous
+from zkp_nb.server.register.agreement_page import AgreementPage
+from zkp_nb.server.register.layout import page_response
+from zkp_nb.server.register.list_page import Search, list_html
+from zkp_nb.verification.result_check import parse_id
+
+
+class _PageRoute(APIRoute):
+    """A route whose errors are pages too."""
+
+    def get_route_handler(self) -> Callable[[Request], Coroutine[Any, Any, Response]]:
+        handle = super().get_route_handler()
+        home = "../" * (self.path.count("/") - 2) or "./"
+
+        async def handle_errors(request: Request) -> Response:
+            try:
+                return await handle(request)
+            except Problem as raised:
+                problem = raised
+            except RequestValidationError:
+                problem = Problem("not-found", "Check the address for a typing error.")
+            except ZkpError as error:
+                request.state.failure = error
+                problem = of_error(error)
+            kind = problem.kind
+            body = to_html(element("h1", kind.title), element("p", prose(problem.detail or kind.advice)))
+            response = page_response(kind.title, body, kind.status, home=home)
+            response.headers.update(problem.headers)
+            return response
+
+        return handle_errors
+
+
+router = APIRouter(include_in_schema=False, route_class=_PageRoute)
+
+Reference = Annotated[str, Path(pattern=f"^{REFERENCE}$")]
+Text = Annotated[str, Query(max_length=300, pattern=r"^[^\x00]*$")]
+
+_CHUNK_BYTES: Final = 2**18
+_assembling: Final = Lock()
+
+
+@router.get("/")
+@router.get("/register")
+async def go_to_list() -> Response:
+    """Leads from the server's address to its register."""
+    return RedirectResponse("register/")
+
+
+@router.get("/register/")
+async def show_list(
+    request: Request,
+    register: ReadableRegister,
+    q: Text = "",
+    period: Text = "",
+    reported: Text = "",
+    after: Text = "",
+) -> Response:
+    """The list. A search for an agreement id leads to that agreement."""
+    node = node_of(request)
+    notice = ""
+    if re.fullmatch(rf"{AGREED}[\w\s-]+", q.strip().lower()):
+        try:
+            typed_id = parse_id(q)
+            await node.work(register.state, reference_of(typed_id))
+            return RedirectResponse(f"{reference_of(typed_id)}?id={typed_id}", 303)
+        except MethodError as error:
+            notice = str(error)
+        except Problem:
+            notice = "This register holds no agreement with that id. Check the id for a typing error."
+    body = await node.work(list_html, register, Search(q.strip(), period, reported, after), notice)
+    return page_response("Register of results", body)
+
+
+@router.get("/register/check")
+async def show_verifier(request: Request) -> Response:
+    """The verifier page. It holds nothing from the register, so it needs no token."""
+    await count_anonymous(request)
+    chunks, etag = await node_of(request).work(_verifier)
+    # The page states the rest of its policy itself.
+    headers = {"ETag": etag, "Cache-Control": "no-cache", "Content-Security-Policy": "frame-ancestors 'none'"}
+    if etag in request.headers.get("if-none-match", ""):
+        return Response(status_code=304, headers=headers)
+    # In pieces, or each slow reader would hold a copy of it in a send buffer.
+    return StreamingResponse(iter(chunks), headers=headers, media_type=HTMLResponse.media_type)
+
+
+@router.get("/register/{reference}")
+async def show_agreement(request: Request, register: ReadableRegister, reference: Reference) -> Response:
+    """The page of an agreement."""
+    node = node_of(request)
+    state = await node.work(register.state, reference)
+    typed_id = request.query_params.get("id", "")
+    page = AgreementPage(register, node.cache, state, typed_id if reference_of(typed_id) == reference else "")
+    agreed = state.agreement
+    return page_response(
+        f"{agreed.organisation}, {agreed.period}: {agreed.title}", await node.work(page.html)
+    )
+
+
+@router.get("/register/{reference}/method")
+async def download_method(request: Request, register: ReadableRegister, reference: Reference) -> Response:
+    """The method file."""
+    node = node_of(request)
+    agreed = (await node.work(register.state, reference)).agreement
+    return _download(await node.work(register.stored_file, agreed.file), agreed, "method")
+
+
+@router.get("/register/{reference}/{position}.result")
+async def download_result(
+    request: Request, register: ReadableRegister, reference: Reference, position: int
+) -> Response:
+    """A result with the history of now, so that one which was corrected says so even offline."""
+    node = node_of(request)
+    state = await node.work(register.state, reference)
+    event = state.entries[position].event if 0 <= position < len(state.entries) else None
+    if not isinstance(event, ResultEvent):
+        raise Problem("not-found", "The agreement has no such result.")
+    content = await node.work(register.stored_file, event.file)
+    history = await node.work(register.history, reference)
+    return _download(await node.work(with_history, content, history.canonical()), state.agreement, "result")
+
+
+def _download(content: bytes, agreed: AgreementEvent, suffix: str) -> Response:
+    name = quote(file_stem(f"{agreed.organisation} {agreed.period}"))
+    headers = {
+        "Content-Disposition": f"attachment; filename*=UTF-8''{name}.{suffix}",
+        "Content-Security-Policy": "sandbox; default-src 'none'",
+        "Cache-Control": "no-store",
+    }
+    return Response(content, headers=headers, media_type="application/octet-stream")
+
+
+def _verifier() -> tuple[list[bytes], str]:
+    with _assembling:
+        return _assembled_verifier()
+
+
+@cache
+def _assembled_verifier() -> tuple[list[bytes], str]:
+    html = page_html(is_served=True).encode()
+    chunks = [html[start : start + _CHUNK_BYTES] for start in range(0, len(html), _CHUNK_BYTES)]
+    return chunks, f'"{sha256_hex(html)[:32]}"'

@@ -1,0 +1,187 @@
+"""Files events in a namespace's log, and signs histories."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from typing import TYPE_CHECKING
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.bundles import HISTORY, open_bundle
+from zkp_nb.formats.documents import sha256_hex, utc_now
+from zkp_nb.formats.history import History, IncludedEntry
+from zkp_nb.formats.leaves import parse_leaf
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.receipt import Inclusion
+from zkp_nb.formats.records import MAX_LEAF_BYTES
+from zkp_nb.formats.register import AGREEMENT_ROLE, Event, RegisterEntry, RegisterError, ResultEvent
+from zkp_nb.ledger import tree
+from zkp_nb.ledger.store import LogReader
+from zkp_nb.server.problems import Problem
+from zkp_nb.server.register.tables import RegisterTables
+from zkp_nb.verification.auditing import Audit
+from zkp_nb.verification.register.rules import AgreementState, agreement_event, statement_ids
+from zkp_nb.verification.register.standing import values_digest, without_standing
+from zkp_nb.verification.result_check import check_result
+
+if TYPE_CHECKING:
+    from zkp_nb.server.namespaces import Namespace
+    from zkp_nb.server.node import Node
+
+
+class Register:
+    """The register of one namespace. Every method blocks, and raises `Problem` if it refuses."""
+
+    def __init__(self, node: Node, namespace: Namespace) -> None:
+        self._node = node
+        self._namespace = namespace
+
+    @contextmanager
+    def tables(self) -> Iterator[RegisterTables]:
+        """A snapshot of its tables."""
+        with self._namespace.store.reading() as reader:
+            yield RegisterTables(reader)
+
+    def is_public(self) -> bool:
+        """Whether its administrator has opened it."""
+        with self.tables() as tables:
+            return tables.is_public()
+
+    def stored_file(self, digest: str) -> bytes:
+        """The method or result that an entry names."""
+        with self.tables() as tables:
+            return tables.file(digest)
+
+    def state(self, reference: str) -> AgreementState:
+        """An agreement that is filed here."""
+        with self._namespace.store.reading() as reader:
+            entries = _entries(reader, reference)
+        if not entries:
+            raise Problem("not-found", "This register does not hold that agreement.")
+        return AgreementState(entries.values())
+
+    def history(self, reference: str, challenge: str = "") -> History:
+        """Signs what the log has on an agreement, even if that is nothing."""
+        # A log that was restored or rolled back may lack a correction, so it must not call anything current.
+        if self._node.storage.is_fenced():
+            raise Problem("log-fenced")
+        now = utc_now()
+        self._namespace.sequencer.check()
+        store = self._namespace.store
+        with store.reading() as reader:
+            size = reader.size()
+            checkpoint = reader.checkpoint(size)
+            included = tuple(
+                IncludedEntry(
+                    entry=entry,
+                    inclusion=Inclusion.of(index, tree.inclusion_proof(index, size, reader.hashes)),
+                )
+                for index, entry in _entries(reader, reference).items()
+            )
+        assert checkpoint
+        history = History(
+            agreement=reference,
+            included=included,
+            checkpoint=checkpoint.decode(),
+            time=now,
+            challenge=challenge,
+        ).signed_by(store.signer())
+        history.verify(store.key)
+        return history
+
+    def file_agreement(self, content: bytes, approver: str, subject: str) -> str:
+        """Files a method that the key `approver` has signed, and returns its reference."""
+        with _refusing():
+            method = Method.from_bytes(content, "that was sent")
+            if method.ledger is None or method.ledger.key != self._namespace.ledger.key:
+                raise RegisterError("The agreement does not name this ledger.")
+            approval = next((signed for signed in method.approvals if signed.key == approver), None)
+            if approval is None:
+                raise RegisterError("The agreement is not signed by its approver.")
+            event = agreement_event(method, approval, sha256_hex(content))
+        self.file(method.reference, [event], subject, content)
+        return method.reference
+
+    def file_result(self, content: bytes, subject: str) -> str:
+        """Checks and files a result, and returns the reference of its agreement."""
+        with _refusing(), open_bundle(content, "result") as bundle:
+            # This also refuses compression, before anything is unpacked.
+            if HISTORY in bundle.names or not bundle.holds_only_members():
+                raise RegisterError("A result is filed as `zkp prove` packed it, and without a history.")
+            method = Method.in_bundle(bundle)
+        current = self.state(method.reference).result
+        digest = sha256_hex(content)
+        # A check that outlasts its request still finishes, and the client's next attempt ends here.
+        if current and isinstance(current.event, ResultEvent) and current.event.file == digest:
+            return method.reference
+        with _refusing():
+            audit = audit_result(content, method)
+        handovers = statement_ids(audit.handovers.values())
+        event = ResultEvent(handovers=handovers, values=values_digest(audit), file=digest)
+        self.file(method.reference, [event], subject, content)
+        return method.reference
+
+    def file(self, reference: str, events: Sequence[Event], subject: str, content: bytes = b"") -> None:
+        """Appends all events or none, and stores the file that they name."""
+        namespace = self._namespace
+        namespace.sequencer.check()
+        # The rules are applied under the lock that orders the appends of all nodes.
+        with namespace.written.writing() as writer:
+            state = AgreementState(_entries(writer, reference).values())
+            with _refusing():
+                entries = _apply(state, reference, events)
+            places = namespace.ledger._append_within(writer, entries, subject)
+            if entries:
+                tables = RegisterTables(writer)
+                tables.update(state)
+                if content:
+                    tables.add_file(content)
+        namespace.sequencer.check()
+        namespace.state.audit_all(
+            [("entry appended", subject, {"index": place.index, "kind": "register"}) for place in places]
+        )
+        self._node.metrics.entries.labels("register").inc(len(places))
+        if namespace is self._node.namespaces.home:
+            self._node.metrics.log_size.set(namespace.sequencer.size)
+
+
+def audit_result(content: bytes, method: Method) -> Audit:
+    """The audit that a reader with the agreement id would make. Raises `ZkpError` unless it passes."""
+    audit = without_standing(check_result(content, method.agreement_id, online=False))
+    if not audit.ok:
+        raise RegisterError("The result does not pass its check.", todo="`zkp check` shows why.")
+    return audit
+
+
+def _apply(state: AgreementState, reference: str, events: Sequence[Event]) -> list[RegisterEntry]:
+    entries = []
+    for event in events:
+        if state.is_repeat(event):
+            continue
+        entry = RegisterEntry(agreement=reference, position=len(state.entries), time=utc_now(), event=event)
+        if len(entry.leaf()) > MAX_LEAF_BYTES:
+            raise RegisterError(
+                f"An entry has at most {MAX_LEAF_BYTES:,} bytes.", todo="Name fewer custodians."
+            )
+        state.apply(entry)
+        entries.append(entry)
+    return entries
+
+
+def _entries(reader: LogReader, reference: str) -> dict[int, RegisterEntry]:
+    entries = {}
+    for index in reader.naming(reference, (AGREEMENT_ROLE,)):
+        (stored,) = reader.leaves(index, 1)
+        entry = parse_leaf(stored.leaf)
+        assert isinstance(entry, RegisterEntry)
+        entries[index] = entry
+    return entries
+
+
+@contextmanager
+def _refusing() -> Iterator[None]:
+    """Marks errors as the sender's. Otherwise they would count as failures of the storage."""
+    try:
+        yield
+    except ZkpError as error:
+        raise Problem("register-refused", str(error)) from None

@@ -1,0 +1,87 @@
+"""Asks a ledger for a history. It uses the standard library, because the verifier's package has no HTTP client."""
+
+from __future__ import annotations
+
+import os
+import re
+import ssl
+import time
+from contextlib import suppress
+from http.client import HTTPException, HTTPResponse
+from ipaddress import ip_address
+from typing import Final
+from urllib import request
+from urllib.error import URLError
+from urllib.parse import urlsplit
+
+from zkp_nb.errors import LedgerError
+from zkp_nb.formats.history import MAX_HISTORY_BYTES
+from zkp_nb.formats.methods.ledger import server_of
+
+_SECONDS: Final = 15
+
+
+def fetch_history(address: str, reference: str, challenge: str) -> tuple[int, bytes]:
+    """Returns the HTTP status and the body of the ledger's answer. Raises `LedgerError` if there is none."""
+    asking = request.Request(f"{address}/register/{reference}/history?challenge={challenge}")
+    token = os.environ.get("ZKP_NB_TOKEN", "").strip()
+    if is_own_server(address) and re.fullmatch("[!-~]+", token):
+        asking.add_header("Authorization", f"Bearer {token}")
+    try:
+        with _opener(address).open(asking, timeout=_SECONDS) as response:
+            return response.status, _read(response)
+    except (OSError, HTTPException, ValueError) as error:
+        cause = error.reason if isinstance(error, URLError) else error
+        if isinstance(cause, ssl.SSLCertVerificationError):
+            raise LedgerError(
+                "The ledger's certificate is not trusted.", todo="Name its authority in SSL_CERT_FILE."
+            ) from None
+        raise LedgerError("The ledger cannot be reached.") from None
+
+
+def is_own_server(address: str) -> bool:
+    """Whether ZKP_NB_SERVER names this server. Only then does it get the token: anyone can write an address."""
+    return server_of(os.environ.get("ZKP_NB_SERVER", "")) == server_of(address)
+
+
+def _opener(address: str) -> request.OpenerDirector:
+    """An opener that follows no redirect, and uses plain HTTP only on this machine."""
+    opener = request.OpenerDirector()
+    opener.add_handler(request.UnknownHandler())
+    if _is_loopback(urlsplit(address).hostname or ""):
+        opener.add_handler(request.HTTPHandler())
+    else:
+        opener.add_handler(request.ProxyHandler())
+    if address.startswith("https:"):
+        opener.add_handler(request.HTTPSHandler(context=_tls_context()))
+    return opener
+
+
+def _is_loopback(host: str) -> bool:
+    with suppress(ValueError):
+        return ip_address(host).is_loopback
+    return host == "localhost"
+
+
+def _tls_context() -> ssl.SSLContext:
+    if os.environ.get("SSL_CERT_FILE") or os.environ.get("SSL_CERT_DIR"):
+        return ssl.create_default_context()
+    try:
+        import certifi
+        import truststore
+    except ImportError:
+        return ssl.create_default_context()
+    context = truststore.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(certifi.where())
+    return context
+
+
+def _read(response: HTTPResponse) -> bytes:
+    """Stops just past the size limit. The socket's timeout alone would let an answer trickle in for ever."""
+    deadline = time.monotonic() + 4 * _SECONDS
+    body = bytearray()
+    while len(body) <= MAX_HISTORY_BYTES and (chunk := response.read1(2**16)):
+        body += chunk
+        if time.monotonic() > deadline:
+            raise TimeoutError
+    return bytes(body)

@@ -1,0 +1,169 @@
+"""Completes the audit of a result whose agreement names a ledger.
+
+1. The history that came with the result, if any, must be valid.
+2. If everything else is confirmed, the ledger is asked. Its answer must be valid, and extend that history.
+3. In the newer of the two, the current result must have this result's handovers and values.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Collection
+from dataclasses import replace
+from typing import Final, TypeAlias
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.errors import LedgerError, ZkpError
+from zkp_nb.formats.canonical import canonical_json
+from zkp_nb.formats.documents import sha256_hex
+from zkp_nb.formats.history import History
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.note import VerifierKey
+from zkp_nb.formats.register import HandoverEvent, RegisterError, WithdrawalEvent
+from zkp_nb.verification.auditing.findings import Audit, Finding, Standing, Unconfirmed
+from zkp_nb.verification.auditing.versions import split_version
+from zkp_nb.verification.register.rules import AgreementState, statement_ids, verified_state
+from zkp_nb.verification.register.wording import minute_text
+
+Fetch: TypeAlias = Callable[[str, str, str], tuple[int, bytes]]
+"""A function like `fetching.fetch_history`."""
+
+_PRIVATE: Final = (401, 403)
+
+
+def values_digest(audit: Audit) -> str:
+    """A digest of the published tables. It ignores the order of rows, which the proofs fix where it matters."""
+    tables = sorted(
+        [
+            split_version(table.name)[0],
+            sha256_hex(canonical_json([*table.columns])),
+            *sorted(sha256_hex(canonical_json([*row])) for row in table.values),
+        ]
+        for table in audit.trace.published.values()
+    )
+    return sha256_hex(canonical_json([*map(list, tables)]))
+
+
+def without_standing(audit: Audit) -> Audit:
+    """The audit of the proofs alone, as the analyst and the ledger need it before the result is filed."""
+    findings = tuple(finding for finding in audit.findings if finding.rule != "ledger")
+    return replace(audit, findings=findings, standing=None)
+
+
+def with_standing(
+    audit: Audit, carried: bytes | None, online: bool | None = None, fetch: Fetch | None = None
+) -> Audit:
+    """Adds whether the result is current. `carried` is the history that came with it."""
+    audit = without_standing(audit)
+    method = audit.method
+    assert method
+    if audit.status == "failed":
+        return audit
+    history = None
+    try:
+        if carried is not None:
+            history = History.parse(carried)
+        state = verified_state(history, method) if history else None
+    except ZkpError as error:
+        return _with(audit, Finding("ledger", False, f"The history in the result is invalid. {error}"))
+
+    why_offline = "The ledger was not asked."
+    # Until the reader has confirmed the agreement, its address is only the sender's word.
+    if online is not False and audit.status == "confirmed":
+        try:
+            answer = _ask(method, fetch)
+        except LedgerError as error:
+            why_offline = str(error)
+        else:
+            return _judge_answer(audit, method, answer, history)
+        if online:
+            verdict = f"Not confirmed: an answer of the ledger is required. {why_offline}"
+            return _not_confirmed(audit, Standing("unknown", verdict), "Try again when the ledger answers.")
+    if history is None or state is None:
+        verdict = f"Not confirmed: the result carries no history from its ledger. {why_offline}"
+        return _not_confirmed(audit, Standing("unknown", verdict), f"Get the result from {_page(audit)}")
+    return _judge(audit, history, state, why_offline)
+
+
+def _ask(method: Method, fetch: Fetch | None) -> History:
+    """Raises `LedgerError` unless the ledger signed an answer to this very question."""
+    assert method.ledger
+    if fetch is None:
+        from zkp_nb.verification.register.fetching import (
+            fetch_history,
+        )  # The browser's Python has no sockets.
+
+        fetch = fetch_history
+    challenge = os.urandom(16).hex()
+    status, body = fetch(method.ledger.address, method.reference, challenge)
+    if status in _PRIVATE:
+        raise LedgerError("The ledger is private.", todo="To ask it, set ZKP_NB_SERVER and ZKP_NB_TOKEN.")
+    if status != 200:
+        raise LedgerError(f"The ledger answers with the HTTP status {status}.")
+    try:
+        answer = History.parse(body)
+        answer.check_signature(VerifierKey.parse(method.ledger.key))
+    except LedgerError:
+        raise LedgerError("The server's answer is no history from the agreed ledger.") from None
+    if (answer.agreement, answer.challenge) != (method.reference, challenge):
+        raise LedgerError("The server repeats its answer to another question.")
+    return answer
+
+
+def _judge_answer(audit: Audit, method: Method, answer: History, carried: History | None) -> Audit:
+    try:
+        state = verified_state(answer, method)
+        if carried and answer.entries[: len(carried.entries)] != carried.entries:
+            raise RegisterError("It lacks entries that the same ledger signed in the result's history.")
+    except ZkpError as error:
+        detail = f"The ledger signed a false history. {error.what} The JSON output has it as evidence."
+        return _with(audit, Finding("ledger", False, detail), Standing("unknown", detail, answer, True))
+    return _judge(audit, answer, state, "")
+
+
+def _judge(audit: Audit, history: History, state: AgreementState, why_offline: str) -> Audit:
+    handovers = statement_ids(audit.handovers.values())
+    is_online = not why_offline
+    when = minute_text(history.time)
+    if state.has_result(handovers, values_digest(audit)):
+        verdict = "Confirmed."
+        if not is_online:
+            verdict = f"Confirmed as of {when}; a later correction would not show. {why_offline}"
+        detail = f"The ledger listed this as the current result on {when}. See {_page(audit)}"
+        return _with(audit, Finding("ledger", True, detail), Standing("current", verdict, history, is_online))
+    if state.result:
+        next_step = f"Get the current result, filed on {state.result.time[:10]}, from {_page(audit)}"
+    else:
+        next_step = f"There is no current result. Look for one later on {_page(audit)}"
+    standing = replace(_why_not_current(state, handovers), history=history, is_online=is_online)
+    return _not_confirmed(audit, standing, next_step)
+
+
+def _why_not_current(state: AgreementState, handovers: Collection[str]) -> Standing:
+    for entry in state.entries:
+        event = entry.event
+        when = f"the data on {entry.time[:10]}, with the reason"
+        if isinstance(event, HandoverEvent) and event.statement.corrects in handovers:
+            reason = fence(event.statement.reason)
+            return Standing("corrected", f"Not confirmed: the custodian corrected {when} {reason}.")
+        if isinstance(event, WithdrawalEvent) and event.withdraws in handovers:
+            return Standing(
+                "withdrawn", f"Not confirmed: the custodian withdrew {when} {fence(event.reason)}."
+            )
+    return Standing("unlisted", "Not confirmed: the ledger does not list this result.")
+
+
+def _page(audit: Audit) -> str:
+    assert audit.method
+    return audit.method.page if audit.status == "confirmed" else "the agreement's page."
+
+
+def _not_confirmed(audit: Audit, standing: Standing, next_step: str) -> Audit:
+    missing = Unconfirmed("that the result is current", next_step)
+    return _with(audit, Finding("ledger", False, standing.verdict, unconfirmed=missing), standing)
+
+
+def _with(audit: Audit, finding: Finding, standing: Standing | None = None) -> Audit:
+    if standing and audit.method and audit.status == "confirmed":
+        standing = replace(standing, page=audit.method.page)
+    return replace(audit, findings=(*audit.findings, finding), standing=standing)

@@ -1,0 +1,89 @@
+"""Audits a ledger's operator. Only the whole log can show that a history leaves out its newest entries."""
+
+from __future__ import annotations
+
+import json
+from collections import defaultdict
+from collections.abc import Iterable
+from datetime import datetime, timedelta
+from typing import Final
+
+from zkp_nb.errors import LedgerError, LedgerInconsistent
+from zkp_nb.formats.history import History
+from zkp_nb.formats.leaves import parse_leaf
+from zkp_nb.formats.log_export import merkle_root
+from zkp_nb.formats.merkle import leaf_hash
+from zkp_nb.formats.note import Checkpoint, VerifierKey
+from zkp_nb.formats.records import UnreadableEntry
+from zkp_nb.formats.register import RegisterEntry
+from zkp_nb.verification.register.rules import AgreementState
+from zkp_nb.verification.register.wording import event_sentence
+
+CLOCK_TOLERANCE: Final = timedelta(minutes=5)
+"""It covers the time that a commit takes, and the difference between the clocks of two nodes."""
+
+_EVIDENCE: Final = "Keep the history and the log: the ledger signed both, so they prove its fault."
+
+
+class WholeLog:
+    """All leaves under a checkpoint.
+
+    Attributes:
+        agreements: the entries of each agreement by their indices, by its reference.
+
+    Raises:
+        LedgerInconsistent: the leaves are not those of the checkpoint, or an entry breaks the rules.
+    """
+
+    def __init__(self, key: VerifierKey, checkpoint: bytes, leaves: Iterable[bytes]) -> None:
+        self._key = key
+        self._checkpoint = checkpoint
+        self._hashes: list[bytes] = []
+        self.agreements: dict[str, dict[int, RegisterEntry]] = defaultdict(dict)
+        for index, leaf in enumerate(leaves):
+            self._hashes.append(leaf_hash(leaf))
+            if entry := _register_entry(leaf):
+                self.agreements[entry.agreement][index] = entry
+        head = Checkpoint.open(checkpoint, key)
+        if (head.size, head.root) != (self.size, merkle_root(self._hashes)):
+            raise LedgerInconsistent("The entries of the log are not those of its checkpoint.")
+        for reference, entries in self.agreements.items():
+            try:
+                AgreementState(entries.values())
+            except LedgerError as error:
+                what = f"The ledger broke its rules for the agreement filed as {reference}."
+                raise LedgerInconsistent(what, why=error.what, evidence=(checkpoint,)) from None
+
+    @property
+    def size(self) -> int:
+        """The number of entries of all kinds."""
+        return len(self._hashes)
+
+    def check_history(self, history: History) -> None:
+        """Raises `LedgerInconsistent` if a history that was signed before the checkpoint is not complete."""
+        head = history.verify(self._key)
+        evidence = (history.canonical(), self._checkpoint)
+        if head.size > self.size or merkle_root(self._hashes[: head.size]) != head.root:
+            what = "The history is from a version of the log that the ledger no longer shows."
+            raise LedgerInconsistent(what, evidence=evidence, todo=_EVIDENCE)
+        listed = {included.inclusion.index for included in history.included}
+        signed_at = datetime.fromisoformat(history.time)
+        for index, entry in self.agreements.get(history.agreement, {}).items():
+            # An operator could also hide an entry by signing an old checkpoint with a new time.
+            is_older = signed_at - datetime.fromisoformat(entry.time) > CLOCK_TOLERANCE
+            if index not in listed and (index < head.size or is_older):
+                what = f"The history omits entry {index:,} of the log."
+                raise LedgerInconsistent(
+                    what, why=event_sentence(entry.event), evidence=evidence, todo=_EVIDENCE
+                )
+
+
+def _register_entry(leaf: bytes) -> RegisterEntry | None:
+    try:
+        if json.loads(leaf)["kind"] != "register":
+            return None
+    except (ValueError, TypeError, KeyError, RecursionError):
+        raise UnreadableEntry from None
+    entry = parse_leaf(leaf)
+    assert isinstance(entry, RegisterEntry)
+    return entry
