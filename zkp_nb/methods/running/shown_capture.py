@@ -152,7 +152,11 @@ class ShownCapture:
             self._may_have_changed = True
             return function
         owner = getattr(function, "__self__", function)
-        name = "plot" if isinstance(function, pd.plotting.PlotAccessor) else getattr(function, "__name__", "")
+        name = (
+            "plot"
+            if isinstance(function, pd.plotting.PlotAccessor)
+            else str(getattr(function, "__name__", ""))
+        )
         module = str(getattr(function, "__module__", ""))
         if function is print:
             return partial(self._print, self._caller())

@@ -4,21 +4,29 @@ from __future__ import annotations
 
 from typing import Final
 
+from zkp_nb.formats.methods.document import type_family
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.methods.checking.evaluation import Tables, evaluate_plan
 from zkp_nb.proving.planner.rewriting import pruned
+from zkp_nb.table import Table
+from zkp_nb.table.cell_texts import cell_texts
 
 _MIN_GROUPS: Final = 4
 
 
 class Identifiers:
-    """Answers for one set of dummy tables."""
+    """Answers for one set of dummy tables.
+
+    Attributes:
+        names: for each table, the columns of strings that differ in most rows.
+    """
 
     def __init__(self, tables: Tables) -> None:
         self._tables = tables
-        self._schemas = {name: table.data_names for name, table in tables.items()}
+        self.schemas = {name: table.data_names for name, table in tables.items()}
+        self.names = {name: _name_columns(table.table) for name, table in tables.items()}
         self._counts: dict[op.Plan, int] = {}
 
     def identifies(self, aggregate: op.Aggregate) -> bool:
@@ -27,19 +35,27 @@ class Identifiers:
         Filters are left out: a few selected rows differ in most columns, and may be none of the dummy data.
         """
         groups = _unfiltered(aggregate)
-        count = self._count(groups)
-        return count >= _MIN_GROUPS and 2 * count > self._count(*op.inputs_of(groups))
+        return _are_many(self._count(groups), self._count(*op.inputs_of(groups)))
 
     def _count(self, rows: op.Plan) -> int:
         counted = op.Aggregate(input=rows, measures=(op.Measure(name="(count)", function="count"),))
         column = op.Named(name="count", expr=Column(name="(count)"))
-        plan = pruned(op.Project(input=counted, columns=(column,)), ["count"], self._schemas)
+        plan = pruned(op.Project(input=counted, columns=(column,)), ["count"], self.schemas)
         assert isinstance(plan, op.Project)
         if plan not in self._counts:
             ((count,),) = evaluate_plan(plan, self._tables).rows
             assert isinstance(count, int)
             self._counts[plan] = count
         return self._counts[plan]
+
+
+def _are_many(values: int, rows: int) -> bool:
+    return values >= _MIN_GROUPS and 2 * values > rows
+
+
+def _name_columns(table: Table) -> frozenset[str]:
+    strings = (column for column in table.columns if type_family(column.type.kind) == "string")
+    return frozenset(column.name for column in strings if _are_many(len({*cell_texts(column)}), table.n_rows))
 
 
 def _unfiltered(plan: op.Plan) -> op.Plan:

@@ -100,6 +100,6 @@ class ShownMaker:
         )
         if compared := sorted(outcomes[Outcome.SAME] for outcomes in report.outcomes.values()):
             yield (
-                "Each output agrees with the script on the dummy data and on at least "
-                f"{count_of(compared[0], 'generated table')}."
+                "Each output agrees with the script on the dummy data and on the generated tables that meet its "
+                f"conditions (at least {compared[0]}, at most {compared[-1]})."
             )

@@ -8,13 +8,17 @@ proves that no group is small.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
-from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, columns_of
+from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, columns_of, substitute
+from zkp_nb.methods.shown.identifiers import Identifiers
+
+_MAX_DISTINCT_KEYS: Final = 3
+"""The distinct combinations of more columns are rows of the data."""
 
 _FEW_ROWS: Final = 100
 """A statistic of the first or the top rows of a table counts as cells, unless it covers more than this many."""
@@ -31,6 +35,9 @@ class _Relation:
         places: the columns that number source rows.
         extremes: the columns that hold the least or greatest value of all source rows.
         picked: the columns that have values only in picked rows.
+        names: the columns that hold identifying strings, of which even the least or greatest is a cell.
+        numbering: the windows that number the rows of each group, by the name of that number.
+        keys: if it has only the first row of each of a few groups, as `unique` gives, the keys of those.
     """
 
     has_rows: bool = False
@@ -39,6 +46,13 @@ class _Relation:
     places: frozenset[str] = frozenset()
     extremes: frozenset[str] = frozenset()
     picked: frozenset[str] = frozenset()
+    names: frozenset[str] = frozenset()
+    numbering: Mapping[str, op.Window] = field(default_factory=dict)
+    keys: tuple[Expr, ...] = ()
+
+    def holds_cells(self, expr: Expr) -> bool:
+        """Whether an expression reads cells other than through `keys`."""
+        return _reads([substitute(expr, dict.fromkeys(self.keys, NULL))], self.cells)
 
     def picks(self, expr: Expr) -> bool:
         """Whether an expression singles out a few rows."""
@@ -62,26 +76,26 @@ class _Relation:
         return False
 
 
-def shows_rows(plan: op.Project, schemas: op.Schemas, identifies: Callable[[op.Aggregate], bool]) -> bool:
-    """Whether the result has a row for each of some source rows, or the value of a single one.
-
-    Args:
-        identifies: whether the keys of a group-by tell most rows apart, as names do.
-    """
+def shows_rows(plan: op.Project, identifiers: Identifiers) -> bool:
+    """Whether the result has a row for each of some source rows, or the value of a single one."""
+    schemas = identifiers.schemas
 
     def step(operator: op.Plan, inputs: list[_Relation]) -> _Relation:
         match operator:
             case op.Scan():
                 places = frozenset([operator.position] if operator.position else [])
-                return _Relation(has_rows=True, cells=places.union(schemas[operator.table]), places=places)
+                cells = places.union(schemas[operator.table])
+                return _Relation(
+                    has_rows=True, cells=cells, places=places, names=identifiers.names[operator.table]
+                )
             case op.Filter():
-                return _pick(inputs[0], inputs[0].picks(operator.predicate))
+                return _filter(inputs[0], operator.predicate, identifiers)
             case op.Sort():
                 return _pick(inputs[0], operator.limit is not None and operator.limit <= _FEW_ROWS)
             case op.Project():
                 return _project(inputs[0], operator.columns)
             case op.Aggregate():
-                return _aggregate(operator, inputs[0], identifies)
+                return _aggregate(operator, inputs[0], identifiers)
             case op.Window():
                 return _window(operator, inputs[0])
             case op.Join():
@@ -102,7 +116,7 @@ def shows_rows(plan: op.Project, schemas: op.Schemas, identifies: Callable[[op.A
         return _Relation()
 
     result: _Relation = op.fold(plan, step)[plan]
-    return result.has_rows or bool(result.cells)
+    return (result.has_rows and not result.keys) or bool(result.cells)
 
 
 def _reads(exprs: Iterable[Expr], names: frozenset[str]) -> bool:
@@ -113,6 +127,20 @@ def _pick(relation: _Relation, picks: bool) -> _Relation:
     return replace(relation, is_picked=True) if picks and relation.has_rows else relation
 
 
+def _filter(relation: _Relation, predicate: Expr, identifiers: Identifiers) -> _Relation:
+    match predicate:
+        case Call(function="=", args=(Column(name=name), Literal(value="1"))) if name in relation.numbering:
+            window = relation.numbering[name]
+            keys = tuple(
+                op.Named(name=f"key {place}", expr=expr) for place, expr in enumerate(window.partition)
+            )
+            if len(keys) > _MAX_DISTINCT_KEYS or relation.is_picked:
+                return relation
+            if not identifiers.identifies(op.Aggregate(input=window.input, keys=keys)):
+                return replace(relation, keys=window.partition)
+    return _pick(relation, relation.picks(predicate))
+
+
 def _project(relation: _Relation, columns: Sequence[op.Named]) -> _Relation:
     def readers(names: frozenset[str]) -> frozenset[str]:
         return frozenset(column.name for column in columns if _reads([column.expr], names))
@@ -120,7 +148,8 @@ def _project(relation: _Relation, columns: Sequence[op.Named]) -> _Relation:
     copies = [column for column in columns if isinstance(without_checks(column.expr), Column)]
     return replace(
         relation,
-        cells=readers(relation.cells),
+        cells=frozenset(column.name for column in columns if relation.holds_cells(column.expr)),
+        names=frozenset(column.name for column in copies if _reads([column.expr], relation.names)),
         places=readers(relation.places) - readers(relation.cells - relation.places),
         extremes=frozenset(column.name for column in copies if _reads([column.expr], relation.extremes)),
         picked=frozenset(
@@ -137,7 +166,11 @@ def _rename(relation: _Relation, old: Sequence[str], new: Sequence[str]) -> _Rel
 
 def _combine(parts: Sequence[_Relation]) -> _Relation:
     none = frozenset[str]()
+    are_distinct = all(part.keys for part in parts if part.has_rows)
     return _Relation(
+        keys=tuple(key for part in parts for key in part.keys) if are_distinct else (),
+        names=none.union(*(part.names for part in parts)),
+        numbering={name: window for part in parts for name, window in part.numbering.items()},
         has_rows=any(part.has_rows for part in parts),
         is_picked=any(part.is_picked for part in parts),
         cells=none.union(*(part.cells for part in parts)),
@@ -148,8 +181,10 @@ def _combine(parts: Sequence[_Relation]) -> _Relation:
 
 
 def _passes_cell(measure: op.Measure, relation: _Relation) -> bool:
-    if measure.function == "count" or measure.arg is None or not _reads([measure.arg], relation.cells):
+    if measure.function == "count" or measure.arg is None or not relation.holds_cells(measure.arg):
         return False
+    if isinstance(measure.arg, Column) and measure.arg.name in relation.names:
+        return True
     takes_one = measure.function in ("first", "last", "lag")
     return takes_one or relation.is_picked or not relation.has_rows or relation.picks(measure.arg)
 
@@ -160,11 +195,13 @@ def _extremes(measures: Sequence[op.Measure], relation: _Relation) -> frozenset[
     )
 
 
-def _aggregate(
-    operator: op.Aggregate, relation: _Relation, identifies: Callable[[op.Aggregate], bool]
-) -> _Relation:
+def _aggregate(operator: op.Aggregate, relation: _Relation, identifiers: Identifiers) -> _Relation:
     keys = [key.expr for key in operator.keys]
-    if relation.has_rows and _reads(keys, relation.cells) and (relation.is_picked or identifies(operator)):
+    if (
+        relation.has_rows
+        and any(map(relation.holds_cells, keys))
+        and (relation.is_picked or identifiers.identifies(operator))
+    ):
         names = frozenset(column.name for column in (*operator.keys, *operator.measures))
         return _Relation(has_rows=True, is_picked=relation.is_picked, cells=names)
     cells = frozenset(measure.name for measure in operator.measures if _passes_cell(measure, relation))
@@ -175,15 +212,18 @@ def _aggregate(
 
 def _window(operator: op.Window, relation: _Relation) -> _Relation:
     measures = operator.measures
+    ranks = [measure.name for measure in measures if measure.function in ("row_number", "rank", "dense_rank")]
+    if relation.has_rows and not operator.partition:
+        extremes = relation.extremes | _extremes(measures, relation)
+        relation = replace(relation, places=relation.places.union(ranks), extremes=extremes)
+    if relation.keys:
+        passed = [measure.name for measure in measures if measure.arg and relation.holds_cells(measure.arg)]
+        return replace(relation, cells=relation.cells.union(passed))
     if not relation.has_rows:
         passed = [measure.name for measure in measures if _passes_cell(measure, relation)]
         return replace(relation, cells=relation.cells.union(passed))
     if operator.partition:
-        return replace(relation, cells=relation.cells.union(measure.name for measure in measures))
-    ranks = [measure.name for measure in measures if measure.function in ("row_number", "rank", "dense_rank")]
-    return replace(
-        relation,
-        cells=relation.cells.union(measure.name for measure in measures),
-        places=relation.places.union(ranks),
-        extremes=relation.extremes | _extremes(measures, relation),
-    )
+        numbering = {measure.name: operator for measure in measures if measure.function == "row_number"}
+        cells = relation.cells.union(measure.name for measure in measures)
+        return replace(relation, cells=cells, numbering={**relation.numbering, **numbering})
+    return replace(relation, cells=relation.cells.union(measure.name for measure in measures))

@@ -147,11 +147,10 @@ class ShownSelection:
 
     def _shows_rows(self, output: CompiledOutput) -> bool:
         assert output.template
-        schemas = {name: table.data_names for name, table in self._tables.items()}
         # The categories of a pivot are published as the names of its columns.
         categories = [_distinct(rule.rows) for rule in output.template.categories]
         plans = [*categories, instantiate(output.template, self._tables)]
-        return any(shows_rows(plan, schemas, self._identifiers.identifies) for plan in plans)
+        return any(shows_rows(plan, self._identifiers) for plan in plans)
 
     def _leave_out(self, name: str, status: Status, reason: str = "") -> None:
         compiled = self._results[name]

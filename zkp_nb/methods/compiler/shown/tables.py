@@ -162,7 +162,7 @@ def number_format(formatter: object) -> NumberFormat:
     if isinstance(formatter, str) and "{" not in formatter:
         text = hooks.operate("mod", formatter, Scalar(probe))
     elif isinstance(formatter, str):
-        text = hooks.call(formatter.format, Scalar(probe))
+        text = hooks.call(hooks.attribute(formatter, "format"), Scalar(probe))
     else:
         text = hooks.call(formatter, Scalar(probe))
     pieces = LOG.get().meaning_of(text)
