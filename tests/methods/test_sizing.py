@@ -1,12 +1,14 @@
 """The setup that a method needs is estimated from its dummy data, and compared here with real tables."""
 
+from dataclasses import replace
+
 import numpy as np
 import pandas as pd
 import pytest
 
 from zkp_nb.methods.checking.evaluation import bind_frames, evaluate_plan, instantiate
 from zkp_nb.methods.making import make_method
-from zkp_nb.methods.script import Script
+from zkp_nb.methods.script import Script, ShownOptions
 from zkp_nb.methods.sizing.estimate import OutputSize
 from zkp_nb.methods.sizing.setup import MAX_DEFAULT_SETUP, oversized_outputs, setup_size, source_capacity
 from zkp_nb.util.shared_work import sharing_work
@@ -71,3 +73,10 @@ def test_the_costly_step_is_named(script):
     assert [refusal.output for refusal in oversized_outputs(made.method, made.dummies, 10**6)] == ["out"]
     assert setup_size(made.method, made.dummies, None).rows == MAX_DEFAULT_SETUP
     assert 1500 < source_capacity(made.method, made.dummies, MAX_DEFAULT_SETUP) < 3000
+
+
+def test_a_shown_result_that_is_too_large_does_not_refuse_the_others(script):
+    job = script(f"{CLEANING}\nprint(out)\nout = staff.groupby('team').pay.sum()")
+    made = make_method(replace(job, shown=ShownOptions(is_on=True)), rows=10**6)
+    assert [*made.method.outputs] == ["out"]
+    assert any(line.startswith("Not confirmed") and "`replace`" in line for line in made.report)

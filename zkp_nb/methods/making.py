@@ -26,7 +26,9 @@ from zkp_nb.methods.public_files import public_file_advice, read_public_files, r
 from zkp_nb.methods.script import Script, ShownOptions, read_source
 from zkp_nb.methods.shown.making import ShownMaker
 from zkp_nb.methods.shown.selection import ShownSelection
+from zkp_nb.methods.sizing.setup import oversized_outputs
 from zkp_nb.progress import Progress
+from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.standard.binding import bind_method
 from zkp_nb.verification.standard.catalogue import STANDARDS
 from zkp_nb.verification.standard.settings import parse_settings
@@ -35,14 +37,15 @@ _ANY_REWRITE: Final = "Write it with filters, arithmetic, `groupby` and `merge`,
 _WRITES_TABLE: Final = re.compile(r"\b(to|write|sink)_(csv|parquet|feather|ipc|excel)\(")
 
 
+@sharing_work()
 def make_method(
     script: Script, name: str | None = None, publish: Sequence[str] = (), renames: Mapping[str, str] | None = None,
     signers: Sequence[tuple[str, str]] = (), *, check: bool = True, progress: Progress | None = None,
-    rule: AnyOutputRule | None = None,
+    rule: AnyOutputRule | None = None, rows: int | None = None,
 ) -> MadeMethod:  # fmt: skip
     """Compiles a script, rehearses the method, and checks it against the script.
 
-    The arguments are those of `zkp method make`.
+    The arguments are those of `zkp method make`. With `rows`, each output must fit a setup for sources of that size.
 
     Raises:
         ScriptRefused: it lists the problems of all outputs.
@@ -71,7 +74,7 @@ def make_method(
     if script.shown.is_on:
         results = ShownSelection(script, compilation, publish)
         maker = ShownMaker(script, compilation, results, title, renames or {}, signers, output_rule)
-        made = maker.make(check=check, progress=progress)
+        made = maker.make(check=check, progress=progress, rows=rows)
         if public_files:
             require_public_files_read(script, compilation)
             return made._replace(method=made.method.with_public_files(public_files))
@@ -89,6 +92,8 @@ def make_method(
         report = check_method(method, script, compilation, renames, progress) if check else CheckReport()
         dummies = dummy_tables(method, compilation, renames or {})
         report = rehearse(method, dummies, report)
+        if rows and check:
+            report = report.with_differences(oversized_outputs(method, dummies, rows))
         if not (problems or report.differences):
             notes = (*selection.notes, *method_notes(method, compilation))
             if public_files:

@@ -19,6 +19,7 @@ from zkp_nb.methods.public_files import public_file_advice
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.shown.cells import notebook_of
 from zkp_nb.methods.shown.selection import FAILS_ON_DUMMY, ShownSelection
+from zkp_nb.methods.sizing.setup import oversized_outputs
 from zkp_nb.progress import Progress
 
 
@@ -34,9 +35,12 @@ class ShownMaker:
     signers: Sequence[tuple[str, str]]
     rule: OutputRule | None
 
-    def make(self, *, check: bool, progress: Progress | None) -> MadeMethod:
+    def make(self, *, check: bool, progress: Progress | None, rows: int | None) -> MadeMethod:
         """Raises `ScriptRefused` if no result is left."""
         method = self._assemble()
+        if rows and check:
+            oversized = oversized_outputs(method, dummy_tables(method, self.compilation, self.renames), rows)
+            method = self._without(method, CheckReport(tuple(oversized)), "Its proof would be too large.")
         while True:
             rehearsal = rehearse(method, dummy_tables(method, self.compilation, self.renames), CheckReport())
             method = self._without(method, rehearsal, FAILS_ON_DUMMY)

@@ -26,9 +26,8 @@ class SetupSize(NamedTuple):
     notes: Sequence[str]
 
 
-def oversized_outputs(method: Method, dummies: Tables, rows: int | None) -> list[Difference]:
-    """A difference for each output that no setup holds for sources of `rows` rows; by default, the dummy data's."""
-    rows = rows or _dummy_rows(dummies)
+def oversized_outputs(method: Method, dummies: Tables, rows: int) -> list[Difference]:
+    """A difference for each output that no setup holds for sources of `rows` rows."""
     return [
         Difference(
             name,
