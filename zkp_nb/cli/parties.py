@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 _OF_MAKE: Final = (
     "name", "custodians", "organisation", "period", "rule", "publish", "variables", "renames", "no_check", "force",
-    "quiet", "example", "public",
+    "quiet", "example", "public", "shown", "with_code", "with_rows", "without",
 )  # fmt: skip
 _OF_AUDIT: Final = ("policy", "report", "verifier", "as_json")
 
@@ -43,6 +43,7 @@ def agree(
     script: str, arguments: Sequence[str], by: str, setup: str | None, rows: int | None, out: Path | None,
     name: str | None, custodians: Sequence[str], organisation: str, period: str, rule: str | None,
     publish: Sequence[str], variables: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,
+    shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str],
     example: Path | None, public: Sequence[str], ledger: str | None,
 ) -> None:  # fmt: skip
     """Approve a script, its custodians and a trusted setup.
@@ -66,6 +67,7 @@ def agree(
             script, arguments, by=by, custodians=custodians, name=name, organisation=organisation, period=period,
             rule=rule, setup=setup, rows=rows, publish=publish, variables=variables,
             renames=dict(map(parse_rename, renames)), check=not no_check, out=out, force=force, progress=progress,
+            shown=shown, with_code=with_code, with_rows=with_rows, without=without,
             example=example, public=public, ledger=ledger,
         )  # fmt: skip
     for line in agreed.notes if quiet else (*method_lines(agreed.method), "", *agreed.notes):

@@ -14,6 +14,7 @@ from zkp_nb.formats.methods.document import SUFFIX, AnyMethod, Method, file_stem
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.making import make_method
+from zkp_nb.methods.script import ShownOptions
 from zkp_nb.notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.example_page import check_has_example, write_example_page
 from zkp_nb.parties.methods import Arguments, Paths, parse_custodians, script_at
@@ -52,6 +53,7 @@ def agree(
     variables: Sequence[str] = (), renames: Mapping[str, str] | None = None, check: bool = True,
     out: str | os.PathLike[str] | None = None, force: bool = False, progress: Progress | None = None,
     example: str | os.PathLike[str] | None = None, public: Paths = (), ledger: str | None = None,
+    shown: bool = False, with_code: bool = False, with_rows: Sequence[str] = (), without: Sequence[str] = (),
 ) -> Agreement:  # fmt: skip
     """Approves a computation, and returns the agreement: its file for the custodians, and its id for readers.
 
@@ -72,6 +74,9 @@ def agree(
         rows: of the largest table; by default 31,231.
         rule, publish, variables, renames, check: as in `zkp method make`.
         public: small text files that the script reads, such as code lists. They become part of the method.
+        shown: confirm what the script displays, prints and plots. That is the default if it writes no table.
+        with_code: show the code in the confirmed notebook.
+        with_rows, without: the names of shown results to publish although they hold rows, and of those to leave out.
         out: the file; by default the script's name with `.agreement`.
         force: replace another agreement there.
         example: an HTML page to write, with a worked example. It holds dummy rows and the text of the script.
@@ -96,9 +101,10 @@ def agree(
             todo="Name another file with --out, or replace it with --force (force=True).",
         )
     notes: Sequence[str] = ()
+    showing = ShownOptions.of(shown, with_code, with_rows, without)
     proposal = None
     if isinstance(script, Method) or is_bundle or path.endswith(SUFFIX):
-        if arguments or name or rule or publish or variables or renames or public:
+        if arguments or name or rule or publish or variables or renames or public or showing.is_on:
             raise MethodError(
                 "Only the organisation, the period, the setup and the ledger of a finished method can be changed.",
                 todo="Leave out the other options, or give its script.",
@@ -124,7 +130,7 @@ def agree(
     if proposal:
         method = with_approved_custodians(proposal, signers)
     else:
-        job = script_at(path, arguments, variables, public)
+        job = script_at(path, arguments, variables, public, showing)
         if example:
             check_has_example(job)
         method, notes, dummies = make_method(
