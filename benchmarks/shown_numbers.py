@@ -1,0 +1,64 @@
+"""Compares the numbers in a cell of a confirmed notebook with those that plain Python shows."""
+
+from __future__ import annotations
+
+import html
+import re
+from decimal import Decimal
+from typing import Final
+
+from nbformat import NotebookNode
+
+NUMBER: Final = re.compile(r"(?<![\w.])-?\d+(?:,\d{3}(?!\d))*(?:\.\d+)?(?:e[-+]?\d{1,3})?(?!\w)")
+MARKUP: Final = re.compile(r"<(style|script)\b.*?</\1>|<[^>]*>", re.DOTALL)
+SHAPE: Final = re.compile(r"\[\d+ rows x \d+ columns\]")
+RELATIVE_TOLERANCE: Final = Decimal("1e-9")
+UNCOMPARED_KINDS: Final = ("chart", "file")
+"""The plain notebook does not have the numbers of these results as text."""
+
+
+def confirmed_outputs(cell: NotebookNode) -> list[NotebookNode]:
+    """The outputs that the check marked as confirmed."""
+    return [
+        output
+        for output in cell.outputs
+        if output.get("metadata", {}).get("zkp", {}).get("status") == "confirmed"
+    ]
+
+
+def wrong_numbers(confirmed: NotebookNode, plain: NotebookNode) -> list[str]:
+    """The confirmed numbers that occur nowhere in the plain cell. Their order is not compared."""
+    expected = {number for output in plain.outputs for number in numbers_in(visible_text(output))}
+    return [
+        str(number)
+        for output in confirmed_outputs(confirmed)
+        if output.metadata.zkp.kind not in UNCOMPARED_KINDS
+        for number in numbers_in(output.data["text/plain"])
+        if number not in expected and not any(is_shown_as(number, shown) for shown in expected)
+    ]
+
+
+def visible_text(output: NotebookNode) -> str:
+    """An output's text. A styled table has its numbers only in HTML, and a picture has none."""
+    data = output.get("data", {})
+    if "image/png" in data:
+        return ""
+    page = html.unescape(MARKUP.sub(" ", data.get("text/html", "")))
+    return "\n".join(
+        [output.get("text", ""), data.get("text/plain", ""), data.get("text/markdown", ""), page]
+    )
+
+
+def numbers_in(text: str) -> list[Decimal]:
+    """The numbers in a text, without the shape that pandas prints below a shortened table."""
+    return [Decimal(digits.replace(",", "")) for digits in NUMBER.findall(SHAPE.sub("", text))]
+
+
+def is_shown_as(number: Decimal, shown: Decimal) -> bool:
+    """Whether the number rounds to the shown one, or differs only by the error of float arithmetic."""
+    exponent = int(shown.as_tuple().exponent)
+    if exponent == 0:
+        # Otherwise the row label 0 would match every small fraction.
+        return number == shown
+    half_a_digit = Decimal("0.5").scaleb(exponent)
+    return abs(number - shown) <= max(half_a_digit, abs(shown) * RELATIVE_TOLERANCE)
