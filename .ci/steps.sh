@@ -6,37 +6,56 @@ fail() { echo "$1" >&2; exit 1; }
 # Always the same packages: a subset would select other features and be built again. clippy compiles the examples.
 core_tests() { cargo test --manifest-path core/Cargo.toml --profile checks --quiet --workspace --exclude zkp-python --tests; }
 
-# -- Slow jobs ------------------------------------------------------------------------------------------------------------
-# A slow job is a script in .ci/jobs/ whose "# covers:" lines hold git pathspecs. After it passed, .ci/passed/NAME holds the
-# digest of its inputs (see inputs.py). The digest is committed, so a fresh clone knows it without any history.
+# -- Checks ---------------------------------------------------------------------------------------------------------------
+# Outcomes are lines of a file in the caller's folder $work, so that checks in the background count too.
 
-digest() { python3 "$(dirname "${BASH_SOURCE[0]}")/inputs.py" "$1"; } # job; fails outside a git checkout
-
-is_due() { # job
-    local now
-    now=$(digest "$1") || return 0
-    [ -n "${ALL_JOBS:-}" ] || [ "$now" != "$(cat ".ci/passed/$1" 2>/dev/null)" ]
+check() { # name, command; records a failure and goes on
+    local name=$1 started=$SECONDS status outcome=passed
+    shift
+    step "$name"
+    # Not `"$@" || ...`, under which a shell function would ignore the failures of its commands.
+    set +e
+    (set -e; "$@")
+    status=$?
+    set -e
+    [ "$status" = 0 ] || outcome=FAILED
+    printf '%s %5d s  %s\n' "$outcome" "$((SECONDS - started))" "$name" | tee -a "${work:?}/outcomes"
 }
 
-run_job() { # job
-    if ! is_due "$1"; then
-        echo "NOT RUN: job $1, because the files that it covers are unchanged since it passed"
-        return
-    fi
-    local before started=$SECONDS
-    before=$(digest "$1") || before=
-    step "job $1"
-    ".ci/jobs/$1" || fail "Job $1 failed."
-    mkdir -p .ci/passed
-    echo "$before" >".ci/passed/$1"
-    echo "Job $1 passed in $((SECONDS - started)) s. Commit .ci/passed/$1, and it runs again only when a file that it covers changes."
+summarise() { # fails if a check failed
+    step summary
+    cat "$work/outcomes"
+    if grep -q ^FAILED "$work/outcomes"; then exit 1; fi
 }
+
+start_background() { # function; it gets a process group, so that it can be stopped with all its children
+    set -m
+    "$1" </dev/null >"$work/background.log" 2>&1 &
+    background=$!
+    set +m
+}
+
+finish_background() {
+    wait "$background" || echo "FAILED: the checks in the background ended early" >>"$work/outcomes"
+    background=
+    cat "$work/background.log"
+}
+
+stop_background() { [ -z "${background:-}" ] || kill -- "-$background" 2>/dev/null || true; }
 
 # -- Programs -------------------------------------------------------------------------------------------------------------
 
-apt_install() ( # Debian packages; lanes take turns
+retry() { "$@" || { sleep 10; "$@"; }; } # for downloads, never for tests
+
+conda_install() { # folder, packages of conda-forge
+    local conda
+    conda=$(command -v micromamba || command -v mamba || command -v conda) || fail "micromamba, mamba or conda is missing."
+    retry "$conda" create -y -q -p "$1" -c conda-forge --override-channels "${@:2}" >/dev/null
+}
+
+apt_install() ( # Debian packages; one installation at a time
     flock 9
-    apt-get update -qq
+    retry apt-get update -qq
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null 9>&-
 ) 9>"${TMPDIR:-/tmp}/zkp-nb-apt.lock"
 

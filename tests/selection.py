@@ -1,218 +1,153 @@
-"""A pytest plugin that divides the tests between the default run and the slow jobs of `.ci/jobs/`.
+"""A pytest plugin that divides the tests into suites by their markers.
 
-`pytest` alone makes the default run, and `pytest --slow=JOB` runs what the default run leaves to that job.
-With `--slow=all`, a path or `-k`, nothing is left out.
+    pytest                    the tests marked `quick`
+    pytest --suite=standard   the tests without a marker, and the samples of slow tests; `.ci/run` runs these too
+    pytest --suite=server     the tests marked `slow("server")`, without their samples
+    pytest --suite=all        every test, which is also the default with a path, `-k` or `-m`
+
+Every test is in exactly one suite. The closest marker decides: that of the case, the function, the module or the
+folder. A folder is marked by `pytestmark` in its `conftest.py`.
 """
 
 from __future__ import annotations
 
 import hashlib
 from collections import defaultdict
-from collections.abc import Iterable
-from fnmatch import fnmatchcase
+from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
 
-OWN_JOBS = ("backups", "deploy", "extension", "monitoring")
-"""Folders that slow jobs run by their paths."""
-
-NONE, ALL = 0, 1
-
-RULES: dict[str, dict[str, int]] = {
-    "page": {
-        "page/": NONE,
-        "notebook/test_graph_in_a_browser.py": NONE,
-    },
-    "server": {
-        "end_to_end/*[[]server[]-]": NONE,
-        "end_to_end/*-server]": NONE,
-        "server/test_cluster_jobs.py": NONE,
-        "server/test_dask.py": NONE,
-        "containers/test_dask.py": NONE,
-        "containers/test_pods.py": NONE,
-        "server/test_large_plans.py": NONE,
-        "server/test_loopback.py": NONE,
-        "server/test_memory.py": NONE,
-        "server/test_notebooks.py": NONE,
-        "server/test_openapi.py::test_every_operation": NONE,
-        "server/test_process.py": NONE,
-        "server/test_remote.py": NONE,
-        "server/test_remote_prover.py::test_a_network": NONE,
-        "server/test_remote_prover.py::test_a_server": NONE,
-        "server/test_sequencer.py": NONE,
-        "sources/test_interruptions.py": NONE,
-        "ledger/test_processes.py": NONE,
-        "proving/distributed/test_frames.py": NONE,
-        "proving/distributed/test_partitions.py::test_a_": NONE,
-        "proving/distributed/test_prover.py::test_a_": NONE,
-    },
-    "witness": {"auditing/test_witnesses.py": NONE},
-    "differential": {"differential/test_differential.py::test_a_real_receipt": 8},
-    "circuits": {
-        "soundness/test_search.py::test_no_model": NONE,
-        "soundness/test_search.py": 12,
-        "soundness/test_dropped_constraints.py::test_a_model": NONE,
-        "soundness/test_dropped_constraints.py": 24,
-        "soundness/test_moment_search.py": NONE,
-        "soundness/test_limbs_of_every_width.py": 8,
-        "soundness/test_type_proofs.py": 4,
-        "soundness/test_statements_forgeries.py::test_no_value_makes": 4,
-        "partitions/test_exchanged_facts.py::test_both": NONE,
-        "partitions/test_exchanged_facts.py::test_forged": NONE,
-        "partitions/test_exchanged_facts.py::test_the_parts": NONE,
-        "partitions/test_exchanged_facts.py": 5,
-        "partitions/test_claims.py": 3,
-        "partitions/test_query_shapes.py::test_both": NONE,
-        "partitions/test_query_shapes.py": 3,
-        "partitions/test_query_forgeries.py": 4,
-        "partitions/test_exchanges.py::test_a_key_of_several": NONE,
-        "partitions/test_exchanges.py::test_frequent_keys": NONE,
-        "partitions/test_exchanges.py": 8,
-        "partitions/test_facts.py::test_every_exact_fact": NONE,
-        "partitions/test_facts.py::test_a_policy": NONE,
-        "partitions/test_facts.py::test_an_audit": NONE,
-        "partitions/test_facts.py": 4,
-        "partitions/test_fact_forgeries.py": 3,
-        "soundness/test_partition_fact_search.py::test_a_missing": NONE,
-        "frontends/test_statsmodels.py::test_every": 12,
-        "methods/compiler/test_fits.py::test_every": 8,
-        "notebook/test_tracked_fits.py": NONE,
-        "methods/test_regression.py": NONE,
-        "frontends/test_significance.py": 5,
-        "statements/plans/test_distributions.py::test_no_lie": NONE,
-        "statements/plans/test_panel_forgeries.py::test_both": NONE,
-        "statements/plans/test_panel_models.py::test_bounds_are": 4,
-        "statements/plans/test_regression_forgeries.py::test_every": NONE,
-        "statements/plans/test_large_plans.py::test_a_plan_near": NONE,
-        "statements/plans/scans/test_scan_results.py::test_a_real": NONE,
-        "statements/facts/": 6,
-        "statements/": 3,
-        "verifiers/test_pairing.py::test_products_are_those_of_py_ecc": NONE,
-        "verifiers/test_agreement.py::test_native_refuses_thousands": NONE,
-    },
-    "methods": {
-        "safe_outputs/test_indistinguishable.py::*[[]count-": ALL,
-        "safe_outputs/test_indistinguishable.py": NONE,
-        "safe_outputs/test_routes.py::test_a_script": NONE,
-        "safe_outputs/test_routes.py::test_padding_changes": 3,
-        "methods/equivalents/test_lifelines.py": NONE,
-        "methods/equivalents/": 5,
-        "methods/generated/test_cases.py": 4,
-        "custody/test_reading.py::test_the_self_check*": NONE,
-        "custody/test_reading.py::test_a_setup*": NONE,
-        "custody/test_statements.py::test_the_setup*": NONE,
-        "custody/test_reading.py::test_a_source*": 3,
-        "methods/test_alone.py::test_a_method_writes*": 2,
-        "methods/test_ties.py::test_a_run*": 3,
-        "methods/compiler/test_pandas_scripts.py": 2,
-        "methods/test_one_result.py": NONE,
-        "methods/test_rule.py::test_ordinary*": NONE,
-        "methods/test_rule.py::test_a_lookup*": NONE,
-        "methods/test_rule.py::test_make*": 3,
-        "methods/standard/test_figures.py::test_an_edition*": 9,
-        "methods/standard/test_settings.py::test_one_undeclared*": 5,
-        "methods/standard/test_recognition.py::test_a_new_edition*": NONE,
-        "methods/exact_jobs/": 10,
-        "methods/test_dishonest.py": NONE,
-        "parties/test_steps.py": NONE,
-        "parties/test_notebook.py": NONE,
-        "test_examples.py::*[[]agree]": NONE,
-        "test_examples.py::*[[]make_handover]": NONE,
-        "test_examples.py::*_result]": NONE,
-        "methods/test_output_files.py::test_the_audit*": NONE,
-        "methods/test_output_files.py::test_variables*": NONE,
-        "methods/test_manual.py": NONE,
-        "methods/test_plain_run.py::test_a_notebook*": ALL,
-        "methods/test_plain_run.py": NONE,
-        "methods/test_queries.py::test_a_run*": NONE,
-        "methods/test_jobs.py::*pay_gap.py-small": ALL,
-        "methods/test_jobs.py": NONE,
-    },
-    "workflows": {
-        "cli/test_run.py::test_functions_and_arguments": ALL,
-        "cli/test_run.py": NONE,
-        "cli/test_demo_and_bench.py::test_the_demonstration": ALL,
-        "cli/test_demo_and_bench.py": NONE,
-        "end_to_end/test_any_claim.py": NONE,
-        "end_to_end/test_ceremony.py": NONE,
-        "proving/test_setup_size.py::test_a_large": NONE,
-        "end_to_end/": 8,
-        "notebook/test_marimo.py": NONE,
-        "notebook/test_time_limit.py": NONE,
-        "notebook/test_model_accounting.py": 2,
-        "notebook/test_honest_models.py": NONE,
-        "notebook/test_model_audits.py": NONE,
-        "notebook/test_model_workflows.py": NONE,
-        "notebook/test_tracking_in_notebooks.py": NONE,
-        "notebook/test_corpus.py": 10,
-        "notebook/test_parent_resolution.py": 6,
-        "notebook/test_sql.py": 6,
-    },
+MARKERS = {
+    "quick": "(cases=None): in plain `pytest`; may import only what the extra `test` installs",
+    "standard": "(cases=None): in `.ci/run` like a test without a marker, although its module or folder is slow",
+    "slow": "(job, one_in=None, cases=None): left to `.ci/run JOB`, except for a sample of one in N cases",
 }
-"""For each job, glob patterns for the beginning of a test's id after `tests/`, and what the default run keeps of them.
+"""`cases` lists the ids of the parametrized cases to which a marker applies."""
 
-A number N keeps one in N cases of each parametrized test, at least one, and every test without parameters.
-The first pattern that matches decides. A test that matches none is in the default run.
-No pattern may match `compatibility/`: released data is checked after every change, whatever `.ci/passed` holds.
-"""
+RELEASED_DATA = "tests/compatibility/"
 
-
-def _rule(test: str) -> tuple[str, int]:
-    for job, rules in RULES.items():
-        for pattern, one_in in rules.items():
-            if fnmatchcase(test, f"tests/{pattern}*"):
-                return job, one_in
-    return "", ALL
-
-
-def _hash(test: str) -> int:
-    return int.from_bytes(hashlib.sha256(test.encode()).digest()[:8])
-
-
-def slow_jobs(tests: Iterable[str]) -> dict[str, str]:
-    """The job of each test that the default run leaves out. The sample depends on the ids alone."""
-    jobs, sampled = {}, defaultdict(list)
-    for test in tests:
-        job, one_in = _rule(test)
-        if one_in == NONE:
-            jobs[test] = job
-        else:
-            sampled[test.partition("[")[0], job, one_in].append(test)
-    for (_, job, one_in), cases in sampled.items():
-        jobs |= dict.fromkeys(sorted(cases, key=_hash)[max(len(cases) // one_in, 1) :], job)
-    return jobs
-
-
-def _part(config: pytest.Config) -> str:
-    """The name of a job, "all", or "" for the default run."""
-    chosen = config.args_source is pytest.Config.ArgsSource.ARGS or config.getoption("keyword")
-    return config.getoption("slow") or ("all" if chosen else "")
+_MISTAKE = pytest.StashKey[str]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption(
-        "--slow", choices=[*RULES, "all"], help="run the tests that are left to this slow job, or all tests"
-    )
+    parser.addoption("--suite", help="quick, standard, all, or the name of a slow job in .ci/jobs")
 
 
-def pytest_report_header(config: pytest.Config) -> list[str]:
-    return [] if _part(config) else ["default run: add --slow=all for the tests of the slow jobs too"]
+def pytest_configure(config: pytest.Config) -> None:
+    for name, description in MARKERS.items():
+        config.addinivalue_line("markers", name + description)
+    suites = ["quick", "standard", "all", *_job_words(config.rootpath)]
+    if _chosen_suite(config) not in suites:
+        raise pytest.UsageError(f"--suite must be one of: {', '.join(suites)}.")
+
+
+def pytest_report_header(config: pytest.Config) -> str:
+    return f"suite: {_chosen_suite(config)} (CONTRIBUTING.md describes --suite)"
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Spares a run the import of folders that hold nothing for it."""
-    part, folder = _part(config), collection_path.name
-    if part == "all" or collection_path.parent != config.rootpath / "tests" or not collection_path.is_dir():
+    """The quick suite imports only its own modules: the others take long, and need the extra `dev`."""
+    if _chosen_suite(config) != "quick" or not collection_path.is_relative_to(config.rootpath / "tests"):
         return None
-    needed = any(each.startswith(f"{folder}/") for each in RULES[part]) if part else folder not in OWN_JOBS
-    return None if needed else True
+    return None if _has_quick_tests(collection_path) else True
 
 
+@pytest.hookimpl(tryfirst=True)  # before `-k`, which would change the samples
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    part = _part(config)
-    if part == "all":
-        return
-    jobs = slow_jobs(item.nodeid for item in items)
-    config.hook.pytest_deselected(items=[item for item in items if jobs.get(item.nodeid, "") != part])
-    items[:] = [item for item in items if jobs.get(item.nodeid, "") == part]
+    chosen = _chosen_suite(config)
+    suites = _assign_suites(items)
+    if chosen != "all":
+        config.hook.pytest_deselected(items=[item for item in items if suites[item] != chosen])
+        items[:] = [item for item in items if suites[item] == chosen]
+
+
+def _chosen_suite(config: pytest.Config) -> str:
+    has_paths = config.args_source is not pytest.Config.ArgsSource.TESTPATHS
+    is_narrowed = has_paths or config.getoption("keyword") or config.getoption("markexpr")
+    return config.getoption("suite") or ("all" if is_narrowed else "quick")
+
+
+@cache
+def _has_quick_tests(path: Path) -> bool:
+    if path.is_dir():
+        return any(map(_has_quick_tests, path.rglob("test_*.py")))
+    return path.suffix == ".py" and "pytest.mark.quick" in path.read_text("utf-8")
+
+
+@cache
+def _job_words(root: Path) -> dict[str, set[str]]:
+    """The words of each slow job's script, among which are the arguments that it gives to pytest."""
+    return {job.name: set(job.read_text("utf-8").split()) for job in sorted(root.glob(".ci/jobs/*"))}
+
+
+def _assign_suites(items: list[pytest.Item]) -> dict[pytest.Item, str]:
+    suites = {}
+    sampled = defaultdict(list)
+    collected = {item.nodeid for item in items}
+    for item in items:
+        marker = _closest_marker(item)
+        if mistake := _find_mistake(item, marker) or _find_unknown_case(item, collected):
+            # As a failed test, because pytest-xdist does not show an error that this hook raises.
+            item.stash[_MISTAKE] = mistake
+            marker = pytest.mark.standard.mark
+        suites[item] = marker.args[0] if marker.name == "slow" else marker.name
+        if one_in := marker.kwargs.get("one_in"):
+            sampled[item.nodeid.partition("[")[0], one_in].append(item)
+    for (_, one_in), cases in sampled.items():
+        cases.sort(key=lambda case: hashlib.sha256(case.nodeid.encode()).digest())
+        suites |= dict.fromkeys(cases[: max(len(cases) // one_in, 1)], "standard")
+    return suites
+
+
+def _closest_marker(item: pytest.Item) -> pytest.Mark:
+    case = item.callspec.id if hasattr(item, "callspec") else None
+    for marker in _markers(item):
+        if marker.name in MARKERS and case in marker.kwargs.get("cases", [case]):
+            return marker
+    return pytest.mark.standard.mark
+
+
+def _markers(item: pytest.Item) -> Iterator[pytest.Mark]:
+    if hasattr(item, "callspec"):
+        yield from item.callspec.marks
+    for node in reversed(item.listchain()):
+        yield from sorted(node.own_markers, key=lambda marker: "cases" not in marker.kwargs)
+        if isinstance(node, pytest.Directory):
+            conftest = item.config.pluginmanager.get_plugin(str(node.path / "conftest.py"))
+            if hasattr(conftest, "pytestmark"):
+                yield conftest.pytestmark.mark
+
+
+def _find_mistake(item: pytest.Item, marker: pytest.Mark) -> str | None:
+    """Why the marker would keep the test from being run when it should be."""
+    if marker.name == "quick" and not _has_quick_tests(item.path):
+        return "Write `pytest.mark.quick` in the test's own file: the quick suite imports no other files."
+    if marker.name != "slow":
+        return None
+    if item.nodeid.startswith(RELEASED_DATA):
+        return "A test of released data cannot be marked slow: `.ci/run` must check it after every change."
+    job = marker.args[0] if marker.args else None
+    path = Path(item.nodeid.partition("::")[0])
+    arguments = {f"--suite={job}", path.as_posix(), path.parent.as_posix()}
+    if arguments.isdisjoint(_job_words(item.config.rootpath).get(job, ())):
+        return f"No job would run this test: .ci/jobs/{job} must give pytest --suite={job} or {path}."
+    return None
+
+
+def _find_unknown_case(item: pytest.Item, collected: set[str]) -> str | None:
+    """A case that was renamed would leave its suite unnoticed."""
+    if _chosen_suite(item.config) == "all" or item.config.getoption("lf", False):
+        return None  # These may collect single cases.
+    function = item.nodeid.partition("[")[0]
+    for marker in item.own_markers:
+        for case in marker.kwargs.get("cases", ()):
+            if f"{function}[{case}]" not in collected:
+                return f"The marker `{marker.name}` names the case {case!r}, which this test does not have."
+    return None
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    if _MISTAKE in item.stash:
+        pytest.fail(item.stash[_MISTAKE], pytrace=False)

@@ -1,11 +1,11 @@
 """A pytest plugin for CI, `-p tests.skips`: a run fails if it skips a test for a reason that is not listed here.
 
 Most skips mean that a program or package is missing. `.ci/run` installs them all, so there such a skip is a fault.
+A run also fails if all its tests were skipped, whatever the reasons.
 """
 
 from __future__ import annotations
 
-import os
 import re
 
 import pytest
@@ -16,12 +16,9 @@ EXPECTED = (
     r"set ZKP_NB_TEST_PTAU to a genuine file",
     r"set ZKP_NB_PREVIOUS to the Python",
     r"takes minutes: set ZKP_NB_DEEP=1",
+    r"polars 1 refuses this subquery",  # in the job `lowest`
 )
 """Patterns that match the beginning of a reason."""
-
-# The verifier page downloads Pyodide and some wheels. A hosted runner has the network for that.
-if not os.environ.get("GITHUB_ACTIONS"):
-    EXPECTED += (r".*, a part of the page, cannot be fetched\.",)
 
 
 def _unexpected(config: pytest.Config) -> list[str]:
@@ -29,7 +26,7 @@ def _unexpected(config: pytest.Config) -> list[str]:
     found = []
     for report in reporter.stats.get("skipped", ()):
         reason = report.longrepr[2].removeprefix("Skipped: ")
-        if not any(re.match(pattern, reason) for pattern in EXPECTED):
+        if not reporter.stats.get("passed") or not any(re.match(pattern, reason) for pattern in EXPECTED):
             found.append(f"{report.nodeid}: {reason}")
     return found
 

@@ -105,6 +105,8 @@ def assert_a_policy_finds(claim):
     ), f"{claim} needs an entry in claim_names.py"
 
 
+@pytest.mark.standard(cases=["agree", "make_method", "make_handover", "prove_result", "check_result"])
+@pytest.mark.slow("workflows", one_in=8)
 @pytest.mark.parametrize("name", PUBLIC)
 def test_example(name: str, request: pytest.FixtureRequest) -> None:
     test = doctest.DocTestParser().get_doctest(inspect.getdoc(PUBLIC[name]) or "", {}, name, None, 0)

@@ -32,6 +32,7 @@ EXTRAS = (
 )
 
 
+@pytest.mark.quick
 def test_star_import_and_help_need_no_extra():
     code = f"""
 import inspect, pydoc, sys
@@ -76,6 +77,7 @@ def works(place, entry):
     return hasattr(owner, name) or (inspect.isclass(owner) and is_instance_attribute(owner, name))
 
 
+@pytest.mark.quick
 def test_every_released_name_works():
     broken = {(place, entry) for place, *entries in RELEASED for entry in entries if not works(place, entry)}
     removed = {(place, entry) for place, entries in REMOVED.items() for entry in entries.split()}
@@ -111,6 +113,7 @@ def test_an_old_keyword_reaches_the_function():
         TableBounds(source, found={}, bounds={})
 
 
+@pytest.mark.quick
 def test_star_imports_bring_old_names():
     code = """
 from zkp_nb.verdict import *

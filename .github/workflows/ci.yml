@@ -5,10 +5,15 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
-  # These two also run the deep searches.
-  schedule:
-    - cron: "23 2 * * 0"
-  workflow_dispatch:
+    inputs:
+      all-jobs:
+        description: Also run every slow job
+        type: boolean
+        default: false
+      deep:
+        description: Search longer, with new random seeds
+        type: boolean
+        default: false
 
 permissions: {}
 
@@ -33,8 +38,8 @@ jobs:
           persist-credentials: false
       - name: Install Python, Go and micromamba
         run: .github/prepare.sh
-      # A pull request can commit any digest to .ci/passed, so the digests are ignored.
-      - name: Run every job
-        run: .ci/run --all
+      - name: Run the checks
+        run: .ci/run ${ALL_JOBS:+--all}
         env:
-          ZKP_NB_DEEP: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '1' || '' }}
+          ALL_JOBS: ${{ inputs.all-jobs && '1' || '' }}
+          ZKP_NB_DEEP: ${{ inputs.deep && '1' || '' }}

@@ -14,6 +14,8 @@ jobs:
   checks:
     name: CI
     uses: ./.github/workflows/ci.yml
+    with:
+      all-jobs: true
     permissions:
       contents: read
 
@@ -107,10 +109,17 @@ jobs:
       - uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
         with:
           subject-path: check-receipts.html
+      # The release exists already if its tag was made on GitHub's release page, or if this job is run again.
       - run: |
-          gh release create "$GITHUB_REF_NAME" check-receipts.html --repo "$GITHUB_REPOSITORY" --verify-tag \
-            --notes "SHA-256 of the verifier page: $(sha256sum check-receipts.html)"
+          checksum="SHA-256 of the verifier page: $(sha256sum check-receipts.html)"
+          if notes=$(gh release view "$GITHUB_REF_NAME" --json body --jq .body); then
+            gh release upload "$GITHUB_REF_NAME" check-receipts.html --clobber
+            [[ $notes == *"$checksum"* ]] || gh release edit "$GITHUB_REF_NAME" --notes "$notes"$'\n\n'"$checksum"
+          else
+            gh release create "$GITHUB_REF_NAME" check-receipts.html --verify-tag --notes "$checksum"
+          fi
         env:
+          GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
 
   publish:

@@ -4,12 +4,15 @@ import base64
 import time
 
 import pandas as pd
+import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 import zkp_nb as zkp
 from tests.auditing.services import answering, witness_vkey
 from zkp_nb.cli import run
 from zkp_nb.formats.endorsements import WitnessKey
+
+pytestmark = pytest.mark.slow("workflows")
 
 FRAME = pd.DataFrame({"ill": [0, 1, 1], "good": [0, 1, 1], "bad": [1, 0, 1]})
 KEY = Ed25519PrivateKey.generate()

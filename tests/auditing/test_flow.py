@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 from zkp_nb.circuits.statement import kinds, parse
 from zkp_nb.formats.records import ProofEntry
@@ -12,6 +14,8 @@ from zkp_nb.verification.auditing.flow.catalogue import RULES, catalogue_flow
 from zkp_nb.verification.auditing.flow.model import union
 from zkp_nb.verification.auditing.flow.plans import plan_flow
 from zkp_nb.verification.verdict import read_receipt
+
+pytestmark = pytest.mark.slow("workflows")
 
 RELEASED = Path(__file__).parents[1] / "compatibility"
 

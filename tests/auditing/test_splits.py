@@ -10,6 +10,8 @@ from zkp_nb.notebook import session
 from zkp_nb.verification.auditing.conclusions import risks
 from zkp_nb.verification.auditing.policy import PolicyError
 
+pytestmark = pytest.mark.slow("workflows")
+
 DRAW = np.random.default_rng(0)
 PATIENTS = pd.DataFrame(
     {"id": DRAW.permutation(24), "age": DRAW.integers(18, 90, 24), "ill": DRAW.permutation(24) % 2}

@@ -13,6 +13,8 @@ import pytest
 import zkp_nb as zkp
 from tests.notebook.conftest import notebook as notebook
 
+pytestmark = pytest.mark.slow("workflows")
+
 PATIENTS = pd.DataFrame(
     {"patient": range(8), "ill": [1, 0] * 4, "guess": [1, 0, 1, 0, 0, 1, 0, 1], "age": [50, 20, 60, 30] * 2}
 )

@@ -14,6 +14,8 @@ from zkp_nb.cli import run
 from zkp_nb.errors import LedgerError
 from zkp_nb.formats.endorsements import WitnessKey
 
+pytestmark = pytest.mark.slow("witness")
+
 FRAME = pd.DataFrame({"age": [17, 40, 65]})
 
 

@@ -29,6 +29,8 @@ from zkp_nb.server.deploy.drill.s3 import s3_server, variables_of
 from zkp_nb.server.deploy.local import layout
 from zkp_nb.server.deploy.local.cluster import LocalCluster
 
+pytestmark = pytest.mark.slow("backups")
+
 SCHEMAS = ("public", "ns_team")
 
 

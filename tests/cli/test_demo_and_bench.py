@@ -19,7 +19,10 @@ from zkp_nb.notebook.code.claimtext import claim_names
 from zkp_nb.proving.project import Project
 from zkp_nb.verification.verdict import verify
 
+pytestmark = pytest.mark.slow("workflows")
 
+
+@pytest.mark.standard
 def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -35,6 +38,7 @@ def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     assert [verify(each).assumptions for each in receipts] == [()] * len(receipts)
 
 
+@pytest.mark.standard
 def test_the_demonstration_respects_no_color(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -18,6 +18,8 @@ import pytest
 from zkp_nb import trace, verify
 from zkp_nb.cli import run
 
+pytestmark = pytest.mark.slow("workflows")
+
 SCRIPTS = Path(__file__).with_name("scripts")
 
 
@@ -64,6 +66,7 @@ def _told(*words: str, code: int = 0) -> dict[str, Any]:
     return dict(told)
 
 
+@pytest.mark.standard
 def test_functions_and_arguments(here: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
     done = _zkp_run("etl.py", "people.csv", "--least", "21")
     assert done.stdout.endswith(" adults\n")

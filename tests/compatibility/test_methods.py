@@ -11,6 +11,8 @@ from zkp_nb.formats.plan.expression_text import to_sql
 from zkp_nb.formats.plan.expressions import Column, call
 from zkp_nb.formats.plan.functions import FUNCTIONS
 
+pytestmark = pytest.mark.quick
+
 FOLDER = Path(__file__).with_name("methods")
 CATEGORIES = {"sex": ["X", "F", "M"], "year": ["2025", "999"]}
 

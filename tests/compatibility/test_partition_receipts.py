@@ -9,6 +9,7 @@ import pytest
 from zkp_nb import verify
 
 
+@pytest.mark.quick(cases=["facts"])
 @pytest.mark.parametrize("name", ["facts", "filter", "join"])
 def test_a_receipt_about_partitions_verifies(name: str) -> None:
     verdict = verify(Path(__file__).with_name("partitions") / f"{name}.zkp", verifier="both")

@@ -14,6 +14,7 @@ FOLDER = Path(__file__).with_name("plans")
 PINNED = json.loads((FOLDER / "manifest.json").read_text())
 
 
+@pytest.mark.quick(cases=["groups"])
 @pytest.mark.parametrize("name", PINNED)
 def test_a_receipt_of_a_plan_verifies(name: str) -> None:
     receipt = (FOLDER / f"{name}.zkp").read_bytes()

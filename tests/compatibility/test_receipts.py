@@ -22,6 +22,7 @@ def receipts() -> dict[str, bytes]:
     return fixtures.receipts(FOLDER)
 
 
+@pytest.mark.quick(cases=["receipts/filter.zkp"])
 @pytest.mark.parametrize("name", PINNED)
 def test_a_released_receipt_verifies(name: str, receipts: dict[str, bytes]) -> None:
     receipt, pinned = receipts[name], PINNED[name]

@@ -46,6 +46,7 @@ def assert_proven_about(receipt: Receipt, dataset_id: str, ledger_key: str) -> N
     assert receipt.file.entry.statement["inputs"] == [dataset_id]
 
 
+@pytest.mark.quick
 def test_a_project_opens_whole(old_project: Project) -> None:
     expected = EXPECTED["project"]
     entries = [each.entry.model_dump(mode="json") for each in old_project.ledger.entries()]
@@ -82,6 +83,7 @@ def test_a_project_can_be_proven_on(old_project: Project, stored: Path) -> None:
     assert trace([stored / "loans.zkp", facts, rows]).came_from("some", "loans")
 
 
+@pytest.mark.quick
 def test_an_opening_tells_its_table_from_another(stored: Path) -> None:
     loans, receipt, opening = fixtures.loans(), stored / "loans.zkp", stored / "loans.opening"
     verdict = verify(receipt, table=loans, opening=opening, verifier="both")
@@ -114,6 +116,7 @@ def test_a_ceremony_gives_the_same_setup_and_can_go_on(stored: Path, monkeypatch
     assert ceremony.contributions(file)[1] == (*before, third)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("folder", ["server", "backup"])
 def test_a_server_starts_on_its_old_folder(folder: str, stored: Path) -> None:
     expected = EXPECTED["server"]

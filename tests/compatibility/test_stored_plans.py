@@ -71,6 +71,7 @@ def prove_further(project: Project, expected: dict[str, Any]) -> None:
     assert trace([project.receipt(index) for index in range(fast.index + 1)]).came_from("fast", "trips")
 
 
+@pytest.mark.quick(cases=["v4-project", "v5-project", "v6-project"])
 @pytest.mark.parametrize("name", ["project", "partitioned"])
 def test_a_project_opens_whole(name: str, stored: Path) -> None:
     expected = expected_of(stored, name)

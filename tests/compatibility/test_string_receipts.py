@@ -10,6 +10,8 @@ import pytest
 from tests.compatibility import fixtures
 from zkp_nb.verdict import verify
 
+pytestmark = pytest.mark.quick
+
 FOLDER = Path(__file__).with_name("strings")
 PINNED = json.loads((FOLDER / "manifest.json").read_text())
 

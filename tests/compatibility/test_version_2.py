@@ -15,6 +15,7 @@ FOLDER = Path(__file__).with_name("v2")
 PINNED = json.loads((FOLDER / "manifest.json").read_text())
 
 
+@pytest.mark.quick(cases=["numbers"])
 @pytest.mark.parametrize("name", PINNED)
 def test_a_receipt_with_type_proofs_verifies(name: str) -> None:
     receipt = (FOLDER / f"{name}.zkp").read_bytes()
@@ -33,6 +34,7 @@ def test_an_asserted_entry_with_a_code_hash_verifies() -> None:
     assert (verdict.failure, verdict.status) == ("", "asserted")
 
 
+@pytest.mark.quick
 def test_an_opening_checks_its_table() -> None:
     opening = Opening.read(FOLDER / "loans.opening")
     assert opening.version == 2

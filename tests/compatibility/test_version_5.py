@@ -18,6 +18,7 @@ RECEIPTS = fixtures.archived(FOLDER / "receipts.tar.xz")
 PINNED = json.loads((FOLDER / "manifest.json").read_text())
 
 
+@pytest.mark.quick(cases=["floats/mean.zkp"])
 @pytest.mark.parametrize("name", RECEIPTS)
 def test_a_released_receipt_verifies(name: str) -> None:
     assert fixtures.pinned(RECEIPTS[name]) == PINNED[name], (

@@ -44,6 +44,7 @@ def test_every_kind_with_a_plan_has_a_receipt():
     assert {*OPERATION_MODULE_OF, "plan", "partitioned", "trained"} - kinds == set()
 
 
+@pytest.mark.quick
 def test_a_published_folder_meets_its_method_and_its_output_rule(files):
     sent, method = files / "custody/sent", files / "custody/job.method"
     policy = TRUSTING | {"output_rule": {"preset": "opensafely", "dominance": 90}}
@@ -57,6 +58,7 @@ def test_published_values_match_their_files(files):
     assert audit_failures(files / "analysis/published", LENIENT) == ""
 
 
+@pytest.mark.quick
 def test_a_slip_shows_its_row_of_the_source(files):
     slip = zkp.check_slip(
         FILES["custody/slips/7.slip"], custodian=CUSTODIAN, receipts=files / "custody/sent", verifier="both"
@@ -64,6 +66,7 @@ def test_a_slip_shows_its_row_of_the_source(files):
     assert slip.values == {"id": 7, "team": "a", "pay": 107}
 
 
+@pytest.mark.quick
 def test_an_opening_of_a_padded_table_tells_its_table_from_another(files):
     receipt, opening = files / "custody/staff.signed.zkp", files / "custody/staff.signed.opening"
     staff = pd.read_csv(files / "custody/staff.csv")

@@ -41,6 +41,7 @@ def test_a_released_receipt_verifies(name):
     assert (verdict.failure, verdict.status) == ("", "proven" if PINNED[name]["kinds"] else "committed")
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("job", OUTPUTS)
 def test_an_agreement_id_confirms_its_result_and_no_other_file(files, job):
     result, output = Path(f"{job}.result"), OUTPUTS[job]
@@ -70,6 +71,7 @@ def test_a_custodian_hands_the_same_table_over_for_an_agreement(files):
     assert (checked.values["team"], checked.results) == ("é", ("pay",))
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(("job", "pay"), [("pivot", "149.25"), ("rule", "149,25")])
 def test_a_slip_shows_its_row_as_the_method_reads_it(files, job, pay):
     path = Path(job, "7.slip")

@@ -30,8 +30,8 @@ from zkp_nb.srs import MAX_DEPTH
 
 pytestmark = [
     pytest.mark.skipif(sys.platform != "linux", reason="the containers run on Linux"),
-    # Dask leaves the socket of a refused connection to the garbage collector.
     pytest.mark.filterwarnings("ignore:unclosed <(ssl.SSLSocket|socket.socket):ResourceWarning"),
+    pytest.mark.slow("server"),
 ]
 
 LARGE = loans(140_000)

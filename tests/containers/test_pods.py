@@ -17,7 +17,10 @@ from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.srs import MIN_DEPTH
 from zkp_nb.verification.trust import setup_origin
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the containers run on Linux")
+pytestmark = [
+    pytest.mark.skipif(sys.platform != "linux", reason="the containers run on Linux"),
+    pytest.mark.slow("server"),
+]
 
 LOANS = pd.DataFrame({"age": [17, 40, 65, 30]})
 

@@ -42,6 +42,7 @@ def analyst(tmp_path, staff):
         yield project
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("reader", READERS)
 def test_csv_is_recognized(analyst, staff, reader, capsys):
     frame = READERS[reader](staff.file)
@@ -72,6 +73,7 @@ def test_another_frame_gets_a_warning(analyst, staff, change, advice, capsys):
     assert advice in capsys.readouterr().err
 
 
+@pytest.mark.quick
 def test_signature_travels_and_cannot_be_forged(analyst, staff, impostor):
     file = analyst.prove(pd.read_csv(staff.file), [zkp.sum("id")]).file
     audit = zkp.audit(file.to_bytes(), policy(staff.key))
@@ -92,6 +94,7 @@ def test_signature_travels_and_cannot_be_forged(analyst, staff, impostor):
     assert not zkp.verify(file.model_copy(update={"version": 5}).to_bytes())
 
 
+@pytest.mark.quick
 def test_adoption_refuses_other_keys_and_edits(project, staff, impostor, tmp_path):
     with pytest.raises(ReceiptError, match="not signed by"):
         read_handover(impostor.file, staff.key)

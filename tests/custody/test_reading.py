@@ -128,6 +128,7 @@ SOURCES = {
 }  # fmt: skip
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("case", SOURCES)
 def test_a_source_passes_the_route(route, case):
     code, write, files = SOURCES[case]
@@ -138,6 +139,7 @@ def test_a_source_passes_the_route(route, case):
     assert not route.failures(route.prove())
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("case", ["pattern", "all sheets", "sqlite", "pyreadstat"])
 def test_the_self_check_replaces_a_source(route, case):
     code, write, files = SOURCES[case]
@@ -150,6 +152,7 @@ def test_a_column_with_some_labels_is_refused_with_a_fix(route):
     route.make("d = pd.read_stata('staff.dta', convert_categoricals=False)", lambda d: stata(d, "M"))
 
 
+@pytest.mark.slow("methods")
 def test_the_self_check_finds_a_changed_source(route):
     code = "file = open('staff.csv')\nfile.readline()\nd = pd.read_csv(file, names=['id', 'sex', 'pay'])"
     with pytest.raises(MethodError, match="reads other values"):
@@ -215,6 +218,7 @@ def test_slips_show_the_values_that_the_method_reads(route):
     assert zkp.check_slip(slips.files["3"], custodian=route.key).values == {"id": 3, "sex": "M", "pay": None}
 
 
+@pytest.mark.slow("methods")
 def test_a_setup_that_is_too_small_is_refused(route, monkeypatch):
     method = route.make(PLAIN, csv())
     monkeypatch.setenv("ZKP_NB_CACHE", str(route.folder / "cache"))

@@ -47,6 +47,7 @@ def test_the_audit_shows_the_statements(proven):
     assert not route.failures(receipt)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     ("organisation", "period", "named", "reason"),
     [
@@ -64,6 +65,7 @@ def test_the_terms_of_a_method_are_required(proven, organisation, period, named,
     assert not audit.handovers
 
 
+@pytest.mark.quick
 def test_every_field_is_signed(proven):
     _, receipt = proven
     first, second = receipt.handovers
@@ -84,6 +86,7 @@ def test_a_signature_alone_needs_the_id_of_the_table(proven):
     assert f"open risk  `{dropped.name}`" in str(audit)
 
 
+@pytest.mark.quick
 def test_another_period_or_method_fails_the_audit_and_the_slip(proven):
     route, receipt = proven
     (kept,) = (it for it in receipt.handovers if it.name == "b")
@@ -101,6 +104,7 @@ def test_another_period_or_method_fails_the_audit_and_the_slip(proven):
         zkp.check_slip(slip.read_bytes().replace(b'"2025"', b'"2026"'))
 
 
+@pytest.mark.quick
 def test_the_handover_and_the_run_refuse_early(route):
     method = route.make(BOTH, write)
     with pytest.raises(MethodError, match="nothing is signed"):
@@ -115,6 +119,7 @@ def test_the_handover_and_the_run_refuse_early(route):
             route.prove()
 
 
+@pytest.mark.slow("methods")
 def test_the_setup_must_hold_the_join_with_an_earlier_source(route, monkeypatch):
     method = route.make("d = pd.read_csv('a.csv').merge(pd.read_csv('b.csv')[['sex']], on='sex')", write)
     monkeypatch.setenv("ZKP_NB_CACHE", str(route.folder / "cache"))

@@ -19,6 +19,8 @@ from zkp_nb.server.deploy.local import programs
 from zkp_nb.server.deploy.local.cluster import LocalCluster
 from zkp_nb.server.deploy.local.layout import LOOPBACK
 
+pytestmark = pytest.mark.slow("cluster")
+
 
 @pytest.fixture(scope="session")
 def network() -> Iterator[namespaces.Network | None]:

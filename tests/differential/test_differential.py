@@ -90,6 +90,7 @@ def test_every_option_gives_another_circuit():
     assert len(shapes) == len(runs)
 
 
+@pytest.mark.slow("differential", one_in=8)
 @pytest.mark.parametrize("seed", range(8))
 def test_a_real_receipt_has_the_grade_that_the_search_gives(project, seed):
     case = draw_case(seed)

@@ -12,8 +12,10 @@ from tests.server.conftest import one_openapi_document as one_openapi_document
 from zkp_nb.proving.project import Project
 from zkp_nb.server import Settings, create_app
 
+pytestmark = pytest.mark.slow("workflows", one_in=8)
 
-@pytest.fixture(params=["embedded", "server"])
+
+@pytest.fixture(params=["embedded", pytest.param("server", marks=pytest.mark.slow("server"))])
 def project(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Project]:
     """A new project in a folder of its own, on either ledger."""
     folder = tmp_path / "project"

@@ -23,6 +23,8 @@ from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.project import Project
 
+pytestmark = pytest.mark.slow("workflows")
+
 
 def cycled(*values: Any, dtype: Any = None) -> Callable[[int], pd.Series]:
     """A column of so many rows."""

@@ -24,6 +24,8 @@ from zkp_nb.verification.auditing import audit
 from zkp_nb.verification.trust import Contribution, Trust, trust_contribution
 from zkp_nb.verification.verdict import verify
 
+pytestmark = pytest.mark.slow("workflows")
+
 ROWS = 30_000
 
 

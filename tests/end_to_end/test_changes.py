@@ -15,6 +15,8 @@ from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
 
+pytestmark = pytest.mark.slow("workflows")
+
 RNG = np.random.default_rng(11)
 LOANS = pd.DataFrame(
     {

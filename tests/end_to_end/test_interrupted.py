@@ -15,6 +15,8 @@ import zkp_nb as zkp
 from zkp_nb.ledger import DatasetEntry, Ledger
 from zkp_nb.proving.vault import Vault
 
+pytestmark = pytest.mark.slow("workflows")
+
 AGES = pd.DataFrame({"age": range(20)})
 
 PROVE = """

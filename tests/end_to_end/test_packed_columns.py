@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import pandas as pd
+import pytest
 
 from zkp_nb.proving import claims
 from zkp_nb.verification.verdict import verify
+
+pytestmark = pytest.mark.slow("workflows")
 
 LONG = "special deposits haggle about the requests"
 ORDERS = pd.DataFrame({"comment": [LONG, "", None, "é, and more", LONG + "!"], "paid": [True] * 4 + [False]})

@@ -15,6 +15,8 @@ from zkp_nb.notebook.views.cards import receipt_facts
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.verification.verdict import verify_entry
 
+pytestmark = pytest.mark.slow("workflows")
+
 
 def test_a_join_on_strings(project):
     people = pd.DataFrame({"name": ["a", "b", "c"], "age": [17, 40, 65]})

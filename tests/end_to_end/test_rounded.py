@@ -10,6 +10,8 @@ import zkp_nb as zkp
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.claim import Claim
 
+pytestmark = pytest.mark.slow("workflows")
+
 TRIPS = pd.DataFrame({"km": range(1, 41), "hours": [1 + i % 7 for i in range(40)]})
 
 

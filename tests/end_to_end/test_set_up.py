@@ -13,6 +13,8 @@ from zkp_nb import srs
 from zkp_nb.proving import claims
 from zkp_nb.proving.project import Project
 
+pytestmark = pytest.mark.slow("workflows")
+
 LOANS = pd.DataFrame({"id": range(70)})
 
 

@@ -18,6 +18,8 @@ from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
 from zkp_nb.verification.verdict import name_clashes, verify
 
+pytestmark = pytest.mark.slow("workflows")
+
 ORDERS = pd.DataFrame(
     {"id": range(60), "shop": [*"abcd"] * 15, "price": [10 + 7 * at % 90 for at in range(60)]}
 )

@@ -10,6 +10,8 @@ from zkp_nb.proving import claims
 from zkp_nb.proving.project import string_types
 from zkp_nb.verification.verdict import verify
 
+pytestmark = pytest.mark.slow("workflows")
+
 LONG = "x" * 40
 
 

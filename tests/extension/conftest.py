@@ -25,6 +25,8 @@ from tests.extension.receipts import write_receipts
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Page
 
+pytestmark = pytest.mark.slow("jupyterlab")
+
 PYTHON = os.environ.get("ZKP_NB_JUPYTER", sys.executable)
 SHOTS = os.environ.get("ZKP_NB_SHOTS")
 TOKEN = "of-the-tests"

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 Shot = Callable[[str], None]
 
 
+@pytest.mark.standard
 def test_a_receipt_opens_with_a_double_click(page: Page, jupyter: Jupyter, folder: Path, shot: Shot) -> None:
     page.goto(f"{jupyter.url}/lab/workspaces/click?reset")
     page.get_by_role("listitem", name="mean.zkp").dblclick()
@@ -49,6 +50,7 @@ def test_notebook_opens_receipts_too(
     shot(f"viewer-notebook-{status}")
 
 
+@pytest.mark.standard
 @pytest.mark.parametrize("how", ["a byte", "a result and its digest", "not text"])
 def test_a_changed_receipt_is_refused_and_nothing_of_it_is_told(
     page: Page, jupyter: Jupyter, folder: Path, shot: Shot, how: str

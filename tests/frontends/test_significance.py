@@ -7,6 +7,8 @@ import pytest
 from tests.frontends.following import Followed
 from zkp_nb.errors import StatementError
 
+pytestmark = pytest.mark.slow("circuits", one_in=5)
+
 RANDOM = np.random.default_rng(5)
 SURVEY = pd.DataFrame({
     "x": RANDOM.normal(size=40).round(1),

@@ -45,6 +45,7 @@ def assert_exact(followed, result=None):
     assert max(leeway_of(circuit).tolerances.values(), default=-9) <= -9
 
 
+@pytest.mark.slow("circuits", one_in=12)
 @pytest.mark.parametrize(
     "options", ["", *(f"cov_type='HC{n}'" for n in range(4)), CLUSTERED, f"{CLUSTERED}, use_t=True"]
 )
@@ -61,6 +62,7 @@ def test_every_covariance(model, options):
     assert_exact(follow(f"smf.{model}.fit({options})"))
 
 
+@pytest.mark.slow("circuits", one_in=12)
 @pytest.mark.parametrize(
     "formula",
     [
@@ -75,6 +77,7 @@ def test_every_formula(formula):
     assert_exact(follow(f"smf.ols({formula!r}, t).fit()"))
 
 
+@pytest.mark.slow("circuits", one_in=12)
 @pytest.mark.parametrize(
     "result",
     [
@@ -95,6 +98,7 @@ def test_every_result(fit, result):
     assert_exact(follow(fit, result))
 
 
+@pytest.mark.slow("circuits", one_in=12)
 @pytest.mark.parametrize(
     ("fit", "result"),
     [
@@ -118,6 +122,7 @@ def test_every_idiom(fit, result):
     assert_exact(follow(fit, result))
 
 
+@pytest.mark.slow("circuits", one_in=12)
 @pytest.mark.parametrize("dtype", ["float64", "float32"])
 @pytest.mark.parametrize(
     ("fit", "result"),
@@ -136,6 +141,7 @@ def test_every_further_model(fit, result, dtype):
     assert_exact(follow(fit, result, survey().astype({"x": dtype, "y": dtype})))
 
 
+@pytest.mark.slow("circuits", one_in=12)
 @pytest.mark.parametrize(
     ("name", "fit"),
     [

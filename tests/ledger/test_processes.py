@@ -16,6 +16,8 @@ import pytest
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger import DatasetEntry, KnownLogs, Ledger, LoggedEntry, Verifier
 
+pytestmark = pytest.mark.slow("server")
+
 posix = pytest.mark.skipif(os.name != "posix", reason="signals and limits are those of POSIX")
 KILLS = 8
 

@@ -21,6 +21,7 @@ def failures(receipts, method, policy=LENIENT):
     return " ".join(text for finding in audit.failures for text in (finding.detail, *finding.steps))
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("tracking", ["off", "on"])
 def test_the_same_code_passes_without_the_file(analyst, tracking):
     method = analyst.method(AGREED)
@@ -40,6 +41,7 @@ def test_a_file_that_one_cell_reads_and_filters_is_the_source(analyst):
     assert not failures("sent", method)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     ("old", "new", "actual"),
     [
@@ -94,6 +96,7 @@ def test_unnamed_numbers_in_a_file_fail(analyst):
     assert "NOT checked" in zkp.audit("sent", LENIENT).summary
 
 
+@pytest.mark.quick
 def test_a_source_must_be_bound(analyst):
     method = analyst.method(AGREED)
     honest, other = analyst.publish(AGREED), analyst.publish(AGREED, staff=staff_table(89))
@@ -105,6 +108,7 @@ def test_a_source_must_be_bound(analyst):
     assert "not a source of the method" in failures([other, beside], method, pinned)
 
 
+@pytest.mark.quick
 def test_the_method_names_the_custodian(analyst, monkeypatch):
     with monkeypatch.context() as patch:
         patch.setenv("ZKP_NB_SIGNING_KEY", "custodian.key")

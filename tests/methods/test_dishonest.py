@@ -15,6 +15,8 @@ import pytest
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import sha256_hex
 
+pytestmark = pytest.mark.slow("methods")
+
 SOURCE = """\
 import os
 import pandas as pd

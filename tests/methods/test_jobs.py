@@ -8,6 +8,8 @@ import zkp_nb as zkp
 from tests.methods.data import write_sources
 from tests.methods.running import JOBS, LENIENT, zkp_in
 
+pytestmark = pytest.mark.slow("methods")
+
 SCRIPTS = ["pay_gap.py", "bias_audit.py", "hospitals.py", "stays_in_polars.py", "spending.sql"]
 DATA = {
     "small": {"rows": 200},
@@ -35,6 +37,7 @@ def method_of(tmp_path_factory):
     return make
 
 
+@pytest.mark.standard(cases=["pay_gap.py-small"])
 @pytest.mark.parametrize("data", DATA)
 @pytest.mark.parametrize("script", SCRIPTS)
 def test_an_honest_run_passes(method_of, tmp_path, script, data):

@@ -82,6 +82,7 @@ def test_the_first_cell_of_the_readme_gives_a_proof(notebook):
     assert receipt.verify().status == "proven"
 
 
+@pytest.mark.quick
 def test_the_pay_gap_passes_its_audit_until_it_is_edited(pay_gap, tmp_path, monkeypatch):
     assert "median pay gap" in (pay_gap / "printed.txt").read_text("utf-8")
     monkeypatch.chdir(shutil.copytree(pay_gap / "union", tmp_path / "union"))
@@ -92,6 +93,7 @@ def test_the_pay_gap_passes_its_audit_until_it_is_edited(pay_gap, tmp_path, monk
     assert {finding.rule for finding in audit.failures} == {"file"}
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("name", GUIDES)
 def test_the_examples_of_a_guide_run_in_order(name, notebook, authority, tmp_path, monkeypatch, request):
     guide = GUIDES[name]

@@ -12,6 +12,8 @@ from tests.methods.test_alone import OUT, adopt, agree, attempt, folder, publish
 from tests.methods.test_rule import COUNTS, failures, write_staff
 from zkp_nb.proving.project.outputs import OutputStep
 
+pytestmark = pytest.mark.slow("methods")
+
 RANGE = "t = staff.groupby('sex').pay.agg(['min', 'max'])"
 CHANGES = {
     "keys of JSON": (

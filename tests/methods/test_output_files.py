@@ -193,6 +193,7 @@ def test_a_date_format_must_not_hide_what_the_receipt_holds(make):
         make(f"{DAYS}.to_csv('out/t.csv', date_format='%Y-%m')")
 
 
+@pytest.mark.slow("methods")
 def test_variables_are_listed_chosen_and_checked(make):
     code = """import statsmodels.formula.api as smf, time
 top, sizes, now = staff.pay.max(), t.n, time.time()
@@ -207,6 +208,7 @@ print(top)"""
     assert 'File out/top.csv (csv):\n  top, variable="top"' in str(method)
 
 
+@pytest.mark.slow("methods")
 def test_the_audit_checks_each_file_of_a_run(make, tmp_path):
     code = f"{BOOK}top = staff.pay.max()\nPath('out/n.json').write_text(json.dumps({{'n': len(staff)}}))"
     method, out = make(code, ("top",), check=True).method, tmp_path / "out"

@@ -11,6 +11,8 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.proving.planner.templates import canonical_plan, whole_plan
 
+pytestmark = pytest.mark.slow("methods")
+
 READ = "import sys, pandas as pd\nstaff = pd.read_csv('staff.csv')\n"
 TOTALS = "totals = staff.groupby('sex').pay.agg(pay='sum', top='max')\n"
 WRITE = "totals.to_csv('out/totals.csv', columns=['pay'], index=False)\n"
@@ -38,6 +40,7 @@ def run(tmp_path):
     return run_cells
 
 
+@pytest.mark.standard
 def test_a_notebook_publishes_just_the_written_columns(run):
     cells = "%matplotlib inline", READ, f"%%time\n{TOTALS}", "display(f'tracer: {sys.gettrace()}')", WRITE
     assert run(*cells, script="job.ipynb").count("tracer: None") == 1

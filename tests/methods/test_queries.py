@@ -107,6 +107,7 @@ def test_a_type_that_matters_is_a_condition(tmp_path, value):
         evaluate(typed, wider)
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("options", [["--method", "job.method"], ["--publish", "out"], []])
 def test_a_run_proves_every_result(tmp_path, options):
     script(tmp_path, JOB)

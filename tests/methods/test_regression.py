@@ -6,6 +6,8 @@ import zkp_nb as zkp
 from tests.frontends.test_statsmodels import survey
 from tests.methods.running import LENIENT, zkp_in
 
+pytestmark = pytest.mark.slow("circuits")
+
 SCRIPT = """import pandas as pd
 import statsmodels.formula.api as smf
 survey = pd.read_csv("survey.csv")

@@ -72,6 +72,7 @@ def test_an_edited_method_does_not_get_round_the_check(monkeypatch):
     assert "`t` and `u` overlap" in failures(method)
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     ("code", "rule", "small"),
     [(TABLE_1, "opensafely", [3]), (GAPS + OVERALL, "acro", [12, 10]), (GAPS + LARGE + OVERALL, "acro", [3])],
@@ -84,6 +85,7 @@ def test_ordinary_releases_pass(code, rule, small):
     assert failures(method) == ""
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [
@@ -100,6 +102,7 @@ def test_make_accepts(code):
     assert agree(code, rule="acro").rule == OutputRule(9, dominance=90)
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("code", "reason"),
     [
@@ -142,6 +145,7 @@ def test_two_outputs_may_not_undo_the_rounding(code, reason):
         agree(COUNTS + code, BOTH, rule="opensafely")
 
 
+@pytest.mark.slow("methods")
 def test_a_lookup_table_must_be_declared_and_is_traced():
     Path("Sites.csv").write_text("team,site\na,x\nb,y\nc,y\nd,y\n")
     code = COUNTS + "u = staff.merge(pd.read_csv('Sites.csv'), on='team').groupby('site').pay.count()"

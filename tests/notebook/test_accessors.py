@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
 
 
+@pytest.mark.quick
 @pytest.mark.usefixtures("notebook")
 def test_the_whole_way_in_pandas(loans: pd.DataFrame) -> None:
     dataset = loans.zkp.commit("loans")
@@ -28,6 +29,7 @@ def test_the_whole_way_in_pandas(loans: pd.DataFrame) -> None:
     assert [each.status for each in adults.zkp.history()] == ["committed", "proven"]
 
 
+@pytest.mark.quick
 @pytest.mark.usefixtures("notebook")
 def test_the_whole_way_in_polars(loans: pd.DataFrame) -> None:
     frame = pl.from_pandas(loans)
@@ -57,6 +59,7 @@ def test_an_accessor_uses_the_variables_name_and_the_notebooks_code(
     assert "`adults`" in receipt.sentence
 
 
+@pytest.mark.quick
 @pytest.mark.usefixtures("notebook")
 def test_an_edit_in_place_makes_another_frame(loans: pd.DataFrame) -> None:
     loans.zkp.commit("loans")
@@ -65,6 +68,7 @@ def test_an_edit_in_place_makes_another_frame(loans: pd.DataFrame) -> None:
         loans.zkp.history()
 
 
+@pytest.mark.quick
 @pytest.mark.usefixtures("notebook")
 def test_a_false_claim_raises(loans: pd.DataFrame) -> None:
     with pytest.raises(StatementFalse):

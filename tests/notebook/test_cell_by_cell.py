@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+import pytest
+
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
     from zkp_nb.receipt import Receipt
+
+pytestmark = pytest.mark.slow("workflows")
 
 
 def _proven(notebook: Notebook, *cells: str) -> list[Receipt]:

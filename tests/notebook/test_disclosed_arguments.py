@@ -7,6 +7,8 @@ import re
 
 import pytest
 
+pytestmark = pytest.mark.slow("workflows", one_in=4)
+
 PEOPLE = """
 import json
 import numpy as np, pandas as pd, polars as pl

@@ -13,6 +13,8 @@ import pytest
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.notebook import session
 
+pytestmark = pytest.mark.slow("workflows", one_in=6)
+
 PATIENTS = """
 import hashlib, os
 from datetime import date

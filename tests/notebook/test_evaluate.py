@@ -10,6 +10,8 @@ import zkp_nb as zkp
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.notebook.views.cards import NOTES_TYPE, receipt_bundle
 
+pytestmark = pytest.mark.slow("workflows")
+
 pytest.importorskip("sklearn")
 
 DATA = """

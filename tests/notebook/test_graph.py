@@ -43,6 +43,7 @@ def _by_name(nodes: tuple[Node, ...]) -> dict[str, Node]:
     return {node.name: node for node in nodes}
 
 
+@pytest.mark.quick
 def test_nodes_say_where_they_came_from(followed: Notebook) -> None:
     nodes = _by_name(session.graph().read().nodes)
     assert nodes["base"].state == "committed"
@@ -93,6 +94,7 @@ def test_a_frame_is_shown_once_while_its_proof_is_made(
     assert {names.count("newer") for names in seen} == {1}
 
 
+@pytest.mark.quick
 def test_the_widget_redraws_when_a_proof_is_done(followed: Notebook) -> None:
     widget = GraphWidget(session.graph())
     before = widget.graph["svg"]
@@ -105,6 +107,7 @@ def test_the_widget_redraws_when_a_proof_is_done(followed: Notebook) -> None:
     assert verify(session.graph().receipt(nodes["newer"]["entry"]))
 
 
+@pytest.mark.quick
 def test_the_picture_is_whole_and_fetches_nothing(followed: Notebook) -> None:
     graph = session.graph().read()
     picture = graph_svg(graph)
@@ -137,6 +140,7 @@ def test_steps_to_one_frame_can_be_told_apart() -> None:
     assert sorted(shown) == ["claims v3, step 1", "claims v3, step 2", "claims, version 3"]
 
 
+@pytest.mark.quick
 def test_names_cannot_break_out() -> None:
     evil = "</title><script>alert(1)</script>\"'"
     graph = Graph((Node("a", evil, 3, ((evil, evil),), "proven", evil, kind=evil),))
@@ -198,6 +202,7 @@ def _versions() -> Graph:
     )
 
 
+@pytest.mark.quick
 def test_a_chain_is_unbroken_only_if_every_step_is_shown_and_proven() -> None:
     assert _versions().chains == {
         **dict.fromkeys(("df, step 1", "df", "sample"), "unbroken"),

@@ -19,6 +19,8 @@ from zkp_nb.notebook.views.picture import graph_svg
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Page
 
+pytestmark = pytest.mark.slow("page")
+
 STATIC = Path(graphwidget.__file__).parent / "static"
 
 

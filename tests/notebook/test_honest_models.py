@@ -7,6 +7,8 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.verification.auditing.conclusions import risks
 
+pytestmark = pytest.mark.slow("workflows")
+
 pytest.importorskip("sklearn")
 
 DATA = """

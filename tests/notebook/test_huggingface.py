@@ -14,6 +14,8 @@ from tests.notebook.conftest import notebook as notebook
 from zkp_nb.errors import StatementFalse
 from zkp_nb.notebook import session
 
+pytestmark = pytest.mark.slow("workflows")
+
 TABLES = Path(__file__).parents[2] / "docs" / "tables.md"
 
 SALES = pd.DataFrame(

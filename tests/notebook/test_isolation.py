@@ -12,6 +12,8 @@ import pytest
 from zkp_nb.notebook.isolation import Isolation
 from zkp_nb.notebook.tracking import current
 
+pytestmark = pytest.mark.slow("workflows")
+
 
 @pytest.mark.parametrize(("library", "proven"), [("pandas", 11), ("polars", 3)])
 def test_the_thread_imports_and_changes_nothing(library, proven, tmp_path, monkeypatch):

@@ -20,6 +20,7 @@ def ready(notebook: Notebook, loans: pd.DataFrame) -> Notebook:
     return notebook
 
 
+@pytest.mark.quick
 def test_commit_names_the_frame_after_its_variable(notebook: Notebook, loans: pd.DataFrame) -> None:
     notebook.set(loans=loans)
     dataset = notebook.run("%zkp_commit loans")
@@ -27,6 +28,7 @@ def test_commit_names_the_frame_after_its_variable(notebook: Notebook, loans: pd
     assert notebook.run('%zkp_commit loans --name "spring loans"').name == "spring loans"
 
 
+@pytest.mark.quick
 def test_scales_make_exact_decimals(notebook: Notebook) -> None:
     notebook.set(third=pd.DataFrame({"x": [0.1, 1 / 3, 2.0]}))
     assert notebook.run("%zkp_commit third --scale x=2").record.columns[0].type["rounded"]
@@ -35,6 +37,7 @@ def test_scales_make_exact_decimals(notebook: Notebook) -> None:
     assert record.columns[0].type["scale"] == 4
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "cell",
     [
@@ -58,6 +61,7 @@ def test_a_front_end_that_keeps_no_history_gives_hints_too(ready: Notebook) -> N
     assert "age >= 18" in ready.run("%zkp_prove adults").sentence
 
 
+@pytest.mark.quick
 def test_a_misleading_hint_is_not_believed(ready: Notebook) -> None:
     ready.run("adults = loans[loans.age >= 18]")
     ready.run("changed = adults.assign(income=adults.income + 1)")
@@ -65,6 +69,7 @@ def test_a_misleading_hint_is_not_believed(ready: Notebook) -> None:
     assert not ready.run("%zkp_prove adults").exact
 
 
+@pytest.mark.quick
 def test_prove_a_claim_with_variables_of_the_notebook(ready: Notebook) -> None:
     ready.run("low, high = 8, 47")
     receipt = ready.run('%zkp_prove loans between("age", low, high)')
@@ -73,6 +78,7 @@ def test_prove_a_claim_with_variables_of_the_notebook(ready: Notebook) -> None:
     assert ready.run('%zkp_prove loans zkp.mean("income") nulls("grade")').status == "proven"
 
 
+@pytest.mark.quick
 def test_where_and_from(ready: Notebook) -> None:
     ready.run("other = loans + loans\nadults = loans.iloc[10:]")
     receipt = ready.run('%zkp_prove adults --from loans --where "age >= 18"')
@@ -93,6 +99,7 @@ def test_more_frames_than_a_split_has_are_folds(ready: Notebook) -> None:
     assert "in exactly one of the folds `a`, `b`, `c`, `d`, `e`, `f` and `g`" in receipt.sentence
 
 
+@pytest.mark.quick
 def test_a_false_claim_is_refused_with_a_sentence(ready: Notebook) -> None:
     with pytest.raises(StatementFalse) as caught:
         ready.run('%zkp_prove loans between("age", 9, 47)')
@@ -110,6 +117,7 @@ def test_a_value_can_be_kept_and_a_card_is_shown_in_the_middle_of_a_cell(ready: 
     assert last == []  # the shell shows the value of the last line itself, not through display()
 
 
+@pytest.mark.quick
 def test_verify_a_variable_and_a_file(ready: Notebook, tmp_path: Path) -> None:
     ready.run('receipt = %zkp_prove loans sum("income")')
     ready.run('path = receipt.save("the sum.zkp")')
@@ -137,6 +145,7 @@ def test_the_log_is_newest_first_and_as_long_as_asked(ready: Notebook) -> None:
     assert len(str(ready.run("%zkp_log 1")).splitlines()) == 1
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     ("line", "words"),
     [
@@ -200,6 +209,7 @@ def test_an_expression_is_a_frame_and_its_literals_stay_private(ready: Notebook)
     assert "of `loans` with age >= 18" in ready.run('%zkp_prove loans[10:] --where "age >= 18"').sentence
 
 
+@pytest.mark.quick
 def test_verify_a_frame(ready: Notebook) -> None:
     assert ready.run("loans.zkp.verify()").status == "committed"
     ready.run('receipt = %zkp_prove loans sum("age")\nadults = loans[loans.age >= 18]\n%zkp_prove adults')

@@ -13,6 +13,8 @@ import pytest
 
 from zkp_nb.notebook.code.marimo import cells_of
 
+pytestmark = pytest.mark.slow("workflows")
+
 NOTEBOOK = """
 import marimo
 

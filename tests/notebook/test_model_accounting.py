@@ -5,6 +5,8 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.notebook.reporting import lineage_receipts
 
+pytestmark = pytest.mark.slow("workflows")
+
 pytest.importorskip("sklearn")
 
 DATA = """

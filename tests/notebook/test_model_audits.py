@@ -14,6 +14,8 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.reporting import lineage_receipts
 from zkp_nb.verification.auditing.conclusions import risks
 
+pytestmark = pytest.mark.slow("workflows")
+
 pytest.importorskip("sklearn")
 
 DATA = """

@@ -26,6 +26,8 @@ from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import OneHotEncoder, StandardScaler
 from sklearn.tree import DecisionTreeClassifier
 
+pytestmark = pytest.mark.slow("workflows")
+
 X = pd.DataFrame({"daily dose": (np.arange(48) * 7 % 48 - 24) / 4, "age": np.arange(48) + 20})
 Y = (X["daily dose"] > 0).astype(int)
 ROWS = X.assign(ill=Y)[["age", "ill", "daily dose"]]

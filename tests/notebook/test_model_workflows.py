@@ -7,6 +7,8 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.notebook import session
 
+pytestmark = pytest.mark.slow("workflows")
+
 IMPORTS = """
 import numpy as np, pandas as pd, zkp_nb as zkp
 from sklearn.datasets import load_breast_cancer, load_diabetes

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+pytestmark = pytest.mark.slow("workflows")
+
 FRAMES = """
 import pandas as pd
 people = pd.DataFrame({

@@ -14,6 +14,8 @@ from zkp_nb.proving.project.committed_tables import VariableAt
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
 
+pytestmark = pytest.mark.slow("workflows")
+
 LOANS = """
 import pandas as pd, zkp_nb as zkp
 a = pd.DataFrame({'k': [1, 2, 1, 3] * 5, 'v': range(20), 'name': list('xyzy') * 5})

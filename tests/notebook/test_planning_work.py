@@ -9,6 +9,8 @@ from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.planner import selection
 from zkp_nb.proving.statements.plans import statement
 
+pytestmark = pytest.mark.slow("workflows")
+
 SALES = pd.DataFrame({"shop": [1, 2, 1, 3, 2, 1], "units": [310, 415, 520, 625, 730, 835]})
 
 

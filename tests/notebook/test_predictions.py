@@ -10,6 +10,8 @@ from tests.notebook.conftest import Notebook
 from zkp_nb.errors import StatementError
 from zkp_nb.notebook import session
 
+pytestmark = pytest.mark.slow("workflows")
+
 pytest.importorskip("sklearn")
 
 MODEL = """

@@ -10,6 +10,8 @@ from zkp_nb.notebook.scripts.outputs import saved
 from zkp_nb.notebook.tracking import current
 from zkp_nb.notebook.views.graph import graph_of
 
+pytestmark = pytest.mark.slow("workflows")
+
 
 @pytest.fixture
 def prove(notebook, loans):

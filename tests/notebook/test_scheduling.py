@@ -7,6 +7,8 @@ import pytest
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import current
 
+pytestmark = pytest.mark.slow("workflows")
+
 COSTLY = "costly = sales.assign(score=" + " + ".join(f"sales.units * {n}" for n in range(2, 22)) + ")"
 CHEAP = "cheap = sales[sales.units > 3]"
 

@@ -19,6 +19,8 @@ from zkp_nb.notebook.tracking import tracker
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
 
+pytestmark = pytest.mark.slow("workflows", one_in=6)
+
 SHOP = """
 import duckdb, numpy as np, pandas as pd, polars as pl, zkp_nb as zkp
 n = 240

@@ -15,6 +15,8 @@ from zkp_nb.frontends.sql.categories import with_category_order
 from zkp_nb.notebook.sql.running import queried
 from zkp_nb.table import from_frame
 
+pytestmark = pytest.mark.slow("workflows")
+
 T = pd.DataFrame({
     "N": [1, 2, 4],
     "views": [2, 0, 8],

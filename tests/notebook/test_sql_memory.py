@@ -10,6 +10,8 @@ import zkp_nb as zkp
 from zkp_nb.errors import OutOfMemory
 from zkp_nb.util.memory import left_by_cgroups
 
+pytestmark = pytest.mark.slow("workflows")
+
 ROWS = 3_000
 TABLES = {
     "a": pl.DataFrame({"x": range(ROWS), "k": [1] * ROWS}),

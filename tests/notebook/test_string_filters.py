@@ -8,6 +8,8 @@ import pytest
 
 from tests.notebook.conftest import Notebook
 
+pytestmark = pytest.mark.slow("workflows")
+
 TOWNS = ["Kiel", "Köln", None, "Bonn", "kehl"] * 15 + ["Kyritz", "Ulm", "Bonn"]
 
 

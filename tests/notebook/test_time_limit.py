@@ -8,6 +8,8 @@ from zkp_nb.notebook import scheduling, session
 from zkp_nb.notebook.tracking import current
 from zkp_nb.util.interruption import Cancelled, OutOfTime, Watchdog, interruptible, uninterruptible
 
+pytestmark = pytest.mark.slow("workflows")
+
 STEP = "total = sales.assign(twice=sales.units * 2).query('twice > 4')"
 PHASES = {
     "translation": "zkp_nb.frontends.python.translation.translate",

@@ -8,9 +8,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pandas as pd
+import pytest
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
+
+pytestmark = pytest.mark.slow("workflows")
 
 STEPS = """
 from hashlib import sha256

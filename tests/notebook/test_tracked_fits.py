@@ -6,6 +6,8 @@ import zkp_nb as zkp
 from tests.methods.compiler.test_fits import panel
 from zkp_nb.notebook import session
 
+pytestmark = pytest.mark.slow("circuits")
+
 CELLS = [
     """
 import statsmodels.formula.api as smf, zkp_nb as zkp

@@ -130,6 +130,7 @@ def _newest(tracker: Tracker, name: str) -> Version:
 SMALL = "import pandas as pd\nbase = pd.DataFrame({'x': range(30), 'y': range(30, 60)})"
 
 
+@pytest.mark.quick
 def test_running_cells_again_adds_nothing(tracked: tuple[Notebook, Tracker]) -> None:
     notebook, tracker = tracked
     for _ in range(3):
@@ -163,6 +164,7 @@ def test_what_a_function_made_of_a_frame_is_no_part_of_it_by_chance(
     }
 
 
+@pytest.mark.quick
 def test_cells_out_of_order_name_the_content_that_was_read(tracked: tuple[Notebook, Tracker]) -> None:
     notebook, tracker = tracked
     notebook.run(SMALL)
@@ -208,6 +210,7 @@ def test_a_variable_set_behind_the_code_has_no_origin(tracked: tuple[Notebook, T
     assert _newest(tracker, "base").parents == ()
 
 
+@pytest.mark.quick
 def test_a_cell_that_raises_counts_as_far_as_it_ran(tracked: tuple[Notebook, Tracker]) -> None:
     notebook, tracker = tracked
     notebook.run(SMALL + "\nother = pd.DataFrame({'x': range(7)})")
@@ -230,6 +233,7 @@ def test_an_odd_frame_is_a_line_in_the_status(tracked: tuple[Notebook, Tracker])
     assert [each.name for each in _newest(tracker, "plain").parents] == ["base"]
 
 
+@pytest.mark.quick
 def test_off_follows_nothing(tracked: tuple[Notebook, Tracker]) -> None:
     notebook, tracker = tracked
     notebook.run("%zkp_track off")

@@ -13,6 +13,8 @@ from zkp_nb.notebook.tracking import Tracker, current
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
 
+pytestmark = pytest.mark.slow("workflows")
+
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore::FutureWarning")
 @pytest.mark.parametrize(

@@ -7,6 +7,8 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.notebook import session
 
+pytestmark = pytest.mark.slow("workflows")
+
 pytest.importorskip("sklearn")
 
 CELLS = (

@@ -9,6 +9,8 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.notebook import session
 
+pytestmark = pytest.mark.slow("workflows")
+
 CELLS = (
     "import numpy as np, pandas as pd, xgboost as xgb\n"
     "from sklearn.ensemble import RandomForestClassifier\n"

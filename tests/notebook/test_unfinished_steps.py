@@ -11,6 +11,8 @@ from zkp_nb.notebook.tracking import current
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.disclosure.policy import Policy
 
+pytestmark = pytest.mark.slow("workflows")
+
 
 def logged(project):
     return [line.status for line in reversed(project.log())]

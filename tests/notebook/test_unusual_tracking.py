@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from zkp_nb.notebook import tracking
+
+pytestmark = pytest.mark.slow("workflows")
 
 CELLS = """
 import pandas as pd; src = pd.DataFrame({"n": range(30), "shop": [*"aab"] * 10, "note": [1.5, "n/a", 3] * 10})

@@ -9,6 +9,8 @@ import pytest
 from tests.page.reader import open_page
 from zkp_nb.notebook.page.writing import PageError, write_page
 
+pytestmark = pytest.mark.slow("page")
+
 
 @pytest.fixture(scope="session")
 def page_file(tmp_path_factory: pytest.TempPathFactory) -> Path:

@@ -44,6 +44,7 @@ def _proof(page, name):
     return page.locator("#receipts section", has=page.get_by_role("heading", name=f"{name}.zkp"))
 
 
+@pytest.mark.standard
 def test_receipts_are_checked_and_linked(page: Page, receipts: Path) -> None:
     assert check(page, *receipts.glob("*.zkp")) == ["failed"]
     said = {

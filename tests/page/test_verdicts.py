@@ -105,6 +105,7 @@ def test_a_dishonest_folder(parties, shared_verdict, cheat):
     assert shared_verdict(owner.home / "out", reader.home / "job.method") == "failed"
 
 
+@pytest.mark.standard
 def test_a_result_and_its_report(page, job, shared_verdict):
     result, report = job.result.path, zkp.report(job.result).path
     assert shared_verdict(result, job.agreement.path) == "unconfirmed"

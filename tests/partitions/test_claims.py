@@ -14,6 +14,8 @@ from tests.partitions.conftest import SHOPS, in_partitions, sales_table
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.project import Project
 
+pytestmark = pytest.mark.slow("circuits", one_in=3)
+
 
 def result_of(sql):
     connection = duckdb.connect(config={"threads": 1})  # for the same order of rows in every call
@@ -50,6 +52,7 @@ def test_a_fact_reads_as_for_one_table(shared, project, claim):
     assert verdict.tables == {"sales": sales.id}
 
 
+@pytest.mark.quick
 def test_both_verifiers_accept_several_claims(shared):
     project, sales = shared
     receipt = project.prove(sales, [zkp.sum("units"), zkp.value_counts("shop")])

@@ -19,6 +19,8 @@ from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.partitions.buckets import Spill
 from zkp_nb.proving.project.partitions.proofs import PartitionedProof
 
+pytestmark = pytest.mark.slow("circuits")
+
 T = pa.table(
     {
         "k": pa.array([1, 2, None, 2, 7, 1, 7, 3], pa.int16()),
@@ -120,6 +122,7 @@ def test_an_empty_table_is_refused(dry):
         dry.prove(in_partitions(T, 4), [zkp.disjoint(T.slice(0, 0))])
 
 
+@pytest.mark.slow("circuits")
 def test_the_parts_do_not_depend_on_the_values(dry):
     def shape(values):
         t = dry.commit(in_partitions(pa.table({"x": values, "y": [True, False] * 45}), 30), f"t{values[1]}")
@@ -135,6 +138,7 @@ def test_the_parts_do_not_depend_on_the_values(dry):
     assert shape([None] + [7] * 89) == shape([None] + [(-1) ** n * n * 10**17 for n in range(89)])
 
 
+@pytest.mark.slow("circuits")
 def test_both_verifiers_and_an_audit_accept_them(held, tmp_path):
     project, t, u = held
     receipt = project.prove(t, [zkp.auc("y", "x"), zkp.in_key("k", u), zkp.disjoint(u)])
@@ -193,6 +197,7 @@ def lie(monkeypatch):
     return install
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize("kind", ["in_key", "disjoint_keys"])
 def test_forged_keys_have_no_proof(held, lie, kind):
     _, t, u = held
@@ -201,6 +206,7 @@ def test_forged_keys_have_no_proof(held, lie, kind):
         t.prove(zkp.in_key("id", u) if kind == "in_key" else zkp.disjoint_keys(u, "id", "late"))
 
 
+@pytest.mark.slow("circuits")
 def test_forged_buckets_cannot_keep_a_shared_key_apart(held, lie, monkeypatch):
     _, t, u = held
     monkeypatch.setattr(
@@ -210,12 +216,14 @@ def test_forged_buckets_cannot_keep_a_shared_key_apart(held, lie, monkeypatch):
         t.prove(zkp.disjoint_keys(u, "id", "late"))
 
 
+@pytest.mark.slow("circuits")
 def test_forged_ranks_have_no_proof(held, lie):
     lie(lambda totals: [*totals[:2], totals[2] + 5, 0])
     with pytest.raises(StatementFalse, match=UNSATISFIED):
         held[1].prove(zkp.auc("y", "k"))
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize(
     ("score", "buckets"),
     [("same", [0, 1, 1]), ("id", [2, 0, 0])],

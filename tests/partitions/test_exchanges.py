@@ -31,6 +31,8 @@ from zkp_nb.proving.project.partitions.buckets import Spill
 from zkp_nb.proving.project.partitions.scratch import Scratch
 from zkp_nb.table import ColumnType
 
+pytestmark = pytest.mark.slow("circuits")
+
 ORDERS = pa.table(
     {
         "id": [11, -12, 13, 14, 15, 2**62, 17],
@@ -232,6 +234,7 @@ def test_a_repeated_key_is_refused(project, key):
         dry.prove(dry.commit(in_partitions(table, 4), "orders"), [zkp.unique(*key)])
 
 
+@pytest.mark.slow("circuits")
 def test_a_key_of_several_columns_is_unique(tables):
     project, orders, _ = tables
     verdict = project.prove(orders, [zkp.unique("buyer", "city", "day")]).verify(verifier="both")
@@ -264,6 +267,7 @@ def test_what_has_no_proof_is_named(tables, sql, words):
         project.prove(pa.table({"id": [1]}), [zkp.query(sql)], parents=parents)
 
 
+@pytest.mark.slow("circuits")
 def test_frequent_keys_grow_the_buckets_until_they_are_refused(project, monkeypatch):
     table = pa.table({"k": [7] * 190 + [*range(10, 20)], "empty": pa.array([None] * 199 + [7], pa.int64())})
     semi = "SELECT COUNT(*) AS n FROM t a WHERE EXISTS (SELECT 1 FROM t b WHERE a.{0} = b.{0})"

@@ -31,6 +31,8 @@ from zkp_nb.proving.runner import Site
 from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.table import ColumnType
 
+pytestmark = pytest.mark.slow("circuits", one_in=3)
+
 TABLE = pa.table({"x": [1 / 3, -20 / 7, None, 0.0, 9.5, 2.25], "n": [5, 1, 3, 3, 8, None]})
 
 

@@ -22,6 +22,8 @@ from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.partitions import surveys
 from zkp_nb.proving.statements.plans import fixed_point
 
+pytestmark = pytest.mark.slow("circuits", one_in=4)
+
 ROWS = 20
 
 
@@ -160,6 +162,7 @@ def test_both_verifiers_accept_floats_and_hidden_totals(large):
     assert receipt.file.entry.parts[-1].statement["parameters"]["listed"] is None
 
 
+@pytest.mark.slow("circuits")
 def test_every_exact_fact_has_a_proof(large):
     project, dataset = large
     verdict = zkp.verify(project.prove(dataset, EXACT[11:]).to_bytes())
@@ -242,6 +245,7 @@ def test_a_query_adds_up_floats(large, sql):
     assert any("the unit of a sum of floats" in line for line in receipt.disclosed.properties)
 
 
+@pytest.mark.slow("circuits")
 def test_an_audit_bounds_the_error_of_a_sum_of_floats(large, tmp_path):
     (project, dataset), sql = large, "SELECT SUM(y) AS s FROM t"
     project.prove(result_of(sql), [zkp.query(sql)], name="sum", parents=dataset).save(tmp_path / "sum")
@@ -284,6 +288,7 @@ def test_the_query_that_a_refusal_suggests_is_proven(large, claim, names):
     assert receipt.sentence.endswith("`result` has no rows.") == ("no rows" in refusal.value.todo)
 
 
+@pytest.mark.slow("circuits")
 def test_a_policy_must_accept_the_rounding(large, tmp_path):
     project, dataset = large
     project.prove(dataset, [zkp.mean("x"), zkp.variance("y"), zkp.median("late")]).save(tmp_path / "facts")

@@ -46,6 +46,7 @@ def check(receipt, verifier="native", **changes):
     )
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "order", [(), (0, 1, 3), (0, 1, 2), (0, 1, 1, 3), (1, 0, 2, 3), (0, 1, 2, 3, 3)], ids=str
 )
@@ -142,6 +143,7 @@ def test_parts_need_their_format_version(shared):
         check(receipt, version=4)
 
 
+@pytest.mark.quick
 def test_another_result_is_refused(receipts):
     statement = parse(receipts[0].file.entry.statement).document()
     statement["parameters"]["claims"][0]["claim"]["results"]["columns"][0]["sum"] = "1"

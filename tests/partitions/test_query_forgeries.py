@@ -21,6 +21,8 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.project.partitions import proofs, totals
 from zkp_nb.proving.project.partitions.buckets import Spill
 
+pytestmark = pytest.mark.slow("circuits")
+
 TIED_COUNT = f"SELECT count(units) AS n, max(units) < 99 AS small FROM ({TIED_WINDOW})"
 """It has one result however the ties are broken, so a liar needs no guess."""
 

@@ -13,6 +13,8 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.table import from_frame
 
+pytestmark = pytest.mark.slow("circuits")
+
 SHAPES = {
     "top": "SELECT units, city FROM sales ORDER BY units DESC LIMIT 3",
     "latest": "SELECT shop, units FROM sales QUALIFY row_number() OVER (PARTITION BY shop ORDER BY day DESC) = 1",
@@ -151,6 +153,7 @@ def prove(shared, sql, result=None):
     return project.prove(result or result_of(sql), [zkp.query(sql)], name="result", parents=parents)
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize("shape", SHAPES)
 def test_both_verifiers_accept(shared, shape):
     receipt = prove(shared, SHAPES[shape])

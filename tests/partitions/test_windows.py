@@ -15,6 +15,8 @@ from zkp_nb.errors import ReceiptError
 from zkp_nb.ledger import sizes
 from zkp_nb.proving.project import Project
 
+pytestmark = pytest.mark.slow("circuits")
+
 
 @pytest.fixture
 def project(tmp_path):

@@ -30,6 +30,7 @@ def install(tmp_path, monkeypatch):
     return install
 
 
+@pytest.mark.slow("workflows")
 def test_a_large_grid_grows_with_the_tables(install, tmp_path):
     folder = install(128, [64, 1024])
     (tmp_path / "setup.powers").unlink()

@@ -11,6 +11,8 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.running import LENIENT, zkp_in
 
+pytestmark = pytest.mark.slow("methods")
+
 START = """
 import pandas as pd
 patients = pd.read_csv("patients.csv")
@@ -129,6 +131,7 @@ def mask(text):
     return RANDOM.sub(lambda match: f"<{len(match[0])}>", text).split(",")
 
 
+@pytest.mark.standard(cases=["count-options0"])
 @pytest.mark.parametrize(
     ("job", "options"),
     [

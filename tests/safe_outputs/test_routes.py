@@ -77,6 +77,7 @@ def test_a_source_that_was_committed_before(analyst, publish, rows):
     assert [table.rows for table in zkp.trace(receipt).sources] == [rows]
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [
@@ -149,6 +150,7 @@ def test_a_padded_handover(notebook, tmp_path, monkeypatch):
     assert logged() == {"staff": 256, "out": 2}
 
 
+@pytest.mark.slow("methods")
 def test_a_script_sets_it_itself(tmp_path):
     staff_table().to_csv(tmp_path / "staff.csv", index=False)
     (tmp_path / "job.py").write_text(

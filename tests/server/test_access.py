@@ -71,6 +71,7 @@ def operations(app: FastAPI) -> set[tuple[str, str]]:
     }  # fmt: skip
 
 
+@pytest.mark.quick
 async def test_every_operation_needs_exactly_its_roles(app: FastAPI) -> None:
     assert len(ROLE_OF) == len([each for each in operations(app) if each[1] not in OPEN])
     for role in ("reader", "submitter", "prover", "auditor", "admin"):
@@ -83,6 +84,7 @@ async def test_every_operation_needs_exactly_its_roles(app: FastAPI) -> None:
         app = create_app(app.state.node.settings, verify=check_proof)
 
 
+@pytest.mark.quick
 async def test_without_a_token_nothing_is_told(app: FastAPI) -> None:
     async with client_of(app) as client:
         del client.headers["authorization"]
@@ -129,6 +131,7 @@ BAD_TOKENS: dict[str, Callable[[], str]] = {
 }
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("name", BAD_TOKENS)
 async def test_a_bad_token_is_refused(app: FastAPI, name: str) -> None:
     text = BAD_TOKENS[name]()
@@ -145,6 +148,7 @@ async def test_a_token_must_name_its_key(app: FastAPI) -> None:
         problem(await client.get("/api/v1/log", headers=bearer(text)), "unauthenticated", 401)
 
 
+@pytest.mark.quick
 async def test_roles_count_in_their_namespace_only(app: FastAPI) -> None:
     async with client_of(app) as client:
         for roles in (
@@ -227,6 +231,7 @@ async def test_eddsa_is_another_name_of_ed25519(
             assert (await client.get("/api/v1/log", headers=bearer(signed))).status_code == status
 
 
+@pytest.mark.quick
 async def test_an_api_key_works_until_it_is_revoked(app: FastAPI) -> None:
     async with client_of(app) as client:
         made = await client.post("/api/v1/keys", json={"label": "ci", "roles": ["reader"]})

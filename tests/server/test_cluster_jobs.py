@@ -27,6 +27,8 @@ from zkp_nb.server.jobs import SqlJobs
 from zkp_nb.server.jobs.model import node_of_worker
 from zkp_nb.srs import MIN_DEPTH, srs_id_of
 
+pytestmark = pytest.mark.slow("server")
+
 Query = Callable[[str], list[str]]
 
 

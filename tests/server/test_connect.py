@@ -17,6 +17,7 @@ from zkp_nb.proving.project import Project
 from zkp_nb.server import Settings, create_app
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("prover", ["local", "remote"])
 def test_the_whole_way(
     settings: Callable[..., Settings], tmp_path: Path, prover: Literal["local", "remote"]

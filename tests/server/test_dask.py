@@ -23,6 +23,8 @@ from zkp_nb.server.logs import JsonLines
 from zkp_nb.server.settings import NODE_MEMORY
 from zkp_nb.srs import MAX_DEPTH, table_depth
 
+pytestmark = pytest.mark.slow("server")
+
 LARGE = loans(32_000)
 COMMIT = LARGE, MAX_DEPTH, bytes.fromhex(SEED)
 

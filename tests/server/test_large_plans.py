@@ -10,6 +10,8 @@ from zkp_nb.formats.plan.sharing import MAX_DEPTH
 from zkp_nb.proving.project import Project
 from zkp_nb.server import create_app
 
+pytestmark = pytest.mark.slow("server")
+
 
 @pytest.mark.parametrize("prover", ["local", "remote"])
 def test_a_plan_beyond_a_leaf_is_logged_and_read_back(settings, tmp_path, prover):

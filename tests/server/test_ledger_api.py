@@ -43,6 +43,7 @@ def problem(answer: Any, slug: str, status: int) -> dict[str, Any]:
     return document
 
 
+@pytest.mark.quick
 async def test_an_entry_comes_back_with_a_receipt_that_verifies(app: FastAPI) -> None:
     async with client_of(app) as client:
         await fill(client)
@@ -59,6 +60,7 @@ async def test_an_entry_comes_back_with_a_receipt_that_verifies(app: FastAPI) ->
     assert {record.name for record in receipt.records().values()} == {"loans", "adults"}
 
 
+@pytest.mark.quick
 async def test_a_proof_that_does_not_verify_is_not_logged(app: FastAPI) -> None:
     async with client_of(app) as client:
         await fill(client)
@@ -68,6 +70,7 @@ async def test_a_proof_that_does_not_verify_is_not_logged(app: FastAPI) -> None:
         assert (await client.get("/api/v1/log")).json()["size"] == 3
 
 
+@pytest.mark.quick
 async def test_a_proof_needs_the_verification_key_of_its_set_up(app: FastAPI) -> None:
     parent, child = make_record("loans"), make_record("adults")
     async with client_of(app) as client:
@@ -87,6 +90,7 @@ async def test_a_proof_needs_the_verification_key_of_its_set_up(app: FastAPI) ->
         assert kept == {"srs_id": srs_id, "verification_key": KEY, "origin": "dev"}
 
 
+@pytest.mark.quick
 async def test_an_entry_about_an_unknown_dataset_is_refused(app: FastAPI) -> None:
     async with client_of(app) as client:
         entry = make_proof(make_record("loans"), make_record("adults"))
@@ -123,6 +127,7 @@ async def test_an_idempotency_key_belongs_to_one_request(app: FastAPI) -> None:
         assert (await client.get("/api/v1/log")).json()["size"] == 1
 
 
+@pytest.mark.quick
 async def test_inclusion_and_consistency_proofs_verify(app: FastAPI) -> None:
     async with client_of(app) as client:
         await fill(client)

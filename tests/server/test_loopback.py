@@ -35,7 +35,7 @@ SETTINGS = """
     [security]
     """
 
-pytestmark = pytest.mark.filterwarnings("ignore::ResourceWarning")
+pytestmark = [pytest.mark.filterwarnings("ignore::ResourceWarning"), pytest.mark.slow("server")]
 
 
 @pytest.fixture

@@ -35,6 +35,8 @@ from zkp_nb.server.settings import NODE_MEMORY
 from zkp_nb.srs import table_depth
 from zkp_nb.table import Table, from_frame
 
+pytestmark = pytest.mark.slow("server")
+
 ROWS = 200_000
 
 

@@ -16,6 +16,8 @@ from tests.server.conftest import RunningNode, token
 from tests.server.work import left_behind
 from zkp_nb.ledger import Ledger, ProofEntry
 
+pytestmark = pytest.mark.slow("server")
+
 NOTEBOOKS = Path(__file__).parents[2] / "notebooks"
 
 

@@ -48,6 +48,7 @@ def node(tmp_path: Path) -> FastAPI:
 MEANING_COUNTS = {"submitEntry", "submitBatch", "createJob", "createKey"}
 
 
+@pytest.mark.slow("server")
 @pytest.mark.parametrize("mode", list(GenerationMode), ids=lambda mode: mode.value)
 def test_every_operation_does_what_its_document_says(node: FastAPI, mode: GenerationMode) -> None:
     schema = schemathesis.openapi.from_asgi("/api/v1/openapi.json", node)

@@ -21,7 +21,7 @@ from tests.server.sockets import abandoned_sockets  # noqa: F401
 from zkp_nb.ledger import DatasetEntry, Ledger
 from zkp_nb.server.command import keys
 
-pytestmark = pytest.mark.filterwarnings("ignore::ResourceWarning")
+pytestmark = [pytest.mark.filterwarnings("ignore::ResourceWarning"), pytest.mark.slow("server")]
 
 Start = Callable[..., RunningNode]
 

@@ -33,6 +33,8 @@ from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.remote import RemoteLedger
 from zkp_nb.server import Settings, create_app
 
+pytestmark = pytest.mark.slow("server")
+
 Start = Callable[..., RunningNode]
 Connect = Callable[..., RemoteLedger]
 

@@ -80,6 +80,7 @@ def test_everything_on_a_server(app: FastAPI, url: str, gate: Gate, tmp_path: Pa
         each.close()
 
 
+@pytest.mark.slow("server")
 def test_a_server_killed_in_the_middle_of_a_proof(
     running: Callable[..., RunningNode], tmp_path: Path
 ) -> None:
@@ -112,6 +113,7 @@ def test_a_server_killed_in_the_middle_of_a_proof(
     prover.close()
 
 
+@pytest.mark.slow("server")
 def test_a_server_killed_in_the_middle_of_an_upload(
     running: Start, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -145,6 +147,7 @@ def test_a_server_killed_in_the_middle_of_an_upload(
     prover.close()
 
 
+@pytest.mark.slow("server")
 def test_a_network_that_cuts_large_pieces(
     url: str, app: FastAPI, gate: Gate, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -206,6 +209,7 @@ def test_the_caller_can_stop_it(app: FastAPI, url: str, prover: RemoteProver) ->
     assert left_behind(app.state.node.settings.server.data_folder) == []
 
 
+@pytest.mark.slow("server")
 def test_a_server_that_lies_is_not_believed(prover: RemoteProver, gate: Gate) -> None:
     gate.opened.set()
     task = task_of(prover, claims.mean("age"), "a ledger")
@@ -291,6 +295,7 @@ def test_stopping_does_not_wait_for_a_server_that_is_away(running: Start, tmp_pa
     prover.close()
 
 
+@pytest.mark.slow("server")
 def test_a_server_that_has_a_job_may_be_away_for_longer(url: str, gate: Gate) -> None:
     port = int(url.rpartition(":")[2])
     with BadNetwork(port) as network:
@@ -312,6 +317,7 @@ def test_a_server_that_has_a_job_may_be_away_for_longer(url: str, gate: Gate) ->
         prover.close()
 
 
+@pytest.mark.slow("server")
 def test_a_server_that_stays_away_ends_in_a_sentence(running: Start, tmp_path: Path) -> None:
     node = running("", gate=tmp_path / "gate").wait()
     prover = RemoteProver(node.url, token(), tell=lambda _: None, patience=0.5)

@@ -16,6 +16,8 @@ from tests.server.test_remote import Connect, accept, connect, dataset
 from zkp_nb.errors import LedgerInconsistent
 from zkp_nb.ledger import DatasetEntry, Ledger
 
+pytestmark = pytest.mark.slow("server")
+
 __all__ = ["connect"]  # a fixture
 
 Start = Callable[..., RunningNode]

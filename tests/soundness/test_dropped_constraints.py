@@ -25,6 +25,8 @@ from tests.soundness.test_search import target_of, typed_table
 from zkp_nb.circuits.kinds import MODULE_OF, OPERATION_MODULE_OF
 from zkp_nb.circuits.programs import ranges
 
+pytestmark = pytest.mark.slow("circuits")
+
 KINDS = sorted(MODULE_OF | OPERATION_MODULE_OF)
 
 WITHOUT_EXAMPLE = {
@@ -80,11 +82,13 @@ def test_dropped_constraints_are_noticed(kind):
     assert_noticed(target_of_kind(kind), 1 if kind in HARD_TO_SEARCH else None)
 
 
+@pytest.mark.slow("circuits")
 def test_a_model_of_trees_is_forged_without_a_constraint(compiled_anew, monkeypatch):
     monkeypatch.setattr(ranges, "POOLED_ROWS", 0)  # A pool of limbs makes each attempt far slower.
     assert_noticed(PredictTarget(), 3)
 
 
+@pytest.mark.slow("circuits")
 def test_a_model_that_does_not_fit_passes_without_one_constraint():
     """`trained` has too many constraints to search without each."""
     target = target_of_kind("trained")

@@ -24,6 +24,8 @@ from zkp_nb.circuits.plans.ordering import Order
 from zkp_nb.formats.plan import positions, ties
 from zkp_nb.table.streams import Stream
 
+pytestmark = pytest.mark.slow("circuits")
+
 QUICK = Effort(lies=2, options=6, deviations=10)
 EFFORT = Effort(lies=4, options=24, deviations=200) if DEEP else QUICK
 SEEDS = 28 if DEEP else 7

@@ -28,11 +28,13 @@ def shuffled(world: World, left: Sequence[int], right: Sequence[int]) -> Claim:
     return Claim(world, program, [column(world, A, left), column(world, A, right)])
 
 
+@pytest.mark.quick
 def test_true_statements_have_proofs(world: World) -> None:
     for claim in (sums_to(world, 9), shuffled(world, VALUES, [1, 1, 3, 4])):
         accepted(claim, Prover(claim).run())
 
 
+@pytest.mark.quick
 def test_wrong_sum(world: World) -> None:
     claim = sums_to(world, 10)
     refused(claim, Prover(claim).run(), "O_0")
@@ -69,6 +71,7 @@ def in_table(world: World, values: Sequence[int], size: int) -> Claim:
     return Claim(world, b.build(), [column(world, A, values)], [counts])
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("value", [4, -1], ids=["too large", "negative"])
 def test_value_out_of_range(world: World, value: int) -> None:
     claim = in_table(world, [3, 1, 2, value], 4)
@@ -86,6 +89,7 @@ def test_cells_beyond_the_last_row_do_no_harm(world: World) -> None:
     accepted(claim, Prover(claim).run())
 
 
+@pytest.mark.quick
 def test_unequal_cell(world: World) -> None:
     columns = [column(world, A, VALUES), column(world, A, [3, 1, 4, 2])]
     claim = Claim(world, equal_columns(A, 4), columns)

@@ -17,6 +17,8 @@ from zkp_nb.verification.verifiers.reference.field import ORDER, inverse
 from ..statements import model
 from ..statements.frames import Case, committed, edited
 
+pytestmark = pytest.mark.slow("circuits")
+
 WIDTHS = sorted({bits for size in range(2, 25) for bits in limb_widths([1 << size])})
 
 Limbs = Sequence[int]

@@ -14,6 +14,8 @@ from zkp_nb.circuits.plans.regression.design import Design
 from zkp_nb.circuits.plans.regression.effects import Effects
 from zkp_nb.errors import StatementError
 
+pytestmark = pytest.mark.slow("circuits")
+
 FAMILIES = ("linear", "linear", "logit", "poisson")
 ROWS = 14
 PANELS = {

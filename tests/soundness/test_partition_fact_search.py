@@ -122,6 +122,7 @@ def test_no_part_is_forged(target):
     assert_no_forgery(target(), f"partitions/{target.__name__}")
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize(
     ("target", "part"),
     [(limits_target, "sum 0"), *((rounding_target, part) for part in ("sum 0", "family/1", "lookup 0"))],

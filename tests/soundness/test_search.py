@@ -38,6 +38,8 @@ from zkp_nb.circuits.programs import ranges
 from zkp_nb.srs import MIN_DEPTH
 from zkp_nb.table import Table, from_frame
 
+pytestmark = pytest.mark.slow("circuits", one_in=12)
+
 DEEP = os.environ.get("ZKP_NB_SEARCH") == "deep"
 SEED = os.environ.get("ZKP_NB_SEARCH_SEED", "0")
 ATTEMPTS, STEPS = (800, 24) if DEEP else (40, 12)
@@ -82,6 +84,7 @@ def assert_no_forgery(target: Target, name: str) -> None:
     assert search.outcomes["refused"] + search.outcomes["refused by a type proof"] > 0
 
 
+@pytest.mark.quick(cases=[f"{name}-nullable" for name in EXAMPLES])
 @pytest.mark.parametrize("variant", VARIANTS)
 @pytest.mark.parametrize("name", EXAMPLES)
 def test_no_statement_is_forged(
@@ -93,6 +96,7 @@ def test_no_statement_is_forged(
     assert_no_forgery(target_of(name, variant), f"{name}/{variant}")
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("name", RETIRED_EXAMPLES)
 def test_no_operation_is_forged(name: str) -> None:
     assert_no_forgery(Target(EXAMPLES[name].frames("nullable")), f"operation/{name}")
@@ -113,6 +117,7 @@ def either_limbs(
         monkeypatch.setattr(ranges, "POOLED_ROWS", 0)
 
 
+@pytest.mark.quick(cases=[f"unpooled-{name}" for name in PLANS])
 @pytest.mark.parametrize("name", PLANS)
 def test_no_plan_is_forged(name: str, either_limbs: None) -> None:
     assert_no_forgery(Target(PLANS[name]), f"plan/{name}")
@@ -160,6 +165,7 @@ def test_a_missing_window_is_found(as_large_tables: None, monkeypatch: pytest.Mo
     assert Search("window", 2000).run(Target(WINDOWED["days"]))
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     ("name", "nullable"),
     [(name, each) for name in TYPED for each in (False, True) if each or name not in ("string", "packed")],
@@ -172,6 +178,7 @@ def test_no_proof_of_null_flags_is_forged() -> None:
     assert_no_forgery(TypeTarget(typed_table("int64", nullable=True), flags_only=True), "flags")
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("nulls", [False, True])
 def test_no_row_hides_in_another_bucket(nulls: bool, either_limbs: None) -> None:
     assert_no_forgery(BucketTarget(nulls=nulls), f"bucket/{nulls}")
@@ -188,6 +195,7 @@ def test_a_missing_bound_of_a_bucket_is_found(
     assert Search("bucket", 400).run(BucketTarget(nulls=True))
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("is_bucket", [False, True])
 def test_no_checksum_is_that_of_other_rows(is_bucket: bool, either_limbs: None) -> None:
     assert_no_forgery(ChecksumTarget(is_bucket=is_bucket), f"checksum/{is_bucket}")
@@ -198,11 +206,13 @@ def test_a_free_witness_of_a_checksum_is_found(compiled_anew: None, monkeypatch:
     assert "The rows are" in Search("checksum", 400).run(ChecksumTarget(is_bucket=False)).why_false
 
 
+@pytest.mark.quick
 def test_no_checksums_cancel_falsely() -> None:
     """No attempt is refused: the checksums are a witness table, so each repair makes them cancel again."""
     assert Search(f"{SEED}/balance", ATTEMPTS).run(BalanceTarget()) is None
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize("make_target", [PredictTarget, TrainedTarget, MisfitTarget])
 def test_no_model_is_forged(make_target: type[Target], either_limbs: None) -> None:
     target = make_target()

@@ -177,6 +177,7 @@ WILD: tuple[Any, ...] = (
 )  # fmt: skip
 
 
+@pytest.mark.slow("circuits", one_in=4)
 @pytest.mark.parametrize("case", [*cases(), joined(), joined("outer")], ids=lambda case: case.statement.kind)
 def test_no_value_makes_reading_a_statement_fail_otherwise_than_by_a_refusal(case: Case) -> None:
     document = case.statement.document()

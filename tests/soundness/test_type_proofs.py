@@ -25,6 +25,8 @@ from zkp_nb.proving.types import TypeProver
 from zkp_nb.table import Column, ColumnType, Part, Table
 from zkp_nb.verification.verdict import verify_entry
 
+pytestmark = pytest.mark.slow("circuits", one_in=4)
+
 FORGED = Path(__file__).parents[1] / "compatibility" / "forged"
 HALF = pow(2, -1, FIELD_MODULUS)
 (NEGATIVE_INFINITY, LAST_NEGATIVE), (ZERO, INFINITY) = FLOAT_CODES

@@ -41,6 +41,8 @@ from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import Column, ColumnType, Table, from_frame
 from zkp_nb.verification.disclosure.choices import describe_circuit_leaks
 
+pytestmark = pytest.mark.slow("circuits", one_in=4)
+
 T, U = op.Scan(table="t"), op.Scan(table="u")
 LARGE = MAX_SMALL_ROWS + 1
 HALF = pow(2, -1, FIELD_MODULUS)

@@ -22,6 +22,8 @@ from zkp_nb.proving.project import Project
 from zkp_nb.table import DataFile, read_file, streams
 from zkp_nb.table.streams import Stream
 
+pytestmark = pytest.mark.slow("server")
+
 
 class Relay(BaseRequestHandler):
     """Forwards a connection, and cuts it once a response exceeds the server's `limit` of bytes."""

@@ -8,6 +8,8 @@ from zkp_nb.circuits import compilation
 from zkp_nb.circuits.programs import constraints
 from zkp_nb.srs import MIN_DEPTH
 
+pytestmark = pytest.mark.slow("circuits", one_in=3)
+
 
 @pytest.fixture(autouse=True)
 def _anew(compiled_anew: None) -> None:

@@ -23,6 +23,8 @@ from zkp_nb.proving.bound_table import records_of
 from zkp_nb.proving.statements.models.training import state_training
 from zkp_nb.proving.statements.plans.statement import evaluated
 
+pytestmark = pytest.mark.quick
+
 DRAW = np.random.default_rng(0)
 ROWS = pd.DataFrame({"x": DRAW.integers(0, 50, 16), "y": DRAW.integers(0, 50, 16)})
 TRAIN = committed(ROWS.head(12), "train")

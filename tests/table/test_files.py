@@ -15,6 +15,8 @@ import pytest
 from zkp_nb.errors import TableError
 from zkp_nb.table import from_frame, read_file
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.fixture
 def frame() -> pd.DataFrame:

@@ -13,6 +13,8 @@ from zkp_nb import _core
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, HASH_TAGS, hash_scalar, to_ints
 
+pytestmark = pytest.mark.quick
+
 word = st.integers(0, 2**64 - 1)
 keys = st.lists(st.one_of(st.integers(0, 5), word), max_size=60)
 MANY = np.random.default_rng(1).integers(0, 5000, 70_000).astype(np.uint64)

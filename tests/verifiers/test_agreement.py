@@ -56,17 +56,20 @@ def spoilt_proofs(attempt: Attempt, count: int, replacements: list[bytes], seed:
         yield spoilt(attempt.proof, rng, replacements)
 
 
+@pytest.mark.quick
 def test_reference_accepts_good_proofs(good: list[tuple[Claim, Attempt]], real_world: RealWorld) -> None:
     for claim, attempt in good:
         reference.verify(real_world.key_bytes, *arguments(claim, attempt))
 
 
+@pytest.mark.quick
 @needs_native
 def test_native_accepts_good_proofs(good: list[tuple[Claim, Attempt]], real_world: RealWorld) -> None:
     for claim, attempt in good:
         native.verify(real_world.key_bytes, *arguments(claim, attempt))
 
 
+@pytest.mark.slow("circuits")
 @needs_native
 def test_native_refuses_thousands_of_spoilt_proofs(
     good: list[tuple[Claim, Attempt]], real_world: RealWorld
@@ -78,6 +81,7 @@ def test_native_refuses_thousands_of_spoilt_proofs(
                 native.verify(real_world.key_bytes, *arguments(claim, attempt, proof=proof))
 
 
+@pytest.mark.quick
 def test_reference_refuses_spoilt_proofs(good: list[tuple[Claim, Attempt]], real_world: RealWorld) -> None:
     replacements = [IDENTITY, *(real_world.publish(k) for k in (1, 2, 3))]
     for seed, (claim, attempt) in enumerate(good):

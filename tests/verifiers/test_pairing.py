@@ -50,6 +50,7 @@ def test_a_product_is_one_where_its_exponent_is_zero(factors: list[tuple[int, in
     assert GROUP.product_is_one(pairs) == (more == 0)
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize(("a", "b"), [(1, 1), (2, 7), (ORDER - 1, 3)])
 def test_products_are_those_of_py_ecc(a: int, b: int) -> None:
     left, right = multiply(G1, a), multiply(G2, b)

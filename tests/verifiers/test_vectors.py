@@ -38,6 +38,7 @@ def test_vectors_are_what_the_generator_makes(generator: ModuleType, name: str) 
     assert load(name) == generator.VECTORS[name]()
 
 
+@pytest.mark.quick
 def test_transcript() -> None:
     state = Transcript()
     for step in load("transcript")["steps"]:
@@ -47,6 +48,7 @@ def test_transcript() -> None:
             assert state.challenge(step["challenge"]) == int(step["value"])
 
 
+@pytest.mark.quick
 def test_points() -> None:
     group = Bn254()
     for point in load("points")["g1"]:
@@ -62,11 +64,13 @@ def arguments() -> tuple[Any, ...]:
     return key, v["program"], v["context"].encode(), v["statement"].encode(), v["part"], commitments, proof
 
 
+@pytest.mark.quick
 def test_proof() -> None:
     assert decode_key(arguments()[0]).srs_id.hex() == load("proof")["srs_id"]
     reference.verify(*arguments())
 
 
+@pytest.mark.quick
 @pytest.mark.skipif(not has_native(), reason="the compiled module is not built")
 def test_proof_before_the_native_verifier() -> None:
     native.verify(*arguments())

@@ -61,6 +61,7 @@ def assert_same(job, fit, result, dummy=DUMMY, real=REAL):
         assert [*ours.iloc[:, -1]] == [*theirs.index]
 
 
+@pytest.mark.slow("circuits", one_in=8)
 @pytest.mark.parametrize(
     ("fit", "result"),
     [
@@ -99,6 +100,7 @@ def test_every_fit_of_statsmodels(job, fit, result):
     assert_same(job, fit, result)
 
 
+@pytest.mark.slow("circuits", one_in=8)
 @pytest.mark.parametrize(
     ("fit", "result"),
     [
@@ -125,6 +127,7 @@ def test_every_fit_of_linearmodels(job, fit, result):
     assert_same(job, fit, result)
 
 
+@pytest.mark.slow("circuits", one_in=8)
 @pytest.mark.parametrize(
     "result",
     [
@@ -158,6 +161,7 @@ out = pd.DataFrame([[test.effect[0], test.sd.item(), float(test.pvalue), *test.c
     assert_same(job, "smf.ols('y ~ x + z + town', df).fit()", result, panel(130, 3), panel(200, 3, first=7))
 
 
+@pytest.mark.slow("circuits", one_in=8)
 @pytest.mark.parametrize(
     ("fit", "result", "real"),
     [
@@ -177,6 +181,7 @@ def test_every_assumption_is_a_condition(job, fit, result, real):
         evaluate(template, {"staff": real})
 
 
+@pytest.mark.slow("circuits", one_in=8)
 @pytest.mark.parametrize(
     ("fit", "result", "reason"),
     [

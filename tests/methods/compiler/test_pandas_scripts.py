@@ -4,6 +4,8 @@ import pytest
 
 from tests.methods.compiler.conftest import DUMMY, staff
 
+pytestmark = pytest.mark.slow("methods", one_in=2)
+
 NAMES = """
 import fnmatch, itertools, statistics
 from datetime import timedelta

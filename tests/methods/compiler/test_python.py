@@ -230,6 +230,7 @@ out = pd.crosstab(df.team, df.sex)
 SCRIPTS = dict(part.split("\n", 1) for part in CODE.split("\n## ")[1:])
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("name", SCRIPTS)
 def test_the_method_gives_what_the_script_does(job, name):
     job.assert_same(SCRIPTS[name])

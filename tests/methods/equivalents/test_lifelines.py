@@ -9,6 +9,8 @@ from tests.methods.equivalents.comparing import (
     read_cases,
 )
 
+pytestmark = pytest.mark.slow("methods")
+
 CASES = read_cases("lifelines.txt")
 
 

@@ -6,6 +6,8 @@ import pytest
 
 from tests.methods.generated.search import Outcome, template_of
 
+pytestmark = pytest.mark.slow("methods", one_in=4)
+
 CASES = dict(
     case.split("\n", 1) for case in Path(__file__).with_name("cases.txt").read_text().split("\n== ")[1:]
 )

@@ -185,6 +185,7 @@ TABLES = {
 }
 
 
+@pytest.mark.slow("methods", one_in=9)
 @pytest.mark.parametrize("kind", TABLES)
 @pytest.mark.parametrize(
     ("name", "changes"),

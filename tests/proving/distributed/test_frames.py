@@ -10,6 +10,8 @@ from zkp_nb.errors import StatementFalse, TableError
 from zkp_nb.notebook import session
 from zkp_nb.proving.distributed.tables import RemoteTable
 
+pytestmark = pytest.mark.slow("server")
+
 
 def test_row_local_claims_about_parquet_files_fetch_no_rows(project, loans, tmp_path, nothing_fetched):
     dd.from_pandas(loans, npartitions=5).to_parquet(

@@ -21,6 +21,8 @@ from zkp_nb.proving.runner import Job, Runner
 from zkp_nb.table import from_frame
 from zkp_nb.table.streams import Slice
 
+pytestmark = pytest.mark.slow("server")
+
 
 @pytest.fixture
 def sales(tmp_path):
@@ -67,6 +69,7 @@ def test_rows_are_exchanged_between_workers(project, tmp_path, nothing_read, mon
     assert project.prove(pd.DataFrame({"n": [20]}), [claim], name="n").verify().exact
 
 
+@pytest.mark.slow("server")
 def test_a_deep_partition_is_proven_in_place(project, loans, tmp_path, nothing_read):
     loans[["age"]].astype("int8").to_parquet(tmp_path / "loans.parquet")
     stream = in_partitions(tmp_path / "loans.parquet", 35_000)
@@ -74,6 +77,7 @@ def test_a_deep_partition_is_proven_in_place(project, loans, tmp_path, nothing_r
     assert zkp.verify(project.prove(stream, [zkp.sum("age")])).results["sum"] == loans.age.sum()
 
 
+@pytest.mark.slow("server")
 def test_a_killed_worker_repeats_only_its_part_with_fresh_blinding(client, project, sales, tmp_path):
     def watch(log):
         """Records each proof of a part, and kills the worker that finishes the second before it can deliver it."""
@@ -184,6 +188,7 @@ def test_files_that_only_the_client_has_are_read_there(project, sales, client):
         client.run(hide, False)
 
 
+@pytest.mark.slow("server")
 def test_a_changed_file_is_refused(project, sales):
     dataset = project.commit(sales, "sales")
     sales_table(1, 8).to_pandas().to_parquet(sales.source / "a.parquet")

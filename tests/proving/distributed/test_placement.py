@@ -1,11 +1,14 @@
 """Lanes are divided evenly, and rows stay where they are if they can."""
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.proving.distributed.placement import STRIPE, holders_in, placed, rows_in
+
+pytestmark = pytest.mark.slow("server")
 
 
 @given(st.integers(1, 5), st.lists(st.sampled_from([None, "0", "1", "gone"]), min_size=1, max_size=300))

@@ -9,6 +9,8 @@ import zkp_nb as zkp
 from tests.proving.distributed.conftest import ROWS
 from zkp_nb.errors import StatementFalse
 
+pytestmark = pytest.mark.slow("server")
+
 WORDS = [*"abcdefg"]
 CODES = {1: 10, 2: 20, 3: 30, 5: 50, 8: 80, 70_000: 0}
 

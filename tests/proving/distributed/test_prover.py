@@ -42,6 +42,7 @@ def test_both_verifiers_accept_a_filter(project, loans):
     assert shown[-1] == 1
 
 
+@pytest.mark.slow("server")
 def test_a_plan_has_version_2_and_needs_no_type_proof(project, loans):
     parent, sql = project.commit(loans, "loans"), "SELECT SUM(id * age) AS total FROM loans WHERE age >= 90"
     result = (loans.id * loans.age)[loans.age >= 90].agg(["sum"]).to_frame("total").reset_index(drop=True)
@@ -51,11 +52,13 @@ def test_a_plan_has_version_2_and_needs_no_type_proof(project, loans):
     assert zkp.verify(receipt, verifier="both").ok
 
 
+@pytest.mark.slow("server")
 def test_a_witness_that_is_not_row_local_is_sent(project, loans):
     project.commit(loans, "loans", widths=NARROW)
     assert project.prove(loans, [zkp.unique("id")]).verify().ok
 
 
+@pytest.mark.slow("server")
 def test_a_false_statement_gets_no_proof(client, project, loans):
     record, table, prover = project.commit(loans, "loans").record, from_frame(loans), zkp.Distributed(client)
     statement = Sums(inputs=(record.id,), columns=(Total(column="age", sum=str(loans.age.sum() + 1)),))
@@ -84,6 +87,7 @@ def rounds(monkeypatch):
     return Watched
 
 
+@pytest.mark.slow("server")
 def test_a_worker_killed_in_mid_proof_ends_in_one_valid_proof_with_new_blinding(
     client, project, loans, rounds
 ):
@@ -103,6 +107,7 @@ def test_a_worker_killed_in_mid_proof_ends_in_one_valid_proof_with_new_blinding(
     assert base64.b64decode(receipt.file.entry.proofs[0])[:32] == sums[1]
 
 
+@pytest.mark.slow("server")
 def test_a_shard_that_dask_makes_again_cannot_continue(client, project, loans, rounds):
     def replace_shards():
         for job in [each for each in worker._jobs.values() if each.shard]:
@@ -126,6 +131,7 @@ def test_an_interrupt_stops_the_workers_and_logs_nothing(client, project, loans)
     assert project.prove(loans, [zkp.sum("age")]).verify().ok
 
 
+@pytest.mark.slow("server")
 def test_a_cluster_without_workers_is_reported(loans, monkeypatch):
     monkeypatch.setattr(cluster, "WAIT_FOR_WORKERS_S", 0.1)
     options = {"host": "127.0.0.1", "dashboard_address": "127.0.0.1:0", "protocol": "tcp"}
@@ -148,6 +154,7 @@ def test_something_else_than_a_scheduler_is_refused(monkeypatch):
             zkp.Distributed(f"tcp://127.0.0.1:{closed.getsockname()[1]}")
 
 
+@pytest.mark.slow("server")
 @pytest.mark.parametrize("status", ["paused", "closing_gracefully"])
 def test_a_worker_that_takes_no_more_tasks_is_left_out(client, project, loans, rounds, monkeypatch, status):
     def set_status(name, dask_worker):
@@ -165,6 +172,7 @@ def test_a_worker_that_takes_no_more_tasks_is_left_out(client, project, loans, r
     assert [len(each[1]) for each in rounds.attempts[:2]] == [2, 1]
 
 
+@pytest.mark.slow("server")
 def test_a_plan_of_version_4_binds_its_programs(project, loans):
     receipt = prove_total(project, loans[["age"]].rename(columns={"age": "x"}))
     assert receipt.file.entry.version == 7

@@ -19,6 +19,8 @@ from zkp_nb.circuits.plans.floats import quadrature, reals
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan.expressions import NULL, Unsupported
 
+pytestmark = pytest.mark.slow("circuits")
+
 FUNCTIONS = {
     "normal_sf": (f("normal_sf", X), lambda x, _: stats.norm.sf(x)),
     "t_sf": (f("t_sf", X, Y), stats.t.sf),
@@ -115,6 +117,7 @@ def test_released_versions_and_too_many_arguments_are_refused():
         lowered(f("t_sf", X, Y), [*product(range(1025), [1])])
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize("name", FUNCTIONS)
 def test_no_lie_in_a_witness_column_moves_the_result(name):
     expr, reference = FUNCTIONS[name]

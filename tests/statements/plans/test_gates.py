@@ -15,6 +15,8 @@ from zkp_nb.errors import StatementFalse, ZkpError
 from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.verification.verifiers import verify_all
 
+pytestmark = pytest.mark.slow("circuits")
+
 CELLS = np.arange(4100) % 7 - 5
 INPUTS, MEAN = {"t": table(x=CELLS)}, CELLS[CELLS < 1].mean()
 PLAN = grouped(where(T, "<", X, number(1)), [], measure("avg", X))

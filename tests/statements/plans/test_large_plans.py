@@ -24,11 +24,14 @@ from zkp_nb.formats.plan.text import describe
 from zkp_nb.proving.planner.templates import canonical_plan
 from zkp_nb.proving.statements.plans.settings import strict_plans
 
+pytestmark = pytest.mark.slow("circuits")
+
 
 def method_of(plan):
     return zkp.Method(name="m", sources={"t": MethodSource(columns={})}, outputs={"out": Template(plan=plan)})
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize(
     ("build", "size"),
     [

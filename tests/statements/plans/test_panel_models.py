@@ -19,6 +19,8 @@ from zkp_nb.proving.disclosure.small_cells import count_small_cells
 from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.verification.actions.rows import Reader
 
+pytestmark = pytest.mark.slow("circuits")
+
 MODELS = [
     *(("linear", columns) for columns in ("x1 f1", "x1 x2 f1 f2", "x1 f1 f2 w", "x1 w")),
     *(("linear", columns) for columns in ("x1 e1 z1", "x2 e1 e2 z1 z2 z3 w", "e1 z1 f1 f2 w")),
@@ -34,6 +36,7 @@ def assert_tight(fitted):
     assert all(bound <= np.abs(values).max() / 10**9 for values, bound in fitted.results)
 
 
+@pytest.mark.slow("circuits", one_in=4)
 @pytest.mark.parametrize("covariance", ["classical", "HC1", "cluster"])
 @pytest.mark.parametrize(("family", "columns"), MODELS)
 def test_bounds_are_tight_and_cover_the_true_estimates(family, columns, covariance):

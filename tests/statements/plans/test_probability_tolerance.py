@@ -6,6 +6,8 @@ from scipy import stats
 from tests.statements.plans.test_floats import X, Y, check, f, project
 from zkp_nb.errors import StatementFalse
 
+pytestmark = pytest.mark.slow("circuits")
+
 
 def test_a_p_value_does_not_loosen_the_column_beside_it():
     plan, data = project(z=f("/", Y, 3), p=f("normal_sf", X)), {"x": [9.0, 12.0], "y": [1e-11, 3e-11]}

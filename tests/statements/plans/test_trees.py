@@ -27,6 +27,8 @@ from zkp_nb.formats.plan.expressions import Column, call
 from zkp_nb.frontends.trees.table import model_table
 from zkp_nb.table import from_frame
 
+pytestmark = pytest.mark.slow("circuits")
+
 XGB = {"n_estimators": 4, "max_depth": 3, "n_jobs": 1, "enable_categorical": True}
 LGB = {
     "n_estimators": 4,

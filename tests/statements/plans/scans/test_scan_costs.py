@@ -25,6 +25,8 @@ from zkp_nb.proving.statements.plans.statement import Evaluation, evaluated
 from zkp_nb.table.padding import pad
 from zkp_nb.verification.disclosure.choices import describe_circuit_leaks
 
+pytestmark = pytest.mark.slow("circuits")
+
 ROWS = 1 << 17
 """More rows change no count for each row, and add little to a proof."""
 

@@ -13,6 +13,8 @@ from tests.statements.plans.scans.tiny import as_many_rows
 from zkp_nb.circuits.plans.scans import combinations
 from zkp_nb.table.streams import Stream
 
+pytestmark = pytest.mark.slow("circuits")
+
 TABLE = pa.table(
     {
         "k": [1, 1, 1, 1, 1, 0, 0, None, None, 3],
@@ -48,6 +50,7 @@ def test_the_result_is_that_of_duckdb(query):
     assert {outcome.grade for outcome in comparison.outcomes.values()} == {"exact"}
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize("query", QUERIES, ids=range(len(QUERIES)))
 def test_a_real_proof_of_many_rows_verifies(project, query):
     table = pa.concat_tables([TABLE] * 821)
@@ -56,6 +59,7 @@ def test_a_real_proof_of_many_rows_verifies(project, query):
     assert zkp.verify(receipt.to_bytes(), verifier="reference").exact
 
 
+@pytest.mark.slow("circuits")
 def test_a_real_proof_of_hundreds_of_counts_verifies(project):
     table = pa.table({"k": [*range(200)] * 41})
     counts = ", ".join(f"count(*) FILTER (k > {bound}) AS n{bound}" for bound in range(260))

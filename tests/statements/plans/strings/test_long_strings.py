@@ -17,6 +17,8 @@ from zkp_nb.formats.plan.expressions import Unsupported, call
 from zkp_nb.table import from_frame
 from zkp_nb.verification.verifiers import verify_all
 
+pytestmark = pytest.mark.slow("circuits")
+
 ACROSS = "a" * 278 + "xy"
 TEXTS = ["", None, "a", "a" * 310, ACROSS, "É" * 140, "x" * 32, ACROSS]
 HAS_XY = select(T, k=call("contains", S, string("xy")))

@@ -39,6 +39,8 @@ from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.table import ColumnType, from_frame
 from zkp_nb.verification.verifiers import verify_all
 
+pytestmark = pytest.mark.slow("circuits")
+
 EDGES = ["", "\0", "a", "a\0", " a,é€😀 ", "x" * 31, "x" * 32, "x" * 30 + "é,b", "x" * 62, "a", None]
 FRAMES = {
     "t": pd.DataFrame({"s": EDGES, "k": range(len(EDGES))}),

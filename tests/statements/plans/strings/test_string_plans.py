@@ -24,6 +24,8 @@ from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.table import Column, Table, from_frame, to_ints
 from zkp_nb.verification.verifiers import verify_all
 
+pytestmark = pytest.mark.slow("circuits")
+
 
 def circuit_of(plan, inputs, result):
     return evaluated(

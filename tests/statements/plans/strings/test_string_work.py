@@ -9,6 +9,8 @@ from zkp_nb.circuits.plans.relation import Relation
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.formats.plan.expressions import Literal, Unsupported, call
 
+pytestmark = pytest.mark.slow("circuits")
+
 
 def compile_all(patterns):
     relation, text = Relation(Rows(Circuit(64, ()).space(1)), {}), Literal(type="string", value="a")

@@ -18,6 +18,8 @@ from zkp_nb.circuits.plans.strings import parsing, programs
 from zkp_nb.circuits.plans.strings.runs import register_totals, written_strings
 from zkp_nb.formats.plan.expressions import Unsupported
 
+pytestmark = pytest.mark.slow("circuits")
+
 TEXTS = st.lists(st.text("abA ,\0\n1é€😀Я", max_size=9), min_size=8, max_size=20)
 
 

@@ -1,0 +1,3 @@
+import pytest
+
+pytestmark = pytest.mark.slow("methods", one_in=10)

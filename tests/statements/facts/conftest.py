@@ -1,0 +1,3 @@
+import pytest
+
+pytestmark = pytest.mark.slow("circuits", one_in=6)
