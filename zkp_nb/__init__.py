@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from zkp_nb.notebook.reporting import report
     from zkp_nb.notebook.session import connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
+    from zkp_nb.notebook.views.notebook_file import write_confirmed_notebook
     from zkp_nb.parties.agreement import agree
     from zkp_nb.parties.encryption import encryption_key
     from zkp_nb.parties.handover import make_handover
@@ -96,6 +97,7 @@ _HOMES = {
     "encryption_key": "zkp_nb.parties.encryption",
     "public_key": "zkp_nb.parties.keys",
     "report": "zkp_nb.notebook.reporting",
+    "write_confirmed_notebook": "zkp_nb.notebook.views.notebook_file",
     "reveal": "zkp_nb.notebook.session",
     "sample_rows": "zkp_nb.circuits.rows.sampling",
     "set_disclosure": "zkp_nb.notebook.session",
@@ -149,6 +151,7 @@ __all__ = [
     "trace",
     "verify",
     "withdraw_handover",
+    "write_confirmed_notebook",
 ]
 
 

@@ -133,6 +133,7 @@ def write_result(handovers: Sequence[str | Path], out: Path | None, quiet: bool)
     from zkp_nb.parties.result import prove_result
     from zkp_nb.progress import progress_bar
     from zkp_nb.verification.handovers import handover_sentence
+    from zkp_nb.verification.shown_text import PROVEN, notebook_lines
 
     if len(handovers) == 1 and out is None and bundle_kind(handovers[0]) == "result":
         _say_filed(file_result(handovers[0]))
@@ -141,13 +142,18 @@ def write_result(handovers: Sequence[str | Path], out: Path | None, quiet: bool)
         result = prove_result(*handovers, out=out, progress=progress)
     for statement in result.statements:
         tell("✓", handover_sentence(statement, names_method=False))
-    for name, table in result.tables.items():
-        tell("✓", "\n".join([f"{fence(name)} is proven:", *table.lines()]))
+    if result._shown:
+        for line in notebook_lines(result._shown, PROVEN):
+            say(line)
+    else:
+        for name, table in result.tables.items():
+            tell("✓", "\n".join([f"{fence(name)} is proven:", *table.lines()]))
     if not quiet:
         print_disclosed(result.disclosed)
     say(f"Wrote {result.path}. It holds only the method, these outputs and their receipts.")
     _say_filed(result.method)
-    say(f"Send it to readers, who run: zkp check {result.path.name} --method AGREEMENT")
+    option = " --notebook confirmed.ipynb" if result.method.notebook else ""
+    say(f"Send it to readers, who run: zkp check {result.path.name} --method AGREEMENT{option}")
 
 
 @click.command(params=[option for option in audit.params if option.name in _OF_AUDIT])
@@ -161,7 +167,14 @@ def write_result(handovers: Sequence[str | Path], out: Path | None, quiet: bool)
     help="Require an answer from the agreement's ledger, or do not ask it. Default: ask, and without an answer "
     "use the history in the result.",
 )
+@click.option(
+    "--notebook",
+    type=data_file,
+    metavar="FILE",
+    help="If the result is confirmed, also write it as a Jupyter notebook.",
+)
 def check(
+    notebook: Path | None,
     online: bool | None,
     result: Path,
     method: str | None,
@@ -182,4 +195,11 @@ def check(
     except (PolicyError, MethodError) as error:
         say(f"Error: {error}", err=True)
         return click.UsageError.exit_code
-    return print_audit(checked, report=report, as_json=as_json)
+    exit_code = print_audit(checked, report=report, as_json=as_json)
+    if notebook and checked.status == "confirmed":
+        from zkp_nb.notebook.views.notebook_file import write_confirmed_notebook
+
+        say(f"Wrote the confirmed notebook {write_confirmed_notebook(checked, notebook)}.", err=as_json)
+    elif notebook:
+        say(f"{notebook} was not written, since the result is not confirmed.", err=True)
+    return exit_code

@@ -29,6 +29,7 @@ from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.register.rules import statement_ids
 from zkp_nb.verification.register.standing import without_standing
+from zkp_nb.verification.shown_cells import ShownNotebook
 
 
 @dataclass(frozen=True)
@@ -47,6 +48,7 @@ class ResultFile:
     tables: Mapping[str, PublishedTable] = field(repr=False)
     statements: tuple[HandoverStatement, ...] = field(repr=False)
     disclosed: Disclosure = field(repr=False)
+    _shown: ShownNotebook | None = field(default=None, repr=False)
 
     def __fspath__(self) -> str:
         return str(self.path)
@@ -98,7 +100,9 @@ def prove_result(
     if filed:
         file_result(target)
     tables = {table.name: table for table in checked.trace.published.values()}
-    return ResultFile(target, method, tables, tuple(checked.handovers.values()), proven.disclosed)
+    return ResultFile(
+        target, method, tables, tuple(checked.handovers.values()), proven.disclosed, checked._shown
+    )
 
 
 def _common_method(bundles: Sequence[Bundle]) -> Method:

@@ -163,13 +163,26 @@ def published_tables(audit: Audit) -> list[Table]:
     return sorted(tables, key=lambda output: order.get(split_version(output.record.name)[0], len(order)))
 
 
-def has_more_values(trace: Trace) -> bool:
-    """Whether the first page leaves out some published values."""
-    return len(trace.published) > _MAX_PUBLISHED or any(map(is_cut, trace.published.values()))
+def has_more_values(audit: Audit) -> bool:
+    """Whether the first page leaves out some published values, or shows them only as a notebook formats them."""
+    published = audit.trace.published
+    return bool(audit._shown) or len(published) > _MAX_PUBLISHED or any(map(is_cut, published.values()))
 
 
-def published_values(audit: Audit) -> Content:
-    """Returns the published tables side by side. Each is marked unless confirmed, in case it is copied alone."""
+def published_values(audit: Audit, *, is_readers_check: bool = True) -> Content:
+    """Returns the method's notebook, or else the published tables side by side.
+
+    Each table is marked unless confirmed, in case it is copied alone. If the reader did not choose the
+    agreement, as on a server's page, a notebook's results are marked as proven, and not as confirmed.
+    """
+    if audit.method and audit._shown:
+        # Imported on first use: most audits need no Markdown parser.
+        from zkp_nb.notebook.views.shown_notebook import NotebookView
+        from zkp_nb.verification.shown_text import CONFIRMED, PROVEN, UNCONFIRMED
+
+        passed = CONFIRMED if is_readers_check else PROVEN
+        verdict = passed if audit.status == "confirmed" else UNCONFIRMED
+        return NotebookView(audit.method, verdict).whole(audit._shown)
     trace, blocks = audit.trace, []
     for output in published_tables(audit)[:_MAX_PUBLISHED]:
         _, caveat = origin_and_caveat(trace, output)
@@ -186,7 +199,7 @@ def published_values(audit: Audit) -> Content:
         )
     return [
         element("div", blocks, class_="zkp-published" + " zkp-unreliable" * (audit.status == "failed")),
-        quiet(["The rest is under All published values."] if has_more_values(trace) else []),
+        quiet(["The rest is under All published values."] if has_more_values(audit) else []),
     ]
 
 
@@ -257,7 +270,7 @@ def audit_answer(audit: Audit, *, has_reasons: bool = True) -> Content:
     values = published_values(audit) if audit.trace.published else None
     return [
         subject_line(audit),
-        [values, verdict] if audit.status == "confirmed" else [verdict, values],
+        [values, verdict] if audit.status == "confirmed" and not audit._shown else [verdict, values],
         warnings([risk.sentence for risk in audit.unaccounted]),
         proven_results(audit.trace),
         data_and_method(audit) if has_basis(audit) else None,

@@ -16,10 +16,12 @@ from zkp_nb.notebook.views.markup import Content, Element, bullets, element, fol
 from zkp_nb.notebook.views.method import method_view
 from zkp_nb.notebook.views.method_graph import method_graph
 from zkp_nb.notebook.views.published import first_values
+from zkp_nb.notebook.views.shown_notebook import NotebookView
 from zkp_nb.notebook.views.verdicts import slip_view
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.findings import unconfirmed_sentence
 from zkp_nb.verification.handovers import handover_sentence
+from zkp_nb.verification.shown_text import PROVEN
 from zkp_nb.verification.trust import known_contributions
 
 if TYPE_CHECKING:
@@ -111,10 +113,15 @@ def result_bundle(result: ResultFile) -> Bundle:
         element("div", element("strong", name), first_values(output))
         for name, output in result.tables.items()
     )
+    content = element("div", values, class_="zkp-published")
+    proven = listed(map(fence, result.tables))
+    if result._shown:
+        content = NotebookView(result.method, PROVEN).whole(result._shown)
+        proven = f"the results of {fence(result.method.name)}"
     return _bundle(
         "result",
-        f"Send {fence(result.path.name)} to readers. It proves {listed(map(fence, result.tables))}.",
-        element("div", values, class_="zkp-published"),
+        f"Send {fence(result.path.name)} to readers. It proves {proven}.",
+        content,
         _statements(result.statements),
         _register_link(result.method),
         folded("What it discloses", table("", (), disclosed_rows(result.disclosed))),

@@ -84,7 +84,7 @@ def write_report(
         ZkpError: a note is for no point of the article.
     """
     check_notes(notes := notes or {})
-    audit = _for_others(audit)
+    audit = for_others(audit)
     trace, title = audit.trace, str(title or "Audit report")
     picture, is_small = _picture(trace)
     front = {
@@ -96,7 +96,7 @@ def write_report(
     # A picture that needs a page of its own would push the answers off the first one.
     lineage = {"Lineage": picture} if picture else {}
     sections = {
-        "All published values": to_html(all_published(audit)) if has_more_values(trace) else "",
+        "All published values": to_html(all_published(audit)) if has_more_values(audit) else "",
         "Steps of the method": to_html(method_view(audit.method)) if audit.method else "",
         "Checks": to_html(checks_table(audit)),
         "Claims and results": to_html(claims_and_results(trace)),
@@ -139,7 +139,7 @@ def standalone_page(title: str, body: str) -> str:
     )
 
 
-def _for_others(audit: Audit) -> Audit:
+def for_others(audit: Audit) -> Audit:
     """The audit without what is true only on this machine: whom its user knows, and where its files are."""
     paths = (PurePath(receipt.name) for receipt in audit.trace.receipts)
     folders = {f"{path.parent}{os.sep}" for path in paths if path.is_absolute() and path.parent.name}
@@ -157,7 +157,7 @@ def _answer(audit: Audit) -> str:
     banner = to_html(verdict_banner(audit, "report"))
     tables = to_html(published_values(audit)) if audit.trace.published else ""
     values = _sections({f"Published values{_CAVEATS[audit.status]}": tables})
-    return values + banner if audit.status == "confirmed" else banner + values
+    return values + banner if audit.status == "confirmed" and not audit._shown else banner + values
 
 
 def _how_to_check(audit: Audit) -> Content:
@@ -213,7 +213,10 @@ _NO_ASSESSMENT: Final = (
 
 def audit_bundle(audit: Audit) -> Bundle:
     """An audit's card: the verdict, the results and the checks."""
-    html = card(audit_answer(audit, has_reasons=False), checks_table(audit))
+    checks = checks_table(audit)
+    if audit._shown and audit.status == "confirmed":
+        checks = folded("Checks", checks)
+    html = card(audit_answer(audit, has_reasons=False), checks)
     return {"text/plain": str(audit), "text/html": html}
 
 

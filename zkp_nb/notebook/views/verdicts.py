@@ -34,7 +34,7 @@ def audit_view(audit: Audit, medium: Medium = "page") -> Content:
     """Returns the verdict, the values and their origin. The other sections of a report are folded."""
     trace = audit.trace
     sections = {
-        "All published values": all_published(audit) if has_more_values(trace) else None,
+        "All published values": all_published(audit) if has_more_values(audit) else None,
         "Steps of the method": method_view(audit.method) if audit.method else None,
         "What is not proven": not_proven(audit),
         "Who could have cheated": who_could_cheat(audit),

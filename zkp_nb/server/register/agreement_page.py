@@ -81,8 +81,8 @@ class AgreementPage:
         audit = audit_result(self._register.stored_file(result.file), self._method())
         return [
             element("h2", "Result"),
-            published_values(audit),
-            folded("All published values", all_published(audit)) if has_more_values(audit.trace) else None,
+            published_values(audit, is_readers_check=False),
+            folded("All published values", all_published(audit)) if has_more_values(audit) else None,
         ]
 
     def _standing(self) -> Element:

@@ -21,6 +21,7 @@ from zkp_nb.verification.standard.recognition import recognise
 
 if TYPE_CHECKING:
     from zkp_nb.formats.history import History
+    from zkp_nb.verification.shown_cells import ShownNotebook
 
 Rule: TypeAlias = Literal[
     "receipt",
@@ -175,6 +176,7 @@ class Audit:
         handovers: the accepted statement of each table's required custodian, by the table's id.
         custody_risks: of the method's sources that pass with a signature alone, or that no ledger records.
         standing: whether the result is current, if its agreement names a ledger.
+        method_tables: the id of the table for each source and output of the method, by its name there.
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
@@ -199,6 +201,7 @@ class Audit:
     handovers: Mapping[str, HandoverStatement] = field(default_factory=dict)
     custody_risks: tuple[Risk, ...] = ()
     standing: Standing | None = None
+    method_tables: Mapping[str, str] = field(default_factory=dict)
 
     def __bool__(self) -> bool:
         return self.ok
@@ -239,6 +242,15 @@ class Audit:
     def standard(self) -> StandardMethod | None:
         """The standard method that the results follow, with its settings. None for any other, or a failed audit."""
         return recognise(self.method) if self.method and self.status != "failed" else None
+
+    @cached_property
+    def _shown(self) -> ShownNotebook | None:
+        """The method's notebook with the published values. None if it has no notebook, or if the audit failed."""
+        if self.method is None or self.method.notebook is None or self.status == "failed":
+            return None
+        from zkp_nb.verification.shown_cells import fill_notebook
+
+        return fill_notebook(self.method, self.trace, self.method_tables)
 
     @property
     def is_draft(self) -> bool:
@@ -287,13 +299,19 @@ class Audit:
     def _result_lines(self) -> Iterator[str]:
         """Yields each table with proven facts and each final result, with its origin, followed by its facts."""
         for outcome in outcomes(self.trace):
+            if self._shown and not (outcome.facts or outcome.caveat):
+                continue
             about = f"{fence(outcome.table.name)}: {outcome.origin} {outcome.caveat}".rstrip()
             yield printable(f"• {'result':<9}  {about}")
             yield from _bullet_lines([fact.sentence for fact in outcome.facts], "fact")
 
     def lines(self) -> Iterator[str]:
         """Yields the results, then each finding with its steps. One that passed leaves out steps quoted above it."""
-        for table in self.trace.published.values():
+        if self._shown:
+            from zkp_nb.verification.shown_text import CONFIRMED, UNCONFIRMED, notebook_lines
+
+            yield from notebook_lines(self._shown, CONFIRMED if self.status == "confirmed" else UNCONFIRMED)
+        for table in () if self._shown else self.trace.published.values():
             caveat = _CAVEATS[self.status]
             yield printable(f"• published  {fence(self.trace.names[table.id])}{caveat}:")
             yield from (_INDENT + line for line in table.lines())

@@ -6,13 +6,14 @@ The checksum reveals an edit anywhere, but anyone can compute it again. So the t
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from html import unescape
 from pathlib import Path
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.formats.embedded import MAX_HTML_BYTES, has_checksum, matches_checksum
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.util.files import beginning
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.findings import Finding
@@ -21,11 +22,14 @@ from zkp_nb.verification.published import PublishedTable
 
 _TABLE_START: Final = b'<table class="zkp-values" aria-label="'
 _CELL: Final = re.compile(r'<t[hd](?: class="zkp-number")?(?: scope="\w+")?>(<i>null</i>|[^<]*)</t[hd]>')
+_FIGURE: Final = re.compile(rb' class="zkp-(?:figure|cell)"[^<>]{0,20}>([^<]*)(</(?:mark|td|th)>)?')
 _FRAME: Final = re.compile(r"</?t(?:head|body|r)>")
 
 
-def check_report(path: Path, trace: Trace) -> Finding:
-    """The finding on an HTML file whose receipts are in the trace."""
+def check_report(
+    path: Path, trace: Trace, method: Method | None = None, table_ids: Mapping[str, str] | None = None
+) -> Finding:
+    """The finding on an HTML file whose receipts are in the trace. `table_ids` are those of the method's names."""
 
     def failure(reason: str) -> Finding:
         return Finding("file", False, f"{path} was edited: {reason}. Ask for the file as zkp-nb wrote it.")
@@ -43,6 +47,8 @@ def check_report(path: Path, trace: Trace) -> Finding:
     is_page = b'<script type="text/plain" data-receipt="' in html and not has_checksum(html)
     if not is_page and (hidden := [table.name for table in tables if table.id not in shown]):
         return failure(f"it does not show the values of {fence(hidden[0])}")
+    if method and not _shows_proven_figures(html, method, trace, table_ids or {}):
+        return failure("its notebook shows other figures than its receipts prove")
     if not has_checksum(html):
         detail = f"NOT checked: the text of {path}, which has no checksum. Rely on the results of this audit."
         return Finding("unchecked", True, detail)
@@ -53,6 +59,20 @@ def check_report(path: Path, trace: Trace) -> Finding:
         f"{path} matches its checksum{values}. Its wording and layout are not proven: rely on this audit."
     )
     return Finding("file", True, detail)
+
+
+def _shows_proven_figures(html: bytes, method: Method, trace: Trace, table_ids: Mapping[str, str]) -> bool:
+    """Whether the figures of its notebook, if it has one, are all the proven ones in their order."""
+    figures = _FIGURE.findall(html)
+    if not figures:
+        return True
+    # Imported on first use: most reports have no notebook.
+    from zkp_nb.verification.shown_cells import fill_notebook
+    from zkp_nb.verification.shown_text import figure_texts
+
+    shown = fill_notebook(method, trace, table_ids)
+    texts = [unescape(text.decode(errors="replace")) if end_tag else None for text, end_tag in figures]
+    return shown is not None and texts == [*figure_texts(shown)]
 
 
 def _shows(markup: str, table: PublishedTable) -> bool:

@@ -126,6 +126,7 @@ class _Auditor:
         self._fixed: set[str] = set()
         """The tables and models that the policy gives by id, or dates."""
         self._of_agreed_method: set[str] = set()
+        self._method_tables: dict[str, str] = {}
         self._fixed_splits: set[tuple[str, str]] = set()
         self._model_rules: dict[str, ModelRule] = {}
         self._fixed_seeds: set[int] = set()
@@ -169,7 +170,10 @@ class _Auditor:
         findings += self._check_method(required)
         findings += self._check_output_rule()
         findings += self._check_files(paths)
-        findings += (check_report(path, self._trace) for path in paths if is_html(path))
+        method = self._policy.method.file if self._policy.method else None
+        findings += (
+            check_report(path, self._trace, method, self._method_tables) for path in paths if is_html(path)
+        )
         findings += self._check_models(required)
         findings += [*self._check_independence(required), *self._check_precision(required), *on_claims]
         earlier = (
@@ -187,7 +191,7 @@ class _Auditor:
             tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table,
             frozenset(self._fixed), advice, frozenset(self._fixed_seeds), self._of_method,
             required_signers=self._required_signers, unaccounted=unaccounted, earlier_models=earlier,
-            handovers=custody.handovers, custody_risks=custody.risks,
+            handovers=custody.handovers, custody_risks=custody.risks, method_tables=self._method_tables,
         )  # fmt: skip
 
     def _open_risks(self, required: Collection[ProvenanceEdge], earlier: Collection[str]) -> tuple[Risk, ...]:
@@ -234,7 +238,8 @@ class _Auditor:
             yield from check_output_rule(self._policy, self._trace, self._find_table)
 
     def _check_files(self, paths: Sequence[Path]) -> Iterator[Finding]:
-        rule, agreed = self._policy.method, dict[str, str]()
+        rule = self._policy.method
+        agreed = self._method_tables
         for name in (*rule.file.sources, *rule.file.outputs) if rule else ():
             with suppress(ZkpError):  # reported as a finding on the method
                 agreed[name] = self._find_table(name).id

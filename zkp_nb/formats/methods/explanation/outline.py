@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.formats.methods.explanation.conventions import convention_sentences
 from zkp_nb.formats.methods.explanation.sentences import Explanation, Sentence
+from zkp_nb.formats.methods.explanation.shown_results import notebook_sections
 from zkp_nb.formats.methods.explanation.terms import NoWording, limited_work
 from zkp_nb.formats.methods.explanation.translation import Translation
 from zkp_nb.formats.methods.precision import precision_sentences
@@ -84,8 +85,19 @@ def sections_of(method: Method, *, as_steps: bool = False) -> Iterator[Section]:
     if method.version > 1:
         plans = {name: template.plan for name, template in method.outputs.items()}
         yield _section("Numbers:", precision_sentences(plans, method.schemas))
-    for heading, *tables in (file.lines() for file in method.files):
-        yield _section(heading, map(str.lstrip, tables))
+    shown = (
+        {name for result in method.notebook.results() for name in result.outputs}
+        if method.notebook
+        else set()
+    )
+    for file in method.files:
+        if as_steps or any(table.output not in shown for table in file.tables):
+            heading, *tables = file.lines()
+            yield _section(heading, map(str.lstrip, tables))
+    if method.notebook:
+        yield from (
+            _section(*section) for section in notebook_sections(method.notebook, with_sources=as_steps)
+        )
 
 
 def _section(heading: str, lines: Iterable[str]) -> Section:

@@ -1,0 +1,74 @@
+"""Lists what a method's notebook shows, for the person who approves it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from zkp_nb.formats.methods.notebook import Notebook, Part, ShownResult, TablePart, ValuePart
+from zkp_nb.formats.plan.expression_text import identifier
+from zkp_nb.util.text import printable
+
+_TICKS: Final = re.compile("[✓✔✅☑⍻🗸🗹🮱]\ufe0f?")
+_VERBS: Final = {"value": "shows", "text": "prints", "chart": "plots", "file": "writes"}
+
+
+def without_ticks(text: str) -> str:
+    """Spells out each tick, which is our mark for what is confirmed."""
+    return _TICKS.sub("(tick)", text)
+
+
+def notebook_sections(notebook: Notebook, *, with_sources: bool) -> Iterator[tuple[str, list[str]]]:
+    """Yields headings with their lines. The results that are left out come last, where they stay on the screen."""
+    results = [*notebook.results()]
+    sections = {
+        "The author's text, which every reader gets:": [*_source_lines(notebook, with_sources)],
+        "Shown results. Text in quotes is the author's, and is not proven:": [
+            _result_line(result) for result in results if result.parts or result.outputs
+        ],
+        "Withheld results, which readers do not get:": [
+            _reason_line(result) for result in results if result.status == "withheld"
+        ],
+        "Results that cannot be confirmed, which readers do not get:": [
+            _reason_line(result) for result in results if result.status == "unconfirmed"
+        ],
+    }
+    yield from ((heading, lines) for heading, lines in sections.items() if lines)
+
+
+def _source_lines(notebook: Notebook, with_sources: bool) -> Iterator[str]:
+    cells = [cell for cell in notebook.cells if cell.source]
+    kinds = {cell.kind for cell in cells}
+    if with_sources:
+        yield from (f"{cell.kind.title()}: {_quote(cell.source)}" for cell in cells)
+    elif kinds:
+        code = " and the code" if "code" in kinds else ", but not the code"
+        included = f"The Markdown cells{code}" if "markdown" in kinds else "The code"
+        yield f"{included}. To read that text, run: zkp method show --steps FILE"
+
+
+def _result_line(result: ShownResult) -> str:
+    parts = [_part_words(part, result) for part in result.parts if part != "\n"] or ["an empty line"]
+    file = f" to {_quote(result.file)}" if result.file else ""
+    loop = ", once for each iteration of its loop" if result.loops else ""
+    return f"{result.name} {_VERBS[result.kind]} {' '.join(parts)}{file}{loop}"
+
+
+def _part_words(part: Part, result: ShownResult) -> str:
+    if isinstance(part, TablePart):
+        return f"the table {identifier(without_ticks(part.output))}"
+    if isinstance(part, ValuePart):
+        output = "" if result.values == result.name else f"{identifier(result.values or '')}."
+        spec = f":{part.spec}" if part.spec else ""
+        return without_ticks(f"{{{output}{identifier(part.column)}{spec}}}")
+    return _quote(part.removesuffix("\n"))
+
+
+def _reason_line(result: ShownResult) -> str:
+    name = f"{result.name} (the file {_quote(result.file)})" if result.file else result.name
+    return f"{name}. The author's reason: {_quote(result.reason)}" if result.reason else name
+
+
+def _quote(text: str) -> str:
+    return "'" + printable(without_ticks(text)).replace("'", "''") + "'"

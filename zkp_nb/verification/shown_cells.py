@@ -1,0 +1,160 @@
+"""The cells of a confirmed notebook: the method's notebook, filled with the published values.
+
+The terminal, the report, the verifier page and the .ipynb file are all written from these cells.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from zkp_nb.errors import TableError
+from zkp_nb.formats.methods.notebook import Kind, NotebookCell, Status
+from zkp_nb.verification.output_files.grid import Published
+from zkp_nb.verification.output_files.shown import Block, Showing, showings_of
+from zkp_nb.verification.output_files.shown_tables import ShownTable
+from zkp_nb.verification.published import PublishedTable
+
+if TYPE_CHECKING:
+    from zkp_nb.formats.methods.document import Method
+    from zkp_nb.verification.provenance import Trace
+
+_MAX_SIZE: Final = 5_000_000
+"""Characters in all cells. A stranger's method could show one long table in each of them."""
+
+_SHOWING_SIZE: Final = 200
+"""What each showing counts beside its text, for its mark."""
+
+
+@dataclass
+class Passage:
+    """One output of a cell. As in Jupyter, consecutive printed results share one.
+
+    Attributes:
+        names: of its results. For an output that no result shows, the name of that output.
+        outputs: the outputs of the method that its figures come from.
+        file: the file that the script writes it to, if any.
+        reason: the author's words for why it is unconfirmed.
+    """
+
+    names: list[str]
+    kind: Kind
+    status: Status
+    blocks: list[Block] = field(default_factory=list)
+    outputs: list[str] = field(default_factory=list)
+    file: str = ""
+    reason: str = ""
+
+    @property
+    def is_left_out(self) -> bool:
+        """Whether it is withheld or unconfirmed, and so has no content."""
+        return self.status in ("withheld", "unconfirmed")
+
+
+class ShownCell(NamedTuple):
+    """A cell of the method with its outputs. `problem` says why its results cannot be laid out."""
+
+    cell: NotebookCell
+    passages: Sequence[Passage]
+    problem: str = ""
+
+
+class ShownNotebook(NamedTuple):
+    """The cells, and the outputs of the method that none of them shows."""
+
+    cells: Sequence[ShownCell]
+    others: Sequence[Passage]
+
+    def passages(self) -> Iterator[Passage]:
+        """Yields all outputs, in their order."""
+        for cell in self.cells:
+            yield from cell.passages
+        yield from self.others
+
+
+def fill_notebook(method: Method, trace: Trace, table_ids: Mapping[str, str]) -> ShownNotebook | None:
+    """Returns the cells, or None if an output has no published values. This checks no proof.
+
+    Args:
+        table_ids: the table that an audit took for each name of the method.
+    """
+    if any(table_ids.get(name) not in trace.published for name in method.outputs):
+        return None
+    tables = {name: trace.published[table_ids[name]] for name in method.outputs}
+    # A record has its label columns last.
+    published = {
+        name: (
+            trace.records[table.id],
+            tuple(row[table.labels :] + row[: table.labels] for row in table.values),
+        )
+        for name, table in tables.items()
+    }
+    cells = [*_fill_cells(method, published)]
+    shown = {
+        name
+        for cell, _, problem in cells
+        if not problem
+        for result in cell.results
+        for name in result.outputs
+    }
+    others = [_plain_passage(name, table) for name, table in tables.items() if name not in shown]
+    return ShownNotebook(cells, others)
+
+
+def _fill_cells(method: Method, published: Published) -> Iterator[ShownCell]:
+    room = _MAX_SIZE
+    for cell in method.notebook.cells if method.notebook else ():
+        showings = []
+        try:
+            _check_room(room if cell.results else 0)
+            for showing in showings_of(cell.results, method.files, published):
+                room -= len(showing.text) + _SHOWING_SIZE
+                _check_room(room)
+                showings.append(showing)
+        except TableError as error:
+            # A failure may have cost much work, so only a few are allowed.
+            room -= _MAX_SIZE // 10
+            yield ShownCell(
+                cell, (), f"{error.what} The values of this cell are at the end, as plain tables."
+            )
+        else:
+            yield ShownCell(cell, _passages_of(showings))
+
+
+def _check_room(room: int) -> None:
+    if room < 0:
+        raise TableError("The notebook is too long to show.")
+
+
+def _passages_of(showings: Iterable[Showing]) -> list[Passage]:
+    passages: list[Passage] = []
+    for result, blocks in showings:
+        passage = Passage([], result.kind, result.status, file=result.file, reason=result.reason)
+        if passages and _continues(passages[-1], passage):
+            passage = passages.pop()
+        if result.status == "confirmed":
+            passage.status = "confirmed"
+        if result.name not in passage.names:
+            passage.names.append(result.name)
+            passage.outputs += [name for name in result.outputs if name not in passage.outputs]
+        passage.blocks += blocks
+        passages.append(passage)
+    return [passage for passage in passages if not _is_blank(passage)]
+
+
+def _continues(last: Passage, following: Passage) -> bool:
+    is_same_stream = (
+        last.kind == following.kind and last.kind in ("text", "file") and last.file == following.file
+    )
+    return is_same_stream and not last.is_left_out and not following.is_left_out
+
+
+def _is_blank(passage: Passage) -> bool:
+    return passage.status == "constant" and not "".join(map(str, passage.blocks)).strip()
+
+
+def _plain_passage(name: str, table: PublishedTable) -> Passage:
+    rows = [["NaN" if text is None else text for text in row] for row in table.values]
+    shown = ShownTable("frame", [table.columns], rows, table.labels, "" if rows else "[0 rows]")
+    return Passage([name], "file", "confirmed", [shown], [name])

@@ -1,0 +1,157 @@
+"""The marks of a confirmed notebook, and its plain text.
+
+Only our own words start at the margin. The author's lines follow `>`, with the proven figures in guillemets, and
+the lines of a proven table follow `|`:
+
+    ✓ Confirmed
+    > Of «500» people, women earn «3.1%» less.
+    | sex  count
+    | F      241
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from typing import TYPE_CHECKING, Final, TypeAlias
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import count_of
+from zkp_nb.formats.methods.explanation.shown_results import without_ticks
+from zkp_nb.util.text import printable
+from zkp_nb.verification.output_files.shown import Block, Figure
+from zkp_nb.verification.output_files.shown_tables import ShownTable
+from zkp_nb.verification.shown_cells import Passage, ShownNotebook
+
+if TYPE_CHECKING:
+    from zkp_nb.formats.methods.notebook import Notebook
+
+Line: TypeAlias = list[str | Figure]
+Paragraph: TypeAlias = list[Line] | ShownTable
+
+CONFIRMED: Final = "✓ Confirmed"
+UNCONFIRMED: Final = "? Not confirmed"
+PROVEN: Final = "✓ Proven"
+"""The analyst's mark. Only a reader's check confirms."""
+
+_MARKS: Final = {
+    "withheld": "– Withheld",
+    "unconfirmed": UNCONFIRMED,
+    "constant": "Author's text, not checked",
+}
+_GUILLEMETS: Final = re.compile("[«»‹›≪≫《》⟪⟫⪡⪢❮❯]")
+_COLOURS: Final = re.compile(r"\x1b\[[0-9;]*m")
+_MAX_LINES: Final = 70
+
+
+def safe_line(text: str) -> str:
+    """Text of the author or the data on one line, without control characters and without our tick."""
+    return printable(without_ticks(text).replace("\xa0", " ").expandtabs())
+
+
+def safe_text(text: str) -> str:
+    """As `safe_line`, but line breaks stay."""
+    return "\n".join(map(safe_line, text.splitlines()))
+
+
+def mark_of(passage: Passage, verdict: str) -> str:
+    """The mark of an output. `verdict` is the mark for those that have proven figures."""
+    return _MARKS.get(passage.status, verdict)
+
+
+def remark_of(passage: Passage) -> str:
+    """Our sentence after the mark, if one is needed."""
+    if passage.status == "withheld":
+        return "This result would show rows of the data, or the agreement leaves it out."
+    if passage.status == "unconfirmed":
+        return "This result is not proven, so it is left out."
+    if passage.kind == "chart":
+        return "This is the table behind a chart. The picture itself is not checked."
+    return ""
+
+
+def file_of(passage: Passage) -> str:
+    """The name of the file or the output that it is, or "" if it is shown on the screen."""
+    return safe_line(passage.file or (passage.names[0] if passage.kind == "file" else ""))
+
+
+def paragraphs_of(passage: Passage) -> Iterator[Paragraph]:
+    """Yields its tables, and the lines between them. The text of those lines is safe to show."""
+    for is_table, blocks in groupby(
+        passage.blocks, lambda block: isinstance(block, ShownTable) and not block.is_inline
+    ):
+        if is_table:
+            yield from (block for block in blocks if isinstance(block, ShownTable))
+        elif lines := _split_lines([*blocks]):
+            yield lines
+
+
+def _split_lines(blocks: Sequence[Block]) -> list[Line]:
+    lines: list[Line] = [[]]
+    for block in blocks:
+        if not isinstance(block, str):
+            lines[-1].append(Figure(safe_line(block.text)))
+            continue
+        for number, text in enumerate(re.split(r"\r?\n", _COLOURS.sub("", block))):
+            if number:
+                lines.append([])
+            if text:
+                lines[-1].append(safe_line(text))
+    filled = [number for number, line in enumerate(lines) if line]
+    return lines[filled[0] : filled[-1] + 1] if filled else []
+
+
+def figure_texts(shown: ShownNotebook) -> Iterator[str]:
+    """Yields every figure and every cell of a table, in the order in which a page shows them."""
+    for passage in shown.passages():
+        for paragraph in paragraphs_of(passage):
+            if isinstance(paragraph, ShownTable):
+                yield from (safe_line(cell) for row in (*paragraph.header, *paragraph.rows) for cell in row)
+            else:
+                yield from (part.text for line in paragraph for part in line if isinstance(part, Figure))
+
+
+def passage_lines(passage: Passage, verdict: str, *, with_name: bool = False) -> Iterator[str]:
+    """Yields the mark of an output, and then its content."""
+    name = file_of(passage) or (passage.names[0] if with_name else "")
+    mark = mark_of(passage, verdict) + (f" ({fence(_unbracketed(name))})" if name else "")
+    reason = f"The author's reason: {_unbracketed(safe_line(passage.reason))!r}" if passage.reason else ""
+    yield ". ".join(filter(None, [mark, f"{remark_of(passage)} {reason}".strip()]))
+    for paragraph in paragraphs_of(passage):
+        if isinstance(paragraph, ShownTable):
+            yield from (f"| {safe_line(line)}" for line in paragraph.text.split("\n"))
+        else:
+            yield from (f"> {''.join(map(_part_text, line))}".rstrip() for line in paragraph)
+
+
+def _part_text(part: str | Figure) -> str:
+    return f"«{_unbracketed(part.text)}»" if isinstance(part, Figure) else _unbracketed(part)
+
+
+def _unbracketed(text: str) -> str:
+    return _GUILLEMETS.sub('"', text)
+
+
+def notebook_lines(shown: ShownNotebook, verdict: str) -> Iterator[str]:
+    """Yields the results for a terminal, without the Markdown and the code."""
+    yield 'In a line that starts with ">", only the «figures» are proven. The rest is the author\'s text.'
+    yield ""
+    for passage in shown.passages():
+        lines = [*passage_lines(passage, verdict, with_name=True)]
+        yield from lines[:_MAX_LINES]
+        if len(lines) > _MAX_LINES:
+            yield f"… and {count_of(len(lines) - _MAX_LINES, 'more line')}. zkp check --notebook FILE writes them all."
+        yield ""
+    for number, cell in enumerate(shown.cells, 1):
+        if cell.problem:
+            yield f"Cell {number} cannot be shown. {safe_line(cell.problem)}"
+
+
+def tally_sentence(notebook: Notebook) -> str:
+    """How many results have proofs, and how many are left out."""
+    counts = Counter(result.status for result in notebook.results())
+    words = {"confirmed": "proven", "withheld": "withheld", "unconfirmed": "not proven"}
+    parts = [f"{count:,} {words[status]}" for status, count in sorted(counts.items()) if status in words]
+    return f"Results of the notebook: {', '.join(parts) or 'none'}."
