@@ -1,10 +1,55 @@
 """The everyday pandas of exploratory notebooks agrees with pandas."""
 
+from pathlib import Path
+
+import numpy as np
+import pandas as pd
 import pytest
 
 from tests.methods.compiler.conftest import DUMMY
+from zkp_nb.methods.checking.comparison import compare
+from zkp_nb.methods.checking.evaluation import evaluate
 
 MEANS = "means = df[['pay', 'hours']].mean()\n"
+
+
+def survey(rows):
+    random = np.random.default_rng(rows)
+    table = pd.DataFrame(
+        {
+            "sex": np.resize([*"FMF"], rows),
+            "team": random.choice([*"abc"], rows),
+            "pay": 20 + 3.25 * random.permutation(rows),
+            "hours": random.integers(1, 9, rows),
+            "left": random.integers(0, 2, rows),
+            "day": [f"202{row % 2}-0{1 + row % 4}-1{row % 7}" for row in range(rows)],
+        }
+    )
+    table.loc[3, "pay"] = None
+    table.loc[5, "team"] = None
+    return table
+
+
+@pytest.mark.filterwarnings("ignore::FutureWarning")
+@pytest.mark.parametrize("line", Path(__file__).with_name("exploration.txt").read_text().splitlines()[1:])
+def test_an_idiom_agrees_with_pandas_on_other_data(job, line):
+    statements, _, expression = line.rpartition(" ;; ")
+    if "stats." in line:
+        pytest.importorskip("scipy")
+        statements = f"from scipy import stats\n{statements}"
+    statements = statements.replace("\\n", "\n")
+    code = f"days = pd.to_datetime(df.day)\n{statements}\nout = {expression}"
+    template = job.make(code, survey(30)).method.outputs["out"]
+    assert not compare(template, {"staff": survey(41)}, job.run(survey(41)))
+
+
+def test_a_loop_over_the_axes_of_a_figure_has_their_length(job):
+    template = job.template("""
+        import matplotlib.pyplot as plt
+        figure, axes = plt.subplots(2, ncols=2)
+        out = sum(len(df) for _ in zip(range(9), axes.flatten())) + len(axes[0])
+    """)
+    assert evaluate(template, {"staff": DUMMY})["out"].tolist() == [4 * len(DUMMY) + 2]
 
 
 @pytest.mark.parametrize(

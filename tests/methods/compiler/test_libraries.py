@@ -47,3 +47,15 @@ def test_a_table_that_is_read_through_gzip_is_a_source(job, name):
     code = f"import gzip\nwith gzip.open({name!r}, 'rt') as file:\n    out = pd.read_csv(file).pay.sum()"
     (source,) = job.make(code, check=name.endswith("gz")).method.sources.values()
     assert source.columns == {"pay": "number"}
+
+
+def test_the_encoding_that_reads_the_dummy_file_is_listed(job):
+    Path("more.csv").write_bytes(b"caf\xe9\n1\n")
+    method, report, _ = job.make("""
+        try:
+            out = len(pd.read_csv('more.csv'))
+        except Exception:
+            out = len(pd.read_csv('more.csv', encoding='latin1'))
+    """)
+    assert method.sources["more"].reading.options == {"encoding": "'latin1'"}
+    assert "several encodings" in report[-1]

@@ -94,3 +94,26 @@ def chi2_sf(x: Data, df: Data) -> Data:
 @replaces("scipy.stats.chi2", name="cdf")
 def _chi2_cdf(x: Data, df: Data) -> Data:
     return 1 - chi2_sf(x, df)
+
+
+def f_sf(statistic: Data, numerator: int, denominator: Data) -> Data:
+    """The tail of the F distribution, whose first degrees of freedom are constant.
+
+    It is the incomplete beta function I(x; a, b), with b = numerator / 2. Each step from b to b + 1 adds
+    x^a (1 - x)^b / (b B(a, b)). The series starts at b = 1, or with Student's distribution at b = 1/2.
+    """
+    a = denominator / 2
+    scaled = numerator * statistic
+    x = divide(denominator, denominator + scaled)
+    if numerator % 2:
+        tail = 2 * _t_sf(np.sqrt(scaled), denominator)
+        # The step from a to a + 1 has the same beta function, which plans cannot compute otherwise.
+        following = 2 * _t_sf(np.sqrt(divide(scaled * (denominator + 2), denominator)), denominator + 2)
+        step = (tail - following) * denominator
+    else:
+        tail = np.exp(a * np.log(x))
+        step = tail * a * (1 - x)
+    for twice_b in range(2 - numerator % 2, numerator, 2):
+        tail = tail + step
+        step = divide(step * (1 - x) * (denominator + twice_b), twice_b + 2)
+    return tail

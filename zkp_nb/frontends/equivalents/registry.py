@@ -11,7 +11,7 @@ from zkp_nb.frontends.signatures.parameters import Function
 
 MODULES: Final = {
     "numpy": "weighted",
-    "scipy": "distributions samples",
+    "scipy": "distributions samples moments",
     "statsmodels": "weighted survival proportions",
     "sklearn": "classification scores",
     "lifelines": "survival",

@@ -17,7 +17,7 @@ _MAX_EXACT: Final = 8
 """Up to this size of a sample without ties, scipy enumerates the distribution of U."""
 
 
-def _samples(given: Sequence[Data], nan_policy: str) -> tuple[list[Data], Data]:
+def as_samples(given: Sequence[Data], nan_policy: str) -> tuple[list[Data], Data]:
     """The samples as series, and whether a missing value or an empty sample makes the result NaN."""
     check_option("nan_policy", nan_policy, "propagate", "omit", "raise")
     samples, is_undefined = [numbers(values)[0] for values in given], scalar(False)
@@ -32,19 +32,19 @@ def _samples(given: Sequence[Data], nan_policy: str) -> tuple[list[Data], Data]:
 
 @_statistic
 def sem(a: Data, *, ddof: int = 1, nan_policy: str = "propagate") -> Data:
-    (sample,), is_undefined = _samples([a], nan_policy)
+    (sample,), is_undefined = as_samples([a], nan_policy)
     return sample.sem(ddof=ddof).mask(is_undefined | (sample.count() < 2))
 
 
 @_statistic
 def iqr(x: Data, *, nan_policy: str = "propagate") -> Data:
-    (sample,), is_undefined = _samples([x], nan_policy)
+    (sample,), is_undefined = as_samples([x], nan_policy)
     return (sample.quantile(0.75) - sample.quantile(0.25)).mask(is_undefined)
 
 
 def _rank_sums(given: Sequence[Data], nan_policy: str) -> tuple[list[Data], list[Data], Data]:
     """Each sample's size, the excess of its rank sum over the expected one, and the term that corrects for ties."""
-    samples, is_undefined = _samples(given, nan_policy)
+    samples, is_undefined = as_samples(given, nan_policy)
     pooled = stack(sample.to_frame("value").assign(sample=at) for at, sample in enumerate(samples))
     members = {f"sample {at + 1}": pooled["sample"] == at for at in range(len(samples))}
     table = totals_by(pooled["value"], tied=1, **members)

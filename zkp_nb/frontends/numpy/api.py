@@ -177,8 +177,30 @@ def _arange(*bounds: Any) -> Any:
 
 def _filled(value: Any, shape: Any, dtype: Any = float) -> Any:
     rows, *width = shape if isinstance(shape, tuple) else [shape]
+    table = rows.counts if isinstance(rows, Scalar) and width and c.is_general() else None
+    if table is not None and table.known_length and rows.col.expr == table.rows.scalar("count"):
+        return np.full((table.known_length, *width), value, dtype)
     found = _arange(rows).each(lambda _: constant(value)).astype(dtype)
     return as_array(found.but(cols=found.cols * width[0]), Matrix) if width else found
+
+
+def _filled_like(number: int, value: Any, dtype: Any = None) -> Any:
+    if c.is_general() and isinstance(value, Table) and value.ndim == 2 and value.known_length:
+        # Real, so that all of numpy can make a mask of it, as for the heat map of correlations.
+        return np.full((value.known_length, len(value.cols)), number, dtype or float)
+    filled = as_array(value.each(lambda _: constant(number)))
+    return filled if dtype is None else filled.astype(dtype)
+
+
+def _triangle(comparison: str, m: Any, k: int = 0) -> Any:
+    if m.ndim != 2:
+        raise Unsupported("`triu` and `tril` are supported only for a matrix.")
+    matrix = matrix_of(m)
+    cols = []
+    for place, col in enumerate(matrix.cols):
+        is_kept = a.compare(comparison, matrix.places(), constant(place - k))
+        cols.append(c.case([(is_kept, col)], constant(False if col.kind == "bool" else 0)))
+    return matrix.but(cols=cols)
 
 
 def _diff(value: Any) -> Any:
@@ -281,8 +303,11 @@ _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "ravel": lambda value: as_array(value).ravel(),
     "reshape": lambda value, shape: as_array(value).reshape(shape),
     "nan_to_num": lambda value, nan=0: as_array(value.fillna(nan)),
-    "zeros_like": lambda value: as_array(value.each(lambda _: constant(0))),
-    "ones_like": lambda value: as_array(value.each(lambda _: constant(1))),
+    "zeros_like": partial(_filled_like, 0),
+    "ones_like": partial(_filled_like, 1),
+    "triu": partial(_triangle, "<="),
+    "tril": partial(_triangle, ">="),
+    "shape": lambda value: value.shape,
 }
 _CONSTANTS: Final = """nan inf pi e newaxis linspace number integer floating object_ str_ bool_ datetime64 timedelta64
 int8 int16 int32 int64 uint8 uint16 uint32 uint64 float16 float32 float64"""

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
+from contextlib import suppress
+from copy import copy
 from dataclasses import replace
 from functools import reduce
-from typing import Any
+from typing import Any, Final
 
 import pandas as pd
 
+from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic, conversions, strings, times
 from zkp_nb.frontends.pandas import cols as c
@@ -21,6 +24,8 @@ from zkp_nb.frontends.pandas.scalars import Parts, Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
+
+_ONLY_FIRST_MATCH: Final = "`findall` is supported only with `.str[0]`. Use `extract` or `count`."
 
 
 class _Accessor(Symbolic):
@@ -35,7 +40,7 @@ class Strings(_Accessor):
     """`str`."""
 
     def __getattr__(self, name: str) -> Any:
-        if name.startswith("_") or name in ("extractall", "findall"):
+        if name.startswith("_") or name == "extractall":
             return super().__getattr__(name)
         return lambda *args, **options: self._series.each(
             lambda col: strings.applied(name, col, *args, **options)
@@ -63,8 +68,11 @@ class Strings(_Accessor):
             return Parts(self._series.holding, col, pat, n, reverse=reverse)
         samples = [each for each in col.values() or [col.first()] if isinstance(each, str)]
         count = n + 1 if n > 0 else max((len(each.split(pat)) for each in samples), default=2)
-        if c.is_general():
+        if (spreads := CONTEXT.get().spreads) and c.is_general():
             most = self._series.holding(strings.part_count(col, pat)).max().col
+            if n <= 0:
+                with suppress(ZkpError):  # In a loop over the data, the first value must do.
+                    count = int(spreads.peek(self._series.rows, most.expr).value)
             col = c.require(arithmetic.compare(">=" if n > 0 else "=", most, c.constant(count)), col)
         return self._frame(
             {at: c.guarded(strings.part, col, pat, at, n, reverse=reverse) for at in range(count)}
@@ -94,6 +102,9 @@ class Strings(_Accessor):
             return self._frame(found)
         return self._series.holding(*found.values()).called(names.get(1, self._series.name))
 
+    def findall(self, pat: str, flags: int = 0) -> _Matches:
+        return _Matches(self._series, pat, flags)
+
     def cat(self, others: Any = None, sep: str = "", na_rep: str | None = None) -> Any:
         series = self._series
         if others is None:
@@ -105,7 +116,18 @@ class Strings(_Accessor):
 
     def get_dummies(self, sep: str = "|") -> Any:
         col, values = self._series.col, self._series.col.values()
-        if values is None or (c.is_general() and not col.exact):
+        spreads = CONTEXT.get().spreads
+        if spreads and c.is_general() and (values is None or not col.exact):
+            parts = self.split(sep, regex=False).explode()
+            parts = parts[parts != ""]
+            enclosed = c.once(c.computed("concat", "string", sep, col, sep))
+            return self._frame(
+                {
+                    tag: c.number(c.definite(c.computed("contains", "bool", enclosed, f"{sep}{tag}{sep}")))
+                    for tag in spreads.labels(parts.rows, parts.col.expr, floats=False)
+                }
+            )
+        if values is None:
             raise Unsupported("`str.get_dummies` is supported only for a column with few values.")
         CONTEXT.get().computed = True
         padded = reduce(arithmetic.add, [c.constant(sep), col, c.constant(sep)])
@@ -114,6 +136,38 @@ class Strings(_Accessor):
             it: strings.applied("contains", padded, f"{sep}{it}{sep}", regex=False, na=False) for it in tags
         }
         return self._frame({tag: c.number(test) for tag, test in tests.items()})
+
+
+class _Matches(_Accessor):
+    """The lists that `findall` gives. Only their first item is a column."""
+
+    def __init__(self, series: Series, pattern: str, flags: int) -> None:
+        super().__init__(series)
+        self._pattern = pattern
+        self._flags = flags
+        self._is_accessor = False
+
+    def attribute(self, name: str) -> _Matches:
+        if name != "str":
+            raise Unsupported(_ONLY_FIRST_MATCH)
+        accessor = copy(self)
+        accessor._is_accessor = True
+        return accessor
+
+    def __getitem__(self, key: object) -> Series:
+        groups = re.compile(self._pattern).groups
+        if not (self._is_accessor and isinstance(key, int) and key == 0 and groups < 2):
+            raise Unsupported(_ONLY_FIRST_MATCH)
+        whole, group = (
+            strings.extracted(self._series.col, self._pattern, number, self._flags) for number in (0, groups)
+        )
+        # A group that takes no part in the match gives an empty string.
+        return self._series.holding(
+            c.where_present(whole, c.filled(group, c.constant(""))) if groups else whole
+        )
+
+    def as_scalar(self) -> Col:
+        raise Unsupported(_ONLY_FIRST_MATCH)
 
 
 class Times(_Accessor):
@@ -161,7 +215,7 @@ class Categories(_Accessor):
     def codes(self) -> Any:
         col = self._series.col
         if col.kind == "bins":
-            found = replace(col, kind="int")
+            found = replace(col, kind="int", bin_names=())
         elif col.categories is None and (not col.exact or col.values() is None):
             if col.domain and col.domain[0].members is not self._series.rows.members:
                 raise Unsupported("The codes depend on rows that are gone. Take them right after `astype`.")
@@ -188,7 +242,12 @@ class Categories(_Accessor):
         return self._series.replace(removals, None)
 
     def rename_categories(self, new_categories: Any) -> Any:
-        old, new = categories_of(self._series.col), new_categories
+        col = self._series.col
+        if col.categories is None and col.domain and isinstance(new_categories, list):
+            codes = c.require((self.categories.size == len(new_categories)).col, self.codes.col, ValueError)
+            labels = c.mapped(codes, dict(enumerate(new_categories)))
+            return self._series.holding(replace(labels, categories=tuple(new_categories)))
+        old, new = categories_of(col), new_categories
         if callable(new) or isinstance(new, Mapping):
             function: Callable[[Any], Any] = (
                 new if callable(new) else lambda each: new_categories.get(each, each)

@@ -18,6 +18,7 @@ from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.compound_cells import compound, parts_in
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.numbering import as_rank
+from zkp_nb.frontends.pandas.recoding import recoded_numbers
 from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, is_columns, listed
@@ -242,6 +243,15 @@ def replace(self: Values, to_replace: Any = _ABSENT, value: Any = _ABSENT, regex
             olds = listed(list(old) if isinstance(old, tuple) else old) or [None]
             old = dict(zip(olds, new if isinstance(new, list | tuple) else [new] * len(olds), strict=True))
         result = conversions.substituted(col, old, regex)
+        may_be_recoded = is_aimed or col.kind == "mixed" or col.first() in old
+        if (
+            c.is_general()
+            and isinstance(self, Table)
+            and result.kind == "mixed"
+            and may_be_recoded
+            and not regex
+        ):
+            result = recoded_numbers(self, col, old) or result
         if (
             c.is_general()
             and is_aimed
@@ -325,6 +335,8 @@ def map_(self: Values, arg: Any = None, *args: Any, func: Any = None, **options:
 def apply_to_values(self: Values, func: Any, args: tuple[Any, ...] = (), **options: Any) -> Any:
     if isinstance(func, str | list | dict):
         return self.agg(func, *args, **options)
+    if isinstance(self, Series) and parts_in(self.cols[0], "split") and not args:
+        return self.str.apply(func, **options)
     mapped = map_(self, func, *args, **options)
     if isinstance(mapped, Series) and (parts := parts_in(mapped.col, "row")):
         return mapped.as_type(DataFrame, columns=labels_index(c.categories(mapped.col)), cols=parts)

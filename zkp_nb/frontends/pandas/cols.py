@@ -70,6 +70,7 @@ class Col:
         is_unrounded: a `float` may have endless digits, as a quotient or a root does.
         is_unsorted: as a level of an index, it has an order of its own, which `unstack` gives to the columns.
         parts: the types of what a compound cell holds.
+        bin_names: in a method, the name of each of the `bins`, as a scalar.
         is_date: a `time` is printed without its time of day.
         is_recoded: it is `mixed` because numbers replaced strings, which is meant to leave none.
     """
@@ -90,6 +91,7 @@ class Col:
     is_unrounded: bool = False
     is_unsorted: bool = False
     parts: tuple[Col, ...] = ()
+    bin_names: tuple[Col, ...] = ()
     is_date: bool = False
     whole_if: tuple[Expr, ...] = ()
     int_if: tuple[Expr, ...] = ()
@@ -210,7 +212,16 @@ def dtype_of(col: Col) -> Any:
         return col.dtype
     if col.categories is not None or col.kind == "bins":
         return pd.CategoricalDtype(list(col.categories) if col.categories else None)
-    named = {"int": "int64", "float": "float64", "bool": "bool", "time": "M8[ns]", "duration": "m8[ns]"}
+    if col.is_date:
+        return np.dtype(object)
+    named = {
+        "seconds": "m8[ns]",
+        "int": "int64",
+        "float": "float64",
+        "bool": "bool",
+        "time": "M8[ns]",
+        "duration": "m8[ns]",
+    }
     return pd.Series([""]).dtype if col.kind == "string" else np.dtype(named.get(col.kind, object))
 
 
@@ -568,6 +579,13 @@ def mapped(col: Col, mapping: Mapping[Any, Any], otherwise: Col | None = None) -
         ]
         found = replace(found, expr=call("map", col.expr, *args, last.expr))
     return case([(is_null(col), each) for each in missing], found)
+
+
+def named_bins(col: Col) -> Col:
+    """The `bin_names` in place of the numbers of the bins."""
+    number = once(Col(col.expr, "int", col.nullable))
+    tests = (computed("=", "bool", number, place) for place in range(len(col.bin_names)))
+    return case([*zip(tests, col.bin_names, strict=True)], constant(None))
 
 
 def tabulated(col: Col, function: Callable[[Any], Any], what: str) -> Col:

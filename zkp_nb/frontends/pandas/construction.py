@@ -58,6 +58,8 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
     values, first = cache(partial(source.distinct, name)), cache(partial(source.first, name))
     if kind == "object" and categories is None:
         kind = _NUMBERS.get(type(first()), kind)
+    if kind == "object" and c.is_general() and isinstance(first(), str):
+        kind = "string"  # Before pandas 3 they are objects, but a method requires the type.
     # A column of nothing but nulls is committed as integers, whatever its dtype.
     is_empty = kind not in c.NUMERIC and name in source.nullable and first() is None and values() == [None]
     col = Col(
@@ -227,6 +229,19 @@ class Transposed(Symbolic):
     def __init__(self, table: Table) -> None:
         self.T = table
 
+    def __setattr__(self, name: str, value: object) -> None:
+        if name in ("index", "columns"):
+            self.T = self.T.set_axis(value, axis=int(name == "index"))
+        else:
+            super().__setattr__(name, value)
+
+    def __getitem__(self, key: object) -> object:
+        return self.T.T[key]
+
+    def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        table = self.T if builtin == "isinstance" else self.T.T
+        return table.as_argument_of(builtin, *args, **options)
+
     def transpose(self) -> Table:
         return self.T
 
@@ -289,6 +304,8 @@ def data_frame(
     """`pd.DataFrame`."""
     found: Any
     data = data.tolist() if isinstance(data, Grid) else data
+    if isinstance(data, Transposed) and not data.T.by_position:
+        data = data.T.T
     if isinstance(data, Series) and data.container is list and (parts := parts_in(data.cols[0])):
         data = as_array(data.but(cols=parts), Matrix)
     if isinstance(data, Unknown):

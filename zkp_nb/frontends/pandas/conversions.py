@@ -16,6 +16,7 @@ from zkp_nb.formats.plan.expressions import NULL, Literal, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import infinities, strings, times
+from zkp_nb.frontends.pandas.bin_names import with_bin_names
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.reductions import Over, reduced
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
@@ -34,7 +35,7 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
         if col.kind in ("period", "time") or c.holds_dates(col):
             col = times.period_text(col) if col.kind == "period" else times.column_text(col)
         if col.kind == "bins":
-            return col
+            return cast(c.named_bins(col), dtype) if col.bin_names else col
         bins = [each for each in col.categories or () if re.fullmatch(r"[\[(]-?\d+, -?\d+[\])]", str(each))]
         if bins and c.is_general():
             col = c.require_present(col)
@@ -177,7 +178,12 @@ def cut(
         steps = (
             a.divide(a.multiply(a.subtract(high, low), constant(at)), constant(bins)) for at in range(1, bins)
         )
-        binned = _binned(col, [None, *(a.add(low, each) for each in steps), None], right, labels)
+        inner = [a.add(low, step) for step in steps]
+        binned = _binned(col, [None, *inner, None], right, labels)
+        if binned.kind == "bins" and col.kind in c.NUMERIC:
+            margin = a.multiply(a.subtract(high, low), constant(0.001))
+            bounds = [a.subtract(low, margin), *inner, high] if right else [low, *inner, a.add(high, margin)]
+            binned = with_bin_names(binned, bounds, precision, right=right, include_lowest=include_lowest)
         return _require_increasing([low, high], binned, None)
     if isinstance(bins, pd.IntervalIndex):
         labels, right, bins = bins, bins.closed == "right", [*bins.left, bins[-1].right]
@@ -234,6 +240,8 @@ def qcut(
         )
         number = reduce(a.add, map(c.number, is_above), constant(0))
         return _require_increasing([bounds[0], bounds[-1]], c.where_present(binned, number), None)
+    if col.kind in c.NUMERIC:
+        binned = with_bin_names(binned, bounds, precision, right=True, include_lowest=True)
     return _require_increasing(bounds, binned, error)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any, ClassVar, Self
 
+import numpy as np
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -84,7 +85,8 @@ class DataFrame(Table):
     def numeric(self, wanted: bool = True) -> Any:
         """What `numeric_only` leaves."""
         numbers = [
-            it.kind in c.NUMERIC and it.categories is None and not c.holds_objects(it) for it in self.cols
+            it.kind in c.NUMERIC and it.categories is it.domain is None and not c.holds_objects(it)
+            for it in self.cols
         ]
         return self.picked(self.ruler().loc[:, numbers]) if wanted else self
 
@@ -164,6 +166,8 @@ class DataFrame(Table):
             other = dict(zip(other.columns, cols, strict=True))
         if isinstance(other, Mapping | pd.Series):
             return [c.constant(other.get(label)) for label in self.columns]
+        if isinstance(other, np.ndarray) and other.shape[1:] == (len(self.cols),):
+            return [self.column_from(column.tolist()) for column in other.T]
         if not isinstance(other, Symbolic) and pd.api.types.is_list_like(other):
             return [c.constant(each) for each in other]
         return super().spread(other)

@@ -30,7 +30,7 @@ from zkp_nb.frontends.pandas.reductions import REDUCTIONS, UNPROVEN, reduced
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.sequences import SEQUENTIAL
 from zkp_nb.frontends.pandas.series import Series
-from zkp_nb.frontends.pandas.summaries import aggregated, description, name_of
+from zkp_nb.frontends.pandas.summaries import aggregated, as_method_name, description, name_of
 from zkp_nb.frontends.pandas.table import Level, Scope, Table, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.frontends.relations import deferred
@@ -73,6 +73,8 @@ class GroupBy(Symbolic):
             return partial(self._reduced, name)
         if name in _TRANSFORMS:
             return lambda *args, **options: self._spread(getattr(self.inside(), name)(*args, **options))
+        if name in ("corr", "cov") and isinstance(self.table, DataFrame):
+            return partial(self._pairwise, name)
         if name in ("nlargest", "nsmallest", "corr", "cov"):
             return lambda *args, **options: self.apply(name, *args, **options)
         if name in ("rolling", "expanding", "ewm"):
@@ -122,7 +124,7 @@ class GroupBy(Symbolic):
 
     def with_every_category(self) -> GroupBy:
         """With a group for every combination of the keys' values, if some key is categorical."""
-        if all(key.col.categories is key.col.domain is None for key in self.by):
+        if all(key.col.categories is key.col.domain is None and not key.col.bin_names for key in self.by):
             return self
         if len(self.by) == 1 and self.by[0].col.domain == (self.whole.rows, self.by[0].col.expr, ()):
             return self
@@ -131,6 +133,8 @@ class GroupBy(Symbolic):
 
     def _key_values(self, key: Col) -> Series:
         """The categories of a key, or else the values that occur."""
+        if key.bin_names:
+            key = replace(key, categories=tuple(range(len(key.bin_names))))
         rows, expr, added = key.domain or (self.whole.rows, key.expr, ())
         groups = rows.group([expr])
         observed = Series(groups, None, None, key.moved(groups.key[0]))
@@ -336,11 +340,24 @@ class GroupBy(Symbolic):
         if isinstance(table, Series):
             cells: Mapping[Any, Col] = description(table, percentiles)
         else:
-            each = table.select_dtypes(include).items()
+            is_whole = not table.select_dtypes(include).cols
+            each = (table if is_whole else table.select_dtypes(include)).items()
             cells = {
                 (label, name): col for label, it in each for name, col in description(it, percentiles).items()
             }
         return self.grouped(list(cells), list(cells.values()))
+
+    def _pairwise(self, name: str, *, numeric_only: bool = False, **options: object) -> Any:
+        """The matrix of `corr` or `cov` for each group."""
+        table = self.inside().numeric(numeric_only)
+        cells = {
+            (column, row): getattr(first, name)(second, **options).col
+            for column, first in table.items()
+            for row, second in table.items()
+        }
+        if not (self.as_index and self.group_keys):
+            raise Unsupported(f"`{name}` of groups is supported only with their keys in the index.")
+        return self.grouped([*cells], [*cells.values()]).stack(future_stack=True)
 
     def ohlc(self) -> Any:
         return self.agg(open="first", high="max", low="min", close="last")
@@ -366,6 +383,11 @@ class GroupBy(Symbolic):
             found = Scalar(c.opaque("The function gives a list for each group."))
         if c.is_general() and isinstance(found, Series) and table.ndim == 2 and not found.has_index_of(table):
             return self._of_series(found)
+        if isinstance(found, Series) and isinstance(table, Series):
+            found = found.called(table.name)
+            # pandas takes the names of the levels from the groups' results, whose name was the group's key.
+            if not found.has_index_of(table) and [level.name for level in found.levels] == [table.name]:
+                found = found.rename_axis(None)
         if isinstance(found, Table):
             return self._stacked(found)
         if isinstance(found, Row):
@@ -401,7 +423,9 @@ class GroupBy(Symbolic):
         wider = replace(
             self, by=[*self.by, *counted], as_index=True, drops_nulls=False, is_sorted=bool(self.by)
         )
-        has_categories = any(level.col.categories is not None or level.col.domain for level in counted)
+        has_categories = any(
+            level.col.categories is not None or level.col.domain or level.col.bin_names for level in counted
+        )
         found = (wider.with_every_category() if has_categories else wider).size()
         keys = found.levels[: len(self.by)]
         tested = [*keys * self.drops_nulls, *found.levels[len(keys) :] * options.get("dropna", True)]
@@ -425,6 +449,7 @@ class GroupBy(Symbolic):
 
     def transform(self, func: Any, *args: Any, **options: Any) -> Any:
         table = self.inside()
+        func = as_method_name(func)
         if isinstance(func, str) and func in ("cumcount", "ngroup"):
             return getattr(self, func)()
         if isinstance(table, DataFrame) and isinstance(func, str) and func == "size":
@@ -567,8 +592,11 @@ def value_counts(
     if args:
         subset, normalize = (args[0], normalize) if isinstance(self, DataFrame) else (None, args[0])
     if bins is not None:
-        if isinstance(bins, int) or normalize:
-            raise Unsupported("`value_counts` is supported only with listed bins and without `normalize`.")
+        if normalize:  # The total includes the values that are in no bin.
+            return (value_counts(self, bins=bins, **options) / self.size).called("proportion")
+        if isinstance(bins, int) and not c.is_general():
+            raise Unsupported("Outside a method, `value_counts` is supported only with listed bins.")
+        options.pop("dropna", None)
         self = self.each(partial(conversions.cut, self.over), bins, include_lowest=True).called(None)
     found = GroupBy(self, self, []).value_counts(subset, normalize, **options)
     by_value = options.get("sort") is False and (

@@ -87,7 +87,8 @@ def _sum(over: Over, col: Col, min_count: int = 0) -> Col:
 
 
 def _real(col: Col) -> c.Kind:
-    return "seconds" if number(col).kind == "seconds" else "float"
+    kind = number(col).kind
+    return kind if kind == "seconds" or (kind == "time" and not col.unit) else "float"
 
 
 def _var(over: Over, col: Col, ddof: int = 1) -> Col:

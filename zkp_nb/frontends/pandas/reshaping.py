@@ -14,7 +14,7 @@ from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported
 from zkp_nb.formats.plan.operators import Union
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import conditions, conversions, strings
+from zkp_nb.frontends.pandas import conditions, conversions, strings, times
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.compound_cells import parts_in
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -101,6 +101,8 @@ def _pivoted(
 ) -> Any:
     """One column for each column of the groups and each value of the keys in `rows`. With `outer`, labels name both."""
     table = groups.inside()
+    if c.is_general():  # The text of periods sorts as they do.
+        keys = [Level(name, times.period_text(col) if col.kind == "period" else col) for name, col in keys]
     others = [*(table.columns if outer else ()), *(each.name for each in groups.by)]
     values = [_occurring(rows, each.col, others) for each in keys]
     combinations = list(product(*values))
@@ -182,9 +184,13 @@ def pivot_table(
             {name_of(it): pivot_table(data, values, index, columns, it, *options) for it in aggfunc}, axis=1
         )
     if not index:
+        if margins:
+            raise Unsupported("`margins` is supported only with an `index`.")
         return pivot_table(data, values, columns, None, aggfunc, fill_value).T
     keys = groupby(data, [*index, *columns], observed=True)
-    has_empty_groups = not observed and any(key.col.categories or key.col.domain for key in keys.by)
+    has_empty_groups = not observed and any(
+        key.col.categories or key.col.domain or key.col.bin_names for key in keys.by
+    )
     if c.is_general() and (
         not dropna or (has_empty_groups and aggfunc not in _NULL_IF_EMPTY) or aggfunc in _SPREADS
     ):
@@ -264,6 +270,8 @@ def crosstab(
 ) -> Any:
     """`pd.crosstab`."""
     base = table_of(listed(index)[0])
+    if isinstance(columns, str):
+        columns = base.holding(constant(columns)).called(None)
     keys = []
     for given, names, stem in ((index, rownames, "row"), (columns, colnames, "col")):
         names = names or [

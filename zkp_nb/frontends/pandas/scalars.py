@@ -8,6 +8,7 @@ from __future__ import annotations
 import operator
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from copy import copy
 from dataclasses import replace
 from datetime import date
 from functools import partial, reduce
@@ -308,6 +309,18 @@ class Parts(Symbolic):
         series: Series = self._wrap(compound([self._col, c.constant(self._separator)], "split"))
         return series
 
+    def as_scalar(self) -> Col:
+        """The list as one cell."""
+        if self._wrap is not Scalar or self._limit >= 0 or not c.is_general():
+            raise Unsupported("A cell cannot hold the parts of this string.")
+        return compound([self._col, c.constant(self._separator)], "split")
+
+    def dropna(self) -> Parts:
+        present = self._wrap(self._col).dropna()
+        parts = copy(self)
+        parts._wrap = present.holding
+        return parts
+
     def explode(self, ignore_index: bool = False) -> Any:
         return self.as_series().explode(ignore_index=ignore_index)
 
@@ -327,10 +340,15 @@ class Parts(Symbolic):
         return self.len() if builtin == "len" else super().as_argument_of(builtin)
 
     def apply(self, function: Any, **options: Any) -> Any:
+        if getattr(function, "_real", None) is pd.Series and self._limit < 0:
+            return self._wrap(self._col).str.split(self._separator, expand=True, regex=False)
+
         def one(_: Scalar) -> Any:
             parts = object.__new__(Parts)
             parts.__dict__.update(self.__dict__, _wrap=Scalar)
-            return parts.len() if function is len else function(parts, **options)
+            if function is len:
+                return parts.len().each(c.require_present, TypeError)
+            return function(parts, **options)
 
         return self._wrap(self._col).apply(one)
 

@@ -46,6 +46,9 @@ class Series(Table):
 
     def attribute(self, name: str) -> Any:
         labels, key = vars(self).get("group_name", (None, None))
+        has_labels = not (self.by_position or self.container) and self.levels[0].col.kind == "string"
+        if has_labels and not name.startswith("_") and not hasattr(pd.Series, name):
+            return self.loc[name]
         return key if name == "name" and labels is self.columns else super().attribute(name)
 
     def holding(self, col: Col) -> Self:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from types import FunctionType
 from typing import Any, Final
 
 import numpy as np
@@ -13,7 +14,7 @@ from zkp_nb.formats.plan.expressions import TRUE, Unsupported, call
 from zkp_nb.frontends.numpy.arrays import as_array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import conditions
+from zkp_nb.frontends.pandas import conditions, strings, times
 from zkp_nb.frontends.pandas.cellwise import attempted
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -86,6 +87,7 @@ def _is_empty(table: Table) -> object:
 
 _PROPERTIES: dict[str, Callable[[Any], Any]] = {
     "shape": lambda self: (length(self), len(self.cols))[: self.ndim],
+    "axes": lambda self: [self.index, self.columns][: self.ndim],
     "size": lambda self: length(self) * len(self.cols) if self.ndim == 2 else length(self),
     "empty": _is_empty,
 }
@@ -187,8 +189,19 @@ def name_of(function: Any) -> str:
     return function if isinstance(function, str) else getattr(function, "__name__", "<lambda>")
 
 
+def as_method_name(function: object) -> object:
+    """Before pandas 3, `agg(np.std)` means `agg("std")`, which skips nulls and has another `ddof`."""
+    if c.COPY_ON_WRITE or not isinstance(function, FunctionType):
+        return function
+    name = function.__name__.removeprefix("nan")
+    origin = getattr(vars(function).get("binding"), "function", function)
+    is_numpy = getattr(origin, "__module__", "") == "zkp_nb.frontends.numpy.api"
+    return name if is_numpy and name in ("median", "std", "var") else function
+
+
 def aggregated(series: Series, function: Any, *args: Any, **options: Any) -> Col:
     """One value of a series, by a function or its name."""
+    function = function if args or options else as_method_name(function)
     if isinstance(function, str) and function in ("size", "first", "last"):
         return c.guarded(reduced, function, series.over(), series.col)
     if not isinstance(function, str) and function in (sum, min, max):
@@ -198,6 +211,7 @@ def aggregated(series: Series, function: Any, *args: Any, **options: Any) -> Col
 
 @method(Table, names="agg aggregate")
 def agg(self: Table, func: Any = None, axis: Any = 0, *args: Any, **options: Any) -> Any:
+    func = func if args or options else as_method_name(func)
     if isinstance(self, Series):
         named = options if func is None else func if isinstance(func, Mapping) else None
         if named is None and not isinstance(func, list):
@@ -235,7 +249,9 @@ def agg(self: Table, func: Any = None, axis: Any = 0, *args: Any, **options: Any
 def description(series: Series, percentiles: Any = None) -> dict[str, Col]:
     """The cells of `describe`."""
     col, over = series.col, series.over()
-    if col.kind not in ("int", "float") or col.categories is not None or c.holds_objects(col):
+    is_time = col.kind == "time" and not col.is_date
+    is_numeric = is_time or col.kind in ("int", "float", "duration", "seconds")
+    if not is_numeric or col.categories is not None or col.domain or c.holds_objects(col):
         top = over.of("first", col, order=(*sort_keys([_frequency(series, col)], False), *over.order))
         frequency = reduced("sum", over, a.compare("=", col, top))
         return {
@@ -244,7 +260,7 @@ def description(series: Series, percentiles: Any = None) -> dict[str, Col]:
             "top": top,
             "freq": frequency,
         }
-    labels = pd.Series([0.0]).describe(percentiles).index
+    labels = pd.Series([0.0]).describe(percentiles).index.drop(["std"] if is_time else [])
     return {
         label: reduced("quantile", over, col, round(float(label[:-1]) / 100, 12))
         if label.endswith("%")
@@ -253,19 +269,34 @@ def description(series: Series, percentiles: Any = None) -> dict[str, Col]:
     }
 
 
+def _described_column(series: Series, percentiles: object) -> dict[str, Col]:
+    """The cells of `describe` in one column, where flags and times stand among counts, and so become text."""
+    cells = description(series, percentiles)
+    return {label: c.guarded(_beside_counts, cell) for label, cell in cells.items()}
+
+
+def _beside_counts(cell: Col) -> Col:
+    if cell.kind in ("duration", "seconds", "period", "bins") or (cell.kind == "time" and cell.unit):
+        raise Unsupported("`describe` is not supported for this type. Convert the column to numbers first.")
+    if cell.kind == "time" and cell.is_date:
+        return times.isoformat(cell)
+    if cell.kind == "time":
+        return strings.replaced(times.strftime(c.once(cell), "%F %T.%f"), r"\.0+$", "", regex=True)
+    return c.text(cell) if cell.kind == "bool" else cell
+
+
 @method(Table)
 def describe(self: Table, percentiles: Any = None, include: Any = None, exclude: Any = None) -> Any:
     if isinstance(self, Series):
-        cells = description(self, percentiles)
+        cells = _described_column(self, percentiles)
         return Row(cells, c.in_one_row([*cells.values()]), self.name)
-    if c.is_general() and include is None and any(col.kind in ("time", "duration") for col in self.cols):
-        raise Unsupported('`describe` of times is not supported. Pass `include="number"`.')
     if isinstance(include, str) and include == "all":
         frame = self
     else:
-        frame = self.select_dtypes("number" if include is exclude is None else include, exclude)
+        default = ["number", "datetime"] if c.is_general() else "number"
+        frame = self.select_dtypes(default if include is exclude is None else include, exclude)
     frame = frame if frame.cols else self
-    columns = [description(each, percentiles) for _, each in frame.items()]
+    columns = [_described_column(each, percentiles) for _, each in frame.items()]
     index = list(dict.fromkeys(label for each in sorted(columns, key=len) for label in each))
     return of_cells(
         index, frame.columns, [[each.get(label, constant(None)) for each in columns] for label in index]

@@ -386,6 +386,8 @@ class Table(Values):
             return arithmetic.subtract(arithmetic.add(start, col), start)
         if col.kind not in ("bins", "mixed"):
             return col
+        if col.kind == "bins" and col.bin_names:
+            return c.named_bins(col)
         if col.kind == "bins" and c.is_general():
             raise Unsupported("The names of these bins depend on the data. Name them with `labels`.")
         real = CONTEXT.get().real_of(self)

@@ -44,6 +44,8 @@ from zkp_nb.table.frames import as_frame, is_pandas
 _DECIMAL: Final = re.compile(r"-?[0-9]+\.[0-9]+")
 _FULL_FLOAT: Final = re.compile(rf"(?=.{{15}}){_DECIMAL.pattern}")
 """An unrounded float among strings, whose last digits are noise."""
+_FRACTIONAL_TIME: Final = re.compile(r"[0-9]{4}(-[0-9]{2}){2} [0-9]{2}(:[0-9]{2}){2}\.[0-9]{6,9}")
+"""A mean of times in the table of `describe`, which pandas computes in floats."""
 _LAST_BITS: Final = 1e-15
 _MAX_CANDIDATES: Final = 200
 """Bounds the search for the most similar row, which is quadratic."""
@@ -245,6 +247,14 @@ def _rounded(row: tuple[Cell, ...]) -> tuple[Cell, ...]:
 
 
 def _is_close(ours: Cell, theirs: Cell, tolerance: float = TOLERANCE) -> bool:
+    if (
+        isinstance(ours, str)
+        and isinstance(theirs, str)
+        and all(map(_FRACTIONAL_TIME.fullmatch, (ours, theirs)))
+    ):
+        our_minute, _, our_seconds = ours.rpartition(":")
+        their_minute, _, their_seconds = theirs.rpartition(":")
+        return our_minute == their_minute and abs(float(our_seconds) - float(their_seconds)) < 2e-6
     if (
         isinstance(ours, str)
         and isinstance(theirs, str)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import operator
 import re
+from contextlib import suppress
 from dataclasses import replace
 from datetime import date
 from functools import partial
@@ -40,6 +41,7 @@ from zkp_nb.methods.compiler.modules import Module, display, set_member
 from zkp_nb.methods.compiler.operators import as_single_scalar
 from zkp_nb.methods.compiler.polars_lists import list_method
 from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.subplots import AxesArray
 from zkp_nb.methods.compiler.truth import is_in_row_function
 from zkp_nb.methods.compiler.unknown_code import derive, rebind, spoil_all
 from zkp_nb.methods.compiler.values import (
@@ -87,6 +89,10 @@ def attribute(owner: Value, name: str) -> Value:
         return flow.for_option(owner, lambda option: attribute(option, name))
     if isinstance(owner, files.OpenFile) and (method := files.attribute_of_file(owner, name)):
         return method
+    if isinstance(owner, AxesArray) and (member := owner.member(name)) is not None:
+        return member
+    if isinstance(owner, DataFrame) and name == "_get_numeric_data":
+        return Bound(owner, name, owner.numeric)
     if isinstance(owner, Unknown):
         if writers.is_writer(name) or name == "zkp":
             return _special_attribute(owner, name)
@@ -174,6 +180,9 @@ def item(owner: Value, key: Value) -> Value:
         return flow.distribute(lambda _, *parts: item(owner, parts), owner, *key)
     if special_method(owner, "__getitem__"):
         return owner[key]
+    if isinstance(owner, AxesArray) and is_constant(key):
+        with suppress(IndexError):  # A run with placeholders has more categories than the data.
+            return owner.arranged(owner.layout[key])
     if isinstance(owner, Unknown) or unknowns_in(key):
         return derive(
             [owner, key], operator.getitem, is_part=isinstance(owner, Unknown) or not is_stand_in(owner)

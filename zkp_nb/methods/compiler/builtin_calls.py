@@ -30,6 +30,7 @@ from zkp_nb.methods.compiler.modules import Module
 from zkp_nb.methods.compiler.operators import format_field, operate
 from zkp_nb.methods.compiler.records import length_of
 from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.subplots import AxesArray
 from zkp_nb.methods.compiler.truth import flag_of, truth_of
 from zkp_nb.methods.compiler.unknown_code import derive
 from zkp_nb.methods.compiler.values import (
@@ -64,6 +65,8 @@ def call_builtin(function: Value, key: str, args: Sequence[Value], options: Mapp
     name = key.removeprefix("builtins_")
     if not args:
         return function(**options) if function is dict else NotImplemented
+    if name in ("zip", "enumerate", "len", "list"):
+        args = [value.entries() if isinstance(value, AxesArray) else value for value in args]
     first = args[0]
     if name in _ON_ANY:
         return _ON_ANY[name](*args, **options)

@@ -38,6 +38,7 @@ from zkp_nb.methods.compiler.records import (
 )
 from zkp_nb.methods.compiler.restrictions import fixed_labels
 from zkp_nb.methods.compiler.session import SiteKind, current
+from zkp_nb.methods.compiler.subplots import AxesArray
 from zkp_nb.methods.compiler.twins import link_twins
 from zkp_nb.methods.compiler.values import (
     ABSENT,
@@ -65,6 +66,8 @@ class KeyList(list[Level]):
 def iterate(value: Value) -> Iterable[Value]:
     """The entries of anything but an open dictionary. A list stays live, since a loop may extend it."""
     session = current()
+    if isinstance(value, AxesArray):
+        return value.entries()
     if isinstance(value, Unknown):
         return [Gap(value)]
     if isinstance(value, Choice):

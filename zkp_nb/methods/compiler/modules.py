@@ -11,6 +11,8 @@ from pkgutil import resolve_name
 from types import ModuleType
 from typing import Final
 
+import numpy as np
+
 from zkp_nb.formats.methods.reading import READERS
 from zkp_nb.frontends.equivalents.registry import has_equivalents
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
@@ -19,6 +21,7 @@ from zkp_nb.methods.compiler import documents, files, readers
 from zkp_nb.methods.compiler.environment import Environment, from_environment, get_variable
 from zkp_nb.methods.compiler.exceptions import exit_script
 from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.subplots import figure_and_axes
 from zkp_nb.methods.compiler.values import Foreign, Value
 
 
@@ -54,6 +57,10 @@ _READING: Final = _any_of("""
 """Libraries that change no argument unless they are asked to."""
 
 
+_PYLAB_BUILTINS: Final = ("abs", "bool", "bytes", "max", "min", "pow", "round")
+"""`from pylab import *` brings in numpy's functions, but not those with these names."""
+
+
 class Module(Library):
     """A module that is not the script's own."""
 
@@ -77,6 +84,12 @@ class Module(Library):
             return _ProgressBar()
         if re.fullmatch(r"tqdm(\.\w+)?\.trange", path):
             return session.substitutes["tqdm_trange"]
+        if path in ("matplotlib.pyplot.subplots", "pylab.subplots"):
+            return partial(figure_and_axes, display(path))
+        if self.dotted_name == "pylab" and name in _PYLAB_BUILTINS:
+            return session.builtins[name]
+        if self.dotted_name == "pylab" and name in ("np", *np.__all__):
+            return Module("numpy") if name == "np" else Module("numpy").look_up(name)
         if _DISPLAY.fullmatch(path):
             return display(path)
         if _ENVIRONMENT.fullmatch(path):

@@ -14,13 +14,14 @@ from typing import Final, Self
 
 import polars as pl
 
+from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.reading import READERS
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python.libraries import front_end, stand_in
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.files import OpenFile, path_of, unknown_path
 from zkp_nb.methods.compiler.iteration import require_fresh
-from zkp_nb.methods.compiler.library_calls import in_library
+from zkp_nb.methods.compiler.library_calls import LibraryError, in_library
 from zkp_nb.methods.compiler.reading_back import read_back
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import Value, is_constant, unknowns_in
@@ -247,6 +248,16 @@ def _stand_in_for(reader: str, path: Path, options: dict[str, Value]) -> Value:
     if callable(is_used := options.get("usecols")):
         header = files.source_for(reader, path, options | {"usecols": None, "index_col": None}).header
         options["usecols"] = [*filter(is_used, header.columns)]
-    frame = stand_in(source := files.source_for(reader, path, options))
+    try:
+        source = files.source_for(reader, path, options)
+    except TableError as error:
+        if not (isinstance(error.__context__, UnicodeDecodeError) and flow.handler_of(UnicodeDecodeError)):
+            raise
+        current().assumptions.append(
+            f"{current().location()} tries several encodings for {path.name}. "
+            "The method takes the one that reads the dummy file, so the real file must have the same."
+        )
+        raise LibraryError(UnicodeDecodeError(error.__context__.encoding, b"", 0, 0, path.name)) from None
+    frame = stand_in(source)
     files.untouched[id(frame)] = frame, _fields_of(frame), source.table
     return frame

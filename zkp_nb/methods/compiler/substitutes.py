@@ -138,6 +138,20 @@ def _statistics_stdev(data: Value) -> Value:
     return _statistics_variance(data) ** 0.5
 
 
+def _statistics_pvariance(data: Value) -> Value:
+    items = [*data]
+    mean = sum(items) / len(items)
+    return sum((item - mean) ** 2 for item in items) / len(items)
+
+
+def _statistics_pstdev(data: Value) -> Value:
+    return _statistics_pvariance(data) ** 0.5
+
+
+def _statistics_mode(data: Value) -> Value:
+    return Counter(data).most_common(1)[0][0]
+
+
 def _dataclasses_asdict(instance: Value) -> Value:
     values = {field.name: getattr(instance, field.name) for field in dataclasses.fields(instance)}
     return {

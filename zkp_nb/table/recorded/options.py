@@ -17,6 +17,7 @@ from zkp_nb.formats.methods.reading import MAX_OPTION_LENGTH, SourceReading
 
 _FOR_SPEED: Final = (
     "memory_map", "cache_dates", "cache", "rechunk", "n_threads", "use_threads", "parallel", "batch_size",
+    "infer_datetime_format", "verbose",
 )  # fmt: skip
 _NONE_MATTERS: Final = ("header", "sep", "compression", "quote_char", "infer_schema_length", "sheet_name")
 _TYPED: Final = ("dtype", "dtypes", "schema", "schema_overrides", "converters")

@@ -1,0 +1,36 @@
+"""Before pandas 3, `replace` makes a numeric column of one in which no string is left."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import replace
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.frontends.pandas import arithmetic, conditions
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.symbolic import CONTEXT
+
+
+def recoded_numbers(table: Table, original: Col, pairs: Mapping[object, object]) -> Col | None:
+    """The result of `replace` if it leaves no string in the dummy data, which becomes a condition. Otherwise None."""
+    spreads = CONTEXT.get().spreads
+    is_plain = original.categories is None and original.domain is None and not original.masked
+    if c.COPY_ON_WRITE or not (spreads and is_plain) or table.group_scope:
+        return None
+    if original.kind not in ("string", "mixed") or any(isinstance(new, str) for new in pairs.values()):
+        return None
+    earlier = constant(None)
+    if original.kind == "mixed":
+        earlier = c.computed("to_number", original.number_kind, original, nullable=True)
+    is_number = c.logic(
+        "or", [c.is_null(original), arithmetic.is_in(original, [*pairs]), c.not_null(earlier)]
+    )
+    strings_left = conditions.row_count(table, c.negated(is_number))
+    with suppress(ZkpError):
+        if spreads.peek(table.rows, strings_left.expr).as_python() == 0:
+            numbers = c.mapped(original, pairs, earlier)
+            return c.require(is_number, replace(numbers, first=lambda: None))
+    return None
