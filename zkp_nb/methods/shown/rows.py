@@ -37,6 +37,7 @@ class _Relation:
         picked: the columns that have values only in picked rows.
         names: the columns that hold identifying strings, of which even the least or greatest is a cell.
         numbering: the windows that number the rows of each group, by the name of that number.
+        frequencies: the columns that count the rows of each group, by which a mode is chosen.
         keys: if it has only the first row of each of a few groups, as `unique` gives, the keys of those.
     """
 
@@ -48,6 +49,7 @@ class _Relation:
     picked: frozenset[str] = frozenset()
     names: frozenset[str] = frozenset()
     numbering: Mapping[str, op.Window] = field(default_factory=dict)
+    frequencies: frozenset[str] = frozenset()
     keys: tuple[Expr, ...] = ()
 
     def holds_cells(self, expr: Expr) -> bool:
@@ -169,6 +171,7 @@ def _combine(parts: Sequence[_Relation]) -> _Relation:
     are_distinct = all(part.keys for part in parts if part.has_rows)
     return _Relation(
         keys=tuple(key for part in parts for key in part.keys) if are_distinct else (),
+        frequencies=none.union(*(part.frequencies for part in parts)),
         names=none.union(*(part.names for part in parts)),
         numbering={name: window for part in parts for name, window in part.numbering.items()},
         has_rows=any(part.has_rows for part in parts),
@@ -185,13 +188,18 @@ def _passes_cell(measure: op.Measure, relation: _Relation) -> bool:
         return False
     if isinstance(measure.arg, Column) and measure.arg.name in relation.names:
         return True
-    takes_one = measure.function in ("first", "last", "lag")
+    is_mode = _reads([key.expr for key in measure.order[:1]], relation.frequencies)
+    takes_one = measure.function in ("first", "last", "lag") and not is_mode
     return takes_one or relation.is_picked or not relation.has_rows or relation.picks(measure.arg)
 
 
 def _extremes(measures: Sequence[op.Measure], relation: _Relation) -> frozenset[str]:
     return frozenset(
-        measure.name for measure in measures if relation.has_rows and measure.function in ("min", "max")
+        measure.name
+        for measure in measures
+        if relation.has_rows
+        and measure.function in ("min", "max")
+        and not _reads(measure.exprs, relation.frequencies)
     )
 
 
@@ -225,5 +233,11 @@ def _window(operator: op.Window, relation: _Relation) -> _Relation:
     if operator.partition:
         numbering = {measure.name: operator for measure in measures if measure.function == "row_number"}
         cells = relation.cells.union(measure.name for measure in measures)
-        return replace(relation, cells=cells, numbering={**relation.numbering, **numbering})
+        counts = [measure.name for measure in measures if measure.function == "count" and not measure.order]
+        return replace(
+            relation,
+            cells=cells,
+            numbering={**relation.numbering, **numbering},
+            frequencies=relation.frequencies.union(counts),
+        )
     return replace(relation, cells=relation.cells.union(measure.name for measure in measures))

@@ -18,12 +18,11 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler.library_calls import LibraryError, settle
 from zkp_nb.methods.compiler.merging import is_scalar
-from zkp_nb.methods.compiler.records import live_options
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.shown.formats import format_col
 from zkp_nb.methods.compiler.shown.log import LOG, Piece
 from zkp_nb.methods.compiler.shown.styles import Styled
-from zkp_nb.methods.compiler.shown.tables import DEFAULTS, WHOLE, tabulate
+from zkp_nb.methods.compiler.shown.tables import DEFAULTS, WHOLE, single_option, tabulate
 from zkp_nb.methods.compiler.values import Choice, Items, is_constant, is_open
 from zkp_nb.methods.shown.containers import container_pieces
 from zkp_nb.methods.variables import model_table
@@ -52,8 +51,7 @@ def _pieces_of(value: object, spec: str, is_quoted: bool) -> Sequence[Piece]:
     if isinstance(meaning, list) and not spec:
         return ["'", *meaning, "'"] if is_quoted and isinstance(value, Scalar) else meaning
     if isinstance(value, Choice):
-        options = live_options(value)
-        return _pieces_of(options[0][1] if len(options) == 1 else settle(value), spec, is_quoted)
+        return _pieces_of(single_option(value), spec, is_quoted)
     if isinstance(value, Unknown):
         return [Unknown(current().reason(value.reason))]
     if isinstance(value, Scalar):

@@ -25,10 +25,11 @@ from zkp_nb.frontends.relations.deferred import Top
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import polars_values
 from zkp_nb.methods.compiler.library_calls import settle
+from zkp_nb.methods.compiler.records import live_options
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.shown.formats import format_col, round_col
 from zkp_nb.methods.compiler.shown.log import LOG, Formatted, Tabulated
-from zkp_nb.methods.compiler.values import HOOKS
+from zkp_nb.methods.compiler.values import HOOKS, Choice
 from zkp_nb.methods.compiler.writers import loses_index
 from zkp_nb.methods.shown.decimals import column_decimals
 from zkp_nb.table.index import name_text
@@ -48,8 +49,18 @@ _UNKNOWN_FORMAT: Final = "This format of a table is not supported."
 _KNOWN_FORMAT: Final = 'Use one such as "{:,.2f}".format.'
 
 
+def single_option(choice: Choice) -> object:
+    """The one value that stands for all that a choice may be."""
+    options = [option for _, option in live_options(choice)]
+    if len(options) == 1:
+        return options[0]
+    unknowns = [option for option in options if isinstance(option, Unknown)]
+    return unknowns[0] if unknowns else settle(choice)
+
+
 def as_table(value: object) -> Table | None:
     """The frame or series of pandas for any table, array or list. None for another value."""
+    value = single_option(value) if isinstance(value, Choice) else value
     if isinstance(value, Unknown):
         raise Unsupported(value.reason)
     if isinstance(value, Grid | np.ndarray | pd.Index | pd.Series):
