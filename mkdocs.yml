@@ -72,6 +72,7 @@ nav:
       - Published values: publishing.md
       - Output rules: output-rules.md
       - Custodians: custodians.md
+      - The register: register.md
       - Safe outputs: safe-outputs.md
   - Guides:
       - Notebooks: notebook.md
@@ -123,6 +124,7 @@ nav:
       - specification/methods.md
       - specification/output-rules.md
       - specification/custody.md
+      - specification/register.md
       - specification/bundles.md
       - specification/padding.md
       - specification/operations.md

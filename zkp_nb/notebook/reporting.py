@@ -31,7 +31,7 @@ from zkp_nb.verification.verdict import output_ids
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import AnyMethod
-    from zkp_nb.ledger import Ledger
+    from zkp_nb.ledger import Ledger, LoggedEntry
     from zkp_nb.ledger.remote import RemoteLedger
     from zkp_nb.proving.project import Project
     from zkp_nb.verification.auditing.policy import AnyPolicy
@@ -182,6 +182,10 @@ def lineage_receipts(
         return _without_steps([project.receipt(index) for index in sorted(indices)])
 
 
+def _outputs(logged: LoggedEntry) -> Sequence[str]:
+    return () if logged.entry.kind == "register" else output_ids(logged.entry)
+
+
 def _needed_entries(
     ledger: Ledger | RemoteLedger,
     subjects: Sequence[str],
@@ -194,13 +198,13 @@ def _needed_entries(
     while waiting:
         table = waiting.pop()
         entries = ledger.find(table, ("inputs", "outputs"))
-        own = [logged for logged in entries if table in output_ids(logged.entry)]
+        own = [logged for logged in entries if table in _outputs(logged)]
         # A fact about floats is stated about a rounded copy.
-        children = {child for logged in entries for child in output_ids(logged.entry)} - {table}
+        children = {child for logged in entries for child in _outputs(logged)} - {table}
         copies = [child for child in children if ledger.dataset(child).made_for_a_proof]
         for logged in (*entries, *(fact for copy in copies for fact in ledger.find(copy, ("inputs",)))):
             is_wanted = logged.index == result.index if result else all_facts or table in subjects
-            if not output_ids(logged.entry) and (is_wanted or _is_supporting(logged.entry)):
+            if not _outputs(logged) and (is_wanted or _is_supporting(logged.entry)):
                 own.append(logged)
         # A table that no other receipt mentions is represented by its commitment.
         is_alone = not entries if is_whole_project else not own and not indices

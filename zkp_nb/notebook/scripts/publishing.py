@@ -239,5 +239,7 @@ def audit_run(run: Followed, method: Method | None) -> Followed:
     agreed = (output for output in run.outputs if split_version(output.table)[0] in method.outputs)
     policy = {"allow": {"untrusted_setup": True, "unbound_sources": True}}
     failures = audit([path for output in agreed for path in output.receipts], policy, method=method).failures
+    # Only `zkp prove` files a result in a ledger.
+    failures = tuple(finding for finding in failures if finding.rule != "ledger")
     notes = [run.trouble, "The audit of these outputs fails.", *(finding.detail for finding in failures)]
     return replace(run, code=1, trouble=" ".join(notes).strip()) if failures else run
