@@ -72,8 +72,15 @@ class Srs:
     ) -> list[tuple[Path, int, int]]:
         """The files of a grid's first lanes, each with its range of lanes. Missing ones are made."""
 
-    def is_intact(self) -> bool:
-        """Whether the points of an installed setup are undamaged, and the missing ones can be computed."""
+    def is_intact(self, lanes: int | None = None) -> bool:
+        """Whether the points of an installed setup are undamaged, and the missing ones can be computed.
+
+        With ``lanes``, only the points of a :class:`Bases` with that many lanes are required.
+        """
+
+    @property
+    def held_lanes(self) -> int:
+        """How many lanes of its deepest grid it has, or can compute."""
 
     def restricted(self, lanes: Sequence[int]) -> Srs:
         """The same setup with grids of these lanes alone, for :func:`commit` and :class:`Shard` on the rows in them.
@@ -124,6 +131,44 @@ class Ceremony:
         Raises :class:`Rejected` as :meth:`check`; :class:`CoreError` where nobody has contributed, or the folder
         cannot be written; :class:`Interrupted`.
         """
+
+@final
+class Bases:
+    """The points of a setup, as an agreement carries them (docs/specification/ceremonies.md).
+
+    Every method may raise :class:`CoreError` and :class:`Interrupted`.
+    """
+
+    @staticmethod
+    def generate(
+        lanes: int, depths: Sequence[int], held_lanes: int, name: str, progress: Progress | None = None
+    ) -> Bases:
+        """The bases of a fresh secret, which is wiped. ``name`` is that of the only contribution."""
+
+    @staticmethod
+    def of(srs: Srs, held_lanes: int, progress: Progress | None = None) -> Bases:
+        """The bases of an installed setup, with that many lanes of its deepest grid."""
+
+    @staticmethod
+    def read(path: str | PathLike[str], progress: Progress | None = None) -> Bases:
+        """What :meth:`write` wrote, not yet checked."""
+
+    @property
+    def grids(self) -> tuple[int, list[int]]:
+        """The lanes of the deepest grid, and the depths, ascending."""
+
+    @property
+    def verification_key(self) -> bytes:
+        """The encoded key."""
+
+    def check(self) -> None:
+        """Raises :class:`Rejected` unless every point belongs to the key's secret."""
+
+    def write(self, path: str | PathLike[str]) -> None:
+        """Writes a file, whole or not at all."""
+
+    def install(self, folder: str | PathLike[str], progress: Progress | None = None) -> Srs:
+        """Does :meth:`check`, and then installs the setup in a subfolder named after its id."""
 
 def ceremony_members(verification_key: bytes) -> tuple[str, list[tuple[str, bytes]]] | None:
     """What the first contribution to a setup built on, "nothing", "perpetual" or "elsewhere", and the name and id of

@@ -10,6 +10,7 @@ import os
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from contextvars import ContextVar
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -31,6 +32,9 @@ MIN_LANES: Final = 4
 
 _FEWEST_LANES: Final = 1024
 """The minimum number of lanes, since even a small table may use this many."""
+
+_FEWEST_HELD_LANES: Final = 512
+"""The minimum number of lanes of a deep grid. A small table may fill this many in a proof that also has a large one."""
 
 BLINDING: Final = 3
 """Blinding positions of a lane."""
@@ -54,7 +58,20 @@ DEVELOPMENT: Final = "dev"
 DEVELOPMENT_FOLDER: Final = "dev-srs"
 """Where the engine keeps a development setup, below the folder that it is given."""
 
-_OVERRIDE: Final = ContextVar("setup", default="")
+
+@dataclass(frozen=True)
+class SetupOverride:
+    """The setup that `using` selects.
+
+    Attributes:
+        lanes: the lanes of its deepest grid that all parties have. This machine may have more.
+    """
+
+    srs_id: str
+    lanes: int
+
+
+_OVERRIDE: Final = ContextVar[SetupOverride | None]("setup", default=None)
 
 
 def table_depth(n_rows: int) -> int:
@@ -90,6 +107,29 @@ def grids_for(rows: int) -> tuple[int, list[int]]:
     return lanes, [MIN_DEPTH, MAX_DEPTH]
 
 
+def lanes_to_send(rows: int, lanes: int, depths: Sequence[int]) -> int:
+    """How many lanes of a setup's deepest grid tables of that many rows need."""
+    if [*depths] != [MIN_DEPTH, MAX_DEPTH]:
+        return lanes
+    needed = _FEWEST_HELD_LANES
+    while rows > most_rows(needed, depths):
+        needed *= 2
+    return min(needed, lanes)
+
+
+def usable_lanes(srs: Srs) -> int:
+    """How many lanes of its deepest grid a table may fill."""
+    agreed = override()
+    if agreed and agreed.srs_id == srs.srs_id.hex():
+        return min(agreed.lanes, srs.held_lanes)
+    return srs.held_lanes
+
+
+def usable_rows(srs: Srs) -> int:
+    """The maximum row count of a table under a setup."""
+    return most_rows(usable_lanes(srs), srs.grids[1])
+
+
 def srs_id_of(verification_key: bytes) -> str:
     """`srs_id` in hex: the SHA-256 of a verification key's encoding."""
     return hashlib.sha256(verification_key).hexdigest()
@@ -121,10 +161,10 @@ def chosen() -> str | None:
     Raises:
         SetupError: it is not installed.
     """
+    agreed = override()
+    named = agreed.srs_id if agreed else os.environ.get("ZKP_NB_SETUP")
     try:
-        wanted = (
-            _OVERRIDE.get() or os.environ.get("ZKP_NB_SETUP") or decode_text(_choice().read_bytes()).strip()
-        )
+        wanted = named or decode_text(_choice().read_bytes()).strip()
     except FileNotFoundError:
         return None
     except (OSError, UnicodeDecodeError) as error:
@@ -142,10 +182,15 @@ def chosen() -> str | None:
     return wanted
 
 
+def override() -> SetupOverride | None:
+    """The setup of the enclosing `using`, if any."""
+    return _OVERRIDE.get()
+
+
 @contextmanager
-def using(srs_id: str) -> Iterator[None]:
+def using(srs_id: str, lanes: int = LANES) -> Iterator[None]:
     """Overrides `chosen` with an installed setup, in this thread alone."""
-    token = _OVERRIDE.set(srs_id)
+    token = _OVERRIDE.set(SetupOverride(srs_id, lanes))
     try:
         yield
     finally:
@@ -242,10 +287,12 @@ def check_grid(srs: Srs, depth: int, lanes: int) -> None:
         SetupError: the setup is too small.
     """
     most, depths = srs.grids
+    if depth == max(depths):
+        most = usable_lanes(srs)
     if depth not in depths or lanes > most:
         raise SetupError(
-            f"The setup in use holds tables of {most_rows(most, depths):,} rows at most.",
-            todo="Get a larger one with `zkp setup public --rows N` or a new ceremony, "
+            f"The setup in use holds tables of {usable_rows(srs):,} rows at most.",
+            todo="Get a larger one with `zkp agree --rows N`, `zkp setup public --rows N` or a new ceremony, "
             "or commit the table in parts.",
         )
 

@@ -69,17 +69,18 @@ def test_nothing_in_a_file_confirms_its_setup(job, capsys):
 def test_approving_a_proposal_takes_its_setup_from_its_author(job):
     with party("council"):
         approved = zkp.agree(job.agreement, by="Council", custodians=job.key, out="approved")
-        assert approved.method.setup.contributors == ("Union", "Council")
+        assert approved.method.setup.contributors == ("Council",)
+        assert "replaces the one made by 'Union'" in approved.notes[-1]
         assert zkp.check_result(job.result, approved.id).status == "failed"
         repack(job.result, {"method.method": approved.method.to_bytes()})
         assert "not the setup that the method names" in str(zkp.check_result(job.result, approved.id))
     assert run(["method", "sign", "approved.agreement"]) == 0
-    with party("union"):
-        again = zkp.agree(approved, by="Union", custodians=job.key)
+    with party("council"):
+        again = zkp.agree(approved, by="Council", custodians=job.key)
     assert (again.id, len(again.method.approvals)) == (approved.id, 1)
     with pytest.raises(zkp.ZkpError, match="not the one that the method names"):
         zkp.make_handover(
-            PAYROLL, repack(approved, {"setup.powers": members_of(job.agreement)["setup.powers"]})
+            PAYROLL, repack(approved, {"setup.bases": members_of(job.agreement)["setup.bases"]})
         )
 
 

@@ -55,12 +55,12 @@ def public(rows: int, source: str | None, save: Path | None, folder: Path, quiet
 @project_option
 def show(folder: Path) -> None:
     """Show the setup in use, and who trusts it."""
-    from zkp_nb.srs import current_srs, most_rows
+    from zkp_nb.srs import current_srs, usable_rows
     from zkp_nb.verification.trust import setup_trust
 
     current = current_srs()
     say(f"id     {current.srs_id.hex()}")
-    say(f"rows   up to {most_rows(*current.grids):,}")
+    say(f"rows   up to {usable_rows(current):,}")
     say(f"trust  {setup_trust(current.verification_key)}")
     _offer_redo(current.srs_id.hex(), folder)
 

@@ -26,6 +26,7 @@ AnyBundle: TypeAlias = str | os.PathLike[str] | bytes
 MANIFEST: Final = "bundle.json"
 METHOD: Final = "method.method"
 SETUP: Final = "setup.powers"
+BASES: Final = "setup.bases"
 NOTICE: Final = "CONFIDENTIAL.txt"
 HISTORY: Final = "history.json"
 FILES: Final = "files"
@@ -96,7 +97,9 @@ class Bundle:
         own = {name for name in names if kind == "agreement" or not name.startswith(f"{FILES}/")}
         if kind == "result" and self.manifest.version > 1:
             own.discard(HISTORY)
-        if odd := own ^ _MEMBERS[kind]:
+        self._setup_member = BASES if BASES in own and self.manifest.version > 1 else SETUP
+        expected = {self._setup_member if name == SETUP else name for name in _MEMBERS[kind]}
+        if odd := own ^ expected:
             raise BadZipFile(f"{min(odd)!r} is missing, or does not belong in it")
 
     def read(self, member: str, limit: int) -> bytes:
@@ -134,7 +137,12 @@ class Bundle:
         return min(sum(sizes), self._size)
 
     def extract(self, part: str, folder: Path) -> Path:
-        """Unpacks a top-level file or folder into a folder that lacks it, and returns its path."""
+        """Unpacks a top-level file or folder into a folder that lacks it, and returns its path.
+
+        `SETUP` stands for the trusted setup in either form, so the file may be named `BASES`.
+        """
+        if part == SETUP:
+            part = self._setup_member
         with _reading(self.name):
             for member in self._members:
                 if member.filename.partition("/")[0] == part:
@@ -207,7 +215,7 @@ def write_bundle(
     path: Path, kind: Kind, members: Mapping[str, Path | bytes], tables: Sequence[str] = ()
 ) -> None:
     """Writes an archive atomically, without compression or file times. Only its owner can read a handover."""
-    manifest = Manifest(kind=kind, version=1, tables=tuple(tables)).canonical()
+    manifest = Manifest(kind=kind, version=2 if BASES in members else 1, tables=tuple(tables)).canonical()
     partial = path.with_name(f".{os.urandom(8).hex()}.tmp")
     try:
         partial.touch(0o600 if kind == "handover" else 0o666, exist_ok=False)

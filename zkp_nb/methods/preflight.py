@@ -23,7 +23,7 @@ from zkp_nb.methods.checking.evaluation import (
 )
 from zkp_nb.methods.output_rules import check_rule
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
-from zkp_nb.srs import check_grid, current_srs, most_rows, table_depth
+from zkp_nb.srs import check_grid, current_srs, table_depth, usable_rows
 from zkp_nb.table.padding import bucket_of, pad
 from zkp_nb.verification.standard.recognition import recognise
 
@@ -78,7 +78,7 @@ def _bind(frames: Mapping[str, object], pads: bool) -> Tables:
     """The frames as they will be committed."""
     tables = bind_frames(frames)
     for name, bound in tables.items() if pads else ():
-        table = pad(bound.table, bucket_of(bound.table.n_rows, most_rows(*current_srs().grids)))
+        table = pad(bound.table, bucket_of(bound.table.n_rows, usable_rows(current_srs())))
         record = uncommitted(table, name).record.model_copy(update={"version": 6})  # that of padded records
         tables[name] = BoundTable(record.id, record, table)
     return tables

@@ -9,7 +9,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from zkp_nb.errors import MethodError
-from zkp_nb.formats.bundles import METHOD, SETUP, bundle_kind, bundle_path, write_bundle
+from zkp_nb.formats.bundles import METHOD, bundle_kind, bundle_path, write_bundle
 from zkp_nb.formats.methods.document import SUFFIX, AnyMethod, Method, file_stem, output_name
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.ledger.keys import required_signer
@@ -70,7 +70,8 @@ def agree(
             You need a signing key, and a token in `$ZKP_NB_TOKEN`.
         name: the title.
         organisation, period: what every handover must state.
-        setup: "public", or a ceremony or an agreement whose setup to use. By default a proposal's own, or a new one.
+        setup: "public", or a ceremony or an agreement whose setup to use. By default a new one, unless a
+            proposal's own is public, has your contribution, or is a ceremony that can take it.
         rows: of the largest table; by default 31,231.
         rule, publish, variables, renames, check: as in `zkp method make`.
         public: small text files that the script reads, such as code lists. They become part of the method.
@@ -138,11 +139,8 @@ def agree(
         )
     agreed = method.with_handover_terms(organisation, period, named=True)
     with TemporaryDirectory() as scratch:
-        powers = Path(scratch, SETUP)
-        described, capacity = write_setup(
-            powers, setup or (Path(path) if is_bundle else None), by, rows, progress
-        )
-        agreed = agreed.with_setup(described)
+        written = write_setup(Path(scratch), setup or (Path(path) if is_bundle else None), by, rows, progress)
+        agreed = agreed.with_setup(written.description)
         if named_ledger:
             agreed = agreed.with_ledger(named_ledger)
         if proposal and agreed.id == proposal.id:
@@ -156,7 +154,7 @@ def agree(
             agreed = agreed.with_approval(required_signer())
         if example:
             write_example_page(example, agreed, job, dummies)
-        write_bundle(target, "agreement", {METHOD: agreed.to_bytes(), SETUP: powers})
+        write_bundle(target, "agreement", {METHOD: agreed.to_bytes(), written.file.name: written.file})
     if named_ledger:
         file_agreement(agreed, target)
-    return Agreement(target, agreed.agreement_id, agreed, capacity, tuple(notes))
+    return Agreement(target, agreed.agreement_id, agreed, written.rows, (*notes, *written.notes))

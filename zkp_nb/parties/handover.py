@@ -90,16 +90,17 @@ def make_handover(
     recipients = parse_recipients(to)
     with open_bundle(agreement, "agreement") as bundle, confidential_folder() as scratch:
         method, target = Method.in_bundle(bundle), bundle_path(out, "handover") if out else None
-        named, powers = _named_tables(tables, _own_sources(method)), bundle.extract(SETUP, scratch)
+        named = _named_tables(tables, _own_sources(method))
+        setup = bundle.extract(SETUP, scratch)
         members: dict[str, Path | bytes] = {
             NOTICE: f"{CONFIDENTIAL}\n".encode(),
             METHOD: method.to_bytes(),
-            SETUP: powers,
+            setup.name: setup,
         }
         statements, notes = list[HandoverStatement](), list[str]()
         filed = filed_state(method)
         with (
-            under_setup(powers, method, progress),
+            under_setup(setup, method, progress),
             closing(Project.open(project)) as opened,
             restored_on_failure(opened.folder / "frames" / method.id, scratch / "frames") as frames,
         ):

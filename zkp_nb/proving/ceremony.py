@@ -18,14 +18,17 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 
 from zkp_nb.errors import ProvingInterrupted, SetupError
 from zkp_nb.formats.bundles import SETUP, bundle_kind, open_bundle
+from zkp_nb.proving.checked_setups import file_digest, installed_from, remember_installed
+from zkp_nb.proving.setup_headers import held_lanes, holds_bases, key_of_bases
 from zkp_nb.srs import (
     choose,
     grids_for,
+    lanes_to_send,
     most_rows,
     setups_folder,
 )
-from zkp_nb.verification.public_ceremonies import ceremony_of_file
-from zkp_nb.verification.trust import YOU, Contribution, trust_contribution
+from zkp_nb.verification.public_ceremonies import ceremony_of_file, ceremony_of_key
+from zkp_nb.verification.trust import YOU, Contribution, setup_trust, trust_contribution
 
 if TYPE_CHECKING:
     from zkp_nb._core import Ceremony
@@ -80,13 +83,16 @@ def contribute(path: str | PathLike[str], name: str, progress: Progress | None =
         SetupError: the file is damaged or cannot be written, it changed meanwhile, or the name is invalid.
         ProvingInterrupted: it was stopped; the file is unchanged, unless it was just being written.
     """
+    from zkp_nb import _core
+
     if bundle_kind(path):
         raise SetupError(
             "A contribution changes the whole agreement.",
             todo="Run `zkp agree FILE --by NAME --custodian KEY`.",
         )
-    before, powers = _state(Path(path)), _read(path)
-    with _translated():
+    before = _state(Path(path))
+    with powers_file(path) as file, _translated():
+        powers = _core.Ceremony.read(file)
         powers.check()
     return _contribute(powers, Path(path), before, name, progress)
 
@@ -97,8 +103,14 @@ def contributions(path: str | PathLike[str]) -> tuple[int, tuple[Contribution, .
     Raises:
         SetupError: the file is damaged, or its contributions do not verify.
     """
-    powers = _read(path)
-    with _translated():
+    from zkp_nb import _core
+
+    with powers_file(path) as file, _translated():
+        if holds_bases(file):
+            bases = _core.Bases.read(file)
+            bases.check()
+            return most_rows(*bases.grids), setup_trust(bases.verification_key).contributions
+        powers = _core.Ceremony.read(file)
         powers.check()
     found = (Contribution(name, id.hex()) for name, id in powers.contributions)
     return most_rows(*powers.grids), tuple(found)
@@ -107,6 +119,8 @@ def contributions(path: str | PathLike[str]) -> tuple[int, tuple[Contribution, .
 def public_start(path: str | PathLike[str]) -> str:
     """The public ceremony that the one in a file continues from; "" if none. Check the file with `contributions`."""
     with powers_file(path) as powers, powers.open("rb") as file:
+        if holds_bases(powers):
+            return ceremony_of_key(key_of_bases(powers))
         return ceremony_of_file(file.read(128))
 
 
@@ -129,14 +143,43 @@ def use(path: str | PathLike[str], progress: Progress | None = None) -> str:
 
 def install(path: str | PathLike[str], progress: Progress | None = None) -> str:
     """Does what `use` does, but leaves the choice of the setup in use as it is."""
-    powers = _read(path)
+    from zkp_nb import _core
+
+    with powers_file(path) as file, _translated():
+        digest = file_digest(file)
+        if srs_id := installed_from(digest, held_lanes(file)):
+            return srs_id
+        points = _core.Bases.read(file, progress) if holds_bases(file) else _core.Ceremony.read(file)
+        srs_id = points.install(setups_folder(), progress).srs_id.hex()
+        if file_digest(file) == digest:  # Somebody may have contributed to the file meanwhile.
+            remember_installed(digest, srs_id)
+    return srs_id
+
+
+def write_new_bases(target: Path, name: str, rows: int, progress: Progress | None = None) -> None:
+    """Writes the bases of a new setup, whose only contribution is this user's."""
+    from zkp_nb import _core
+
+    lanes, depths = grids_for(rows)
     with _translated():
-        return powers.install(setups_folder(), progress).srs_id.hex()
+        bases = _core.Bases.generate(lanes, depths, lanes_to_send(rows, lanes, depths), name, progress)
+        (contribution,) = setup_trust(bases.verification_key).contributions
+        trust_contribution(contribution.id, YOU)
+        bases.write(target)
+
+
+def write_installed_bases(target: Path, srs_id: str, rows: int, progress: Progress | None = None) -> None:
+    """Writes those bases of an installed setup that tables of that many rows need."""
+    from zkp_nb import _core
+
+    with _translated():
+        setup = _core.Srs.installed(setups_folder() / srs_id)
+        _core.Bases.of(setup, lanes_to_send(rows, *setup.grids), progress).write(target)
 
 
 @contextmanager
 def powers_file(path: str | PathLike[str]) -> Iterator[Path]:
-    """A ceremony's file itself, or a temporary copy of the one in an agreement or a handover."""
+    """A file of powers or bases itself, or a temporary copy of the one in an agreement or a handover."""
     if not Path(path).exists():
         raise SetupError(
             f"There is no file {fspath(path)}.", todo="Begin a ceremony with `zkp ceremony begin`."
@@ -144,15 +187,14 @@ def powers_file(path: str | PathLike[str]) -> Iterator[Path]:
     if bundle_kind(path):
         with open_bundle(path, "agreement", "handover") as bundle, TemporaryDirectory() as scratch:
             yield bundle.extract(SETUP, Path(scratch))
-    else:
+    elif Path(path).is_file():
         yield Path(path)
-
-
-def _read(path: str | PathLike[str]) -> Ceremony:
-    from zkp_nb import _core
-
-    with powers_file(path) as powers, _translated():
-        return _core.Ceremony.read(powers)
+    else:  # A pipe can be read only once.
+        with TemporaryDirectory() as scratch:
+            copy = Path(scratch, "setup")
+            with _translated():
+                copy.write_bytes(Path(path).read_bytes())
+            yield copy
 
 
 def _contribute(
@@ -199,3 +241,7 @@ def _translated() -> Iterator[None]:
         ) from None
     except _core.CoreError as error:
         raise SetupError("This ceremony does not allow the operation.", why=str(error)) from None
+    except OSError as error:
+        raise SetupError(
+            f"The setup file {error.filename} cannot be used.", why=f"{error.strerror}."
+        ) from None

@@ -3,21 +3,33 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import ProvingInterrupted, SetupError
-from zkp_nb.srs import MAX_DEPTH, MIN_DEPTH, most_rows
+from zkp_nb.srs import most_rows, setups_folder, srs_id_of, usable_lanes
 
 _LANES: Final = slice(14, 18)
 _SUM_OF_DEPTHS: Final = slice(18, 22)
 """Fields of a verification key (docs/specification/encodings.md)."""
 
 
+def key_grids(verification_key: bytes) -> tuple[int, list[int]]:
+    """The lanes and the depths of a setup."""
+    total = int.from_bytes(verification_key[_SUM_OF_DEPTHS])
+    depths = [1 << bit for bit in range(total.bit_length()) if total >> bit & 1]
+    return int.from_bytes(verification_key[_LANES]), depths
+
+
 def capacity_of(verification_key: bytes) -> int:
-    """The most rows of a table under a setup. The key is all that the client of a remote prover has."""
-    depth = MAX_DEPTH if int.from_bytes(verification_key[_SUM_OF_DEPTHS]) & MAX_DEPTH else MIN_DEPTH
-    return most_rows(int.from_bytes(verification_key[_LANES]), [depth])
+    """The most rows of a table under a setup. The key may be all that the client of a remote prover has."""
+    from zkp_nb import _core
+
+    lanes, depths = key_grids(verification_key)
+    with suppress(_core.CoreError):
+        lanes = usable_lanes(_core.Srs.installed(setups_folder() / srs_id_of(verification_key)))
+    return most_rows(lanes, depths)
 
 
 def complete_setup(folder: Path, progress: Callable[[int, int], None] | None = None) -> None:
@@ -33,7 +45,7 @@ def complete_setup(folder: Path, progress: Callable[[int, int], None] | None = N
         setup = _core.Srs.installed(folder)
         lanes, depths = setup.grids
         for depth in depths:
-            setup.grid_files(depth, lanes, progress)
+            setup.grid_files(depth, setup.held_lanes if depth == max(depths) else lanes, progress)
     except _core.Interrupted as error:
         raise ProvingInterrupted("Making the setup was stopped.", todo="Run it again to go on.") from error
     except _core.CoreError as error:

@@ -6,6 +6,7 @@ use ark_bn254::G1Affine;
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, BigInteger, PrimeField};
 use rayon::prelude::*;
+use zeroize::Zeroizing;
 use zkp_kernels::affine::{add, BATCH};
 use zkp_kernels::Fr;
 
@@ -21,9 +22,11 @@ pub fn multiples(scalars: &[Fr], task: &Task) -> Result<Vec<G1Affine>> {
         .zip(scalars.par_chunks(BATCH))
         .try_for_each(|(out, scalars)| {
             let digits: Vec<Vec<i32>> = scalars.iter().map(|s| signed_digits(s, c)).collect();
+            // The digits of one scalar would give the secret of a setup away.
+            let digits = Zeroizing::new(digits);
             let mut terms = vec![G1Affine::identity(); out.len()];
             for (w, multiples) in table.iter().enumerate() {
-                for (term, digits) in terms.iter_mut().zip(&digits) {
+                for (term, digits) in terms.iter_mut().zip(digits.iter()) {
                     *term = match digits[w] {
                         0 => G1Affine::identity(),
                         d if d > 0 => multiples[d as usize - 1],

@@ -178,6 +178,11 @@ impl VerificationKey {
         &self.srs_id
     }
 
+    /// The id in hex, which names the folder of an installed setup.
+    pub(crate) fn hex_id(&self) -> String {
+        self.srs_id.map(|byte| format!("{byte:02x}")).concat()
+    }
+
     /// `V_{A,B'}`, of a depth and a number of lanes.
     ///
     /// # Errors

@@ -1,5 +1,6 @@
 //! The Python module `zkp_nb._core`: programs and cells in, bytes out.
 
+mod bases;
 mod cells;
 mod ceremony;
 mod pool;
@@ -94,8 +95,17 @@ impl Srs {
         })
     }
 
-    fn is_intact(&self, py: Python<'_>) -> bool {
-        py.detach(|| self.srs.is_intact())
+    #[pyo3(signature = (lanes=None))]
+    fn is_intact(&self, py: Python<'_>, lanes: Option<usize>) -> bool {
+        py.detach(|| match lanes {
+            Some(lanes) => self.srs.is_intact_for(lanes),
+            None => self.srs.is_intact(),
+        })
+    }
+
+    #[getter]
+    fn held_lanes(&self) -> usize {
+        self.srs.held_lanes()
     }
 
     fn restricted(&self, lanes: Vec<usize>) -> PyResult<Self> {
@@ -366,6 +376,7 @@ fn _core(m: &Bound<'_, PyModule>) -> PyResult<()> {
     m.add_function(wrap_pyfunction!(open_table, m)?)?;
     m.add_function(wrap_pyfunction!(check_table, m)?)?;
     m.add_function(wrap_pyfunction!(kernels, m)?)?;
+    m.add_class::<bases::Bases>()?;
     ceremony::register(m)?;
     shards::register(m)?;
     vectors::register(m)

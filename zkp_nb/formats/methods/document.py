@@ -427,8 +427,8 @@ class Method(Document):
             )
         with TemporaryDirectory() as scratch:
             with open_bundle(path, "agreement") as bundle:
-                powers = bundle.extract(SETUP, Path(scratch))
-            write_bundle(Path(path), "agreement", {METHOD: self.to_bytes(), SETUP: powers})
+                setup = bundle.extract(SETUP, Path(scratch))
+            write_bundle(Path(path), "agreement", {METHOD: self.to_bytes(), setup.name: setup})
         return Path(path)
 
     @classmethod

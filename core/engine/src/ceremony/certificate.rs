@@ -11,6 +11,7 @@ use ark_bn254::{Fq12, Fq2, G2Affine, G2Projective};
 use ark_ec::{AffineRepr, CurveGroup, VariableBaseMSM};
 use ark_ff::{AdditiveGroup, Field, MontFp};
 use rayon::prelude::*;
+use zeroize::Zeroizing;
 use zkp_kernels::{
     msm_bases, pairing_product, Bases, Fr, G1Affine, G1Projective, Prepared, Scalars,
 };
@@ -68,6 +69,52 @@ pub fn key(
     let commitment = commit(&polynomial);
     state.absorb_point("commitment", &commitment);
     let opening = commit(&divide_by_linear(&polynomial, state.challenge("point")));
+    bytes.extend_from_slice(&record);
+    bytes.extend_from_slice(&g1_to_bytes(&commitment));
+    bytes.extend_from_slice(&g1_to_bytes(&opening));
+    VerificationKey::parse(&bytes)
+}
+
+/// The same key as [`key`], computed from the secret.
+pub fn key_of_secret(shapes: Shapes, record: &Record, tau: &Fr) -> Result<VerificationKey> {
+    certify_with_secret(shapes, record, &key_logarithms(shapes, tau))
+}
+
+/// The discrete logarithms of a key's points: `tau`, `tau^B`, and one for each shape.
+pub(super) fn key_logarithms(shapes: Shapes, tau: &Fr) -> Zeroizing<Vec<Fr>> {
+    let mut scalars = Zeroizing::new(Vec::with_capacity(2 + shapes.all().count()));
+    scalars.extend([*tau, tau.pow([shapes.lanes as u64])]);
+    scalars.extend(shapes.all().map(|shape| fold_at(shape, shapes.lanes, *tau)));
+    scalars
+}
+
+/// The key whose points have these discrete logarithms, with its certificate.
+pub(super) fn certify_with_secret(
+    shapes: Shapes,
+    record: &Record,
+    logarithms: &[Fr],
+) -> Result<VerificationKey> {
+    let points: Vec<_> = logarithms
+        .iter()
+        .map(|x| G2Affine::generator() * x)
+        .collect();
+    let mut bytes = VerificationKey::encode(shapes, &G2Projective::normalize_batch(&points));
+    let record = record.to_bytes();
+    let (mut state, weights) = weights(&bytes, &record, shapes);
+    let combine = |values: &[Fr]| {
+        let folds = values[2..]
+            .iter()
+            .zip(&weights)
+            .map(|(x, weight)| *x * weight);
+        Zeroizing::new(values[1] + folds.sum::<Fr>())
+    };
+    let at_tau = combine(logarithms);
+    let commitment = (G1Affine::generator() * *at_tau).into_affine();
+    state.absorb_point("commitment", &commitment);
+    let z = state.challenge("point");
+    let at_z = combine(&key_logarithms(shapes, &z));
+    let quotient = Zeroizing::new((*at_tau - *at_z) / (logarithms[0] - z));
+    let opening = (G1Affine::generator() * *quotient).into_affine();
     bytes.extend_from_slice(&record);
     bytes.extend_from_slice(&g1_to_bytes(&commitment));
     bytes.extend_from_slice(&g1_to_bytes(&opening));

@@ -5,11 +5,13 @@
 //! any contribution. Its verification key then lists the participants, with proofs that can be checked without the
 //! file.
 
+mod bases;
 mod certificate;
 mod powers;
 mod ptau;
 mod record;
 
+pub use bases::SetupBases;
 pub use certificate::{members, Participants, Start};
 pub use powers::Powers;
 pub use ptau::read as read_ptau;

@@ -18,7 +18,6 @@ use ark_ec::{AffineRepr, CurveGroup, VariableBaseMSM};
 use ark_ff::{AdditiveGroup, Field};
 use rayon::prelude::*;
 use sha2::{Digest, Sha256};
-use std::fmt::Write;
 use std::path::Path;
 use zeroize::Zeroizing;
 use zkp_kernels::affine::{multiply, Group, Multiplier, BATCH};
@@ -180,12 +179,7 @@ impl Powers {
         }
         self.check()?;
         let key = self.key()?;
-        let mut name = String::new();
-        key.srs_id()
-            .iter()
-            .try_for_each(|byte| write!(name, "{byte:02x}"))
-            .map_err(|e| Error::Setup(e.to_string()))?;
-        let folder = folder.join(name);
+        let folder = folder.join(key.hex_id());
         if let Some(known) = Srs::installed(&folder).ok().filter(Srs::is_intact) {
             return Ok(known);
         }
@@ -407,6 +401,9 @@ mod tests {
         let powers = known(tau);
         powers.check().unwrap();
         let found = powers.key().unwrap();
+        let direct =
+            crate::ceremony::certificate::key_of_secret(powers.shapes, &powers.record, &tau);
+        assert_eq!(found.bytes(), direct.unwrap().bytes());
         let mut scalars = vec![tau, tau.pow([LANES as u64])];
         scalars.extend(
             powers

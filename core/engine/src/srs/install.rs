@@ -1,6 +1,7 @@
-//! Installs the powers of a ceremony as a setup. The powers are stored, and grids grow from them on demand.
+//! Installs a setup from its bases, or from its powers. Powers are stored, and grids grow from them on demand.
 
 use super::{lagrange, lock, missing, unusable, Kind, Srs, KEY_FILE, WINDOW, WINDOWS};
+use crate::ceremony::SetupBases;
 use crate::domain::BLINDING;
 use crate::error::Result;
 use crate::key::VerificationKey;
@@ -49,20 +50,67 @@ impl Srs {
                         lagrange::grid(&powers[..depth * shapes.lanes], depth, &lanes, task)?
                     }
                 };
-                srs.write(&part, &kind.in_order(&points))?;
-                if lanes.start < kind.near(shapes) {
-                    let near = kind.in_order(&points[..kind.near(shapes) * kind.points()]);
-                    srs.write(&srs.near_part(kind), &window_multiples(near))?;
-                }
+                srs.write_lanes(kind, &lanes, &points)?;
             }
         }
-        let path = folder.join(KEY_FILE);
-        write_atomically(&path, &[srs.key.bytes()], false).map_err(|e| unusable(&path, e))?;
+        srs.write_key()?;
         Ok(srs)
+    }
+
+    /// As [`Srs::install`], from checked bases. Other lanes that the folder already has are kept.
+    pub(crate) fn install_bases(folder: &Path, bases: &SetupBases, task: &Task) -> Result<Self> {
+        std::fs::create_dir_all(folder).map_err(|e| unusable(folder, e))?;
+        let key = VerificationKey::parse(bases.key().bytes())?;
+        let shapes = key.shapes;
+        let srs = Self::new(key, folder.to_owned(), None);
+        let _lock = lock(folder)?;
+        for kind in Kind::all(shapes) {
+            for lanes in kind.files(shapes, kind.held(shapes, bases.lanes())) {
+                let cells = lanes.start * kind.points()..lanes.end * kind.points();
+                srs.write_lanes(kind, &lanes, &bases.points_of(kind)[cells])?;
+                task.step(0)?;
+            }
+        }
+        srs.write_key()?;
+        Ok(srs)
+    }
+
+    /// Writes one file from its points, given lane by lane, and the multiples that derive from it.
+    fn write_lanes(&self, kind: Kind, lanes: &Range<usize>, points: &[G1Affine]) -> Result<()> {
+        self.write(&self.part(kind, lanes), &kind.in_order(points))?;
+        let near_lanes = kind.near(self.key.shapes);
+        if lanes.start < near_lanes {
+            let near = kind.in_order(&points[..near_lanes * kind.points()]);
+            self.write(&self.near_part(kind), &window_multiples(near))?;
+        }
+        Ok(())
+    }
+
+    fn write_key(&self) -> Result<()> {
+        let path = self.folder.join(KEY_FILE);
+        write_atomically(&path, &[self.key.bytes()], false).map_err(|e| unusable(&path, e))
+    }
+
+    /// How many lanes of its deepest grid the setup has, or can compute. An agreement may bring only the first ones.
+    pub fn held_lanes(&self) -> usize {
+        let shapes = self.key.shapes;
+        if self.tau.is_some() || self.powers_part().0.exists() {
+            return shapes.lanes;
+        }
+        let kind = Kind::Grid(shapes.deepest());
+        let files = kind.files(shapes, shapes.lanes);
+        let stored = files.take_while(|lanes| self.part(kind, lanes).0.exists());
+        // Without its first file it is not small but damaged, which reading it will report.
+        stored.last().map_or(shapes.lanes, |lanes| lanes.end)
     }
 
     /// Whether the points of an installed setup are undamaged, and the missing ones can be computed.
     pub fn is_intact(&self) -> bool {
+        self.is_intact_for(self.key.shapes.lanes)
+    }
+
+    /// As [`Srs::is_intact`], for the first `deep` lanes of the deepest grid.
+    pub fn is_intact_for(&self, deep: usize) -> bool {
         let shapes = self.key.shapes;
         let has_powers = is_readable(&self.powers_part());
         Kind::all(shapes).all(|kind| {
@@ -71,7 +119,7 @@ impl Srs {
                 is_readable(&part)
                     || (has_powers && self.can_defer(kind, &lanes) && !part.0.exists())
             };
-            kind.files(shapes, kind.lanes(shapes)).all(is_usable)
+            kind.files(shapes, kind.held(shapes, deep)).all(is_usable)
                 && (kind.near(shapes) == 0 || is_readable(&self.near_part(kind)))
         })
     }

@@ -68,12 +68,34 @@ impl Kind {
         cells(0..data).chain(cells(data..depth)).collect()
     }
 
+    /// The inverse of [`Kind::in_order`].
+    pub fn by_lane(self, stored: Vec<G1Affine>) -> Vec<G1Affine> {
+        let Kind::Grid(depth) = self else {
+            return stored;
+        };
+        let width = depth - BLINDING;
+        let (data, blinding) = stored.split_at(stored.len() / depth * width);
+        let lanes = data.chunks(width).zip(blinding.chunks(BLINDING));
+        lanes
+            .flat_map(|(data, blinding)| data.iter().chain(blinding))
+            .copied()
+            .collect()
+    }
+
     /// All lanes that a setup has.
     pub fn lanes(self, shapes: Shapes) -> usize {
         match self {
             Kind::Monomials => monomials_needed(shapes.deepest(), shapes.lanes),
             Kind::Blinds | Kind::Grid(_) => shapes.lanes,
         }
+    }
+
+    /// Its lanes in a setup that holds `deep` lanes of the deepest grid.
+    pub fn held(self, shapes: Shapes, deep: usize) -> usize {
+        if self == Kind::Grid(shapes.deepest()) {
+            return deep;
+        }
+        self.lanes(shapes)
     }
 
     /// Lanes of the first file.

@@ -6,7 +6,7 @@ mod lagrange;
 mod lanes;
 pub(crate) mod trapdoor;
 
-use kind::Kind;
+pub(crate) use kind::Kind;
 
 use crate::domain::{powers, BLINDING, LANES, MAX_DEPTH};
 use crate::error::{argument, Error, Result};
@@ -190,6 +190,13 @@ impl Srs {
             if let Some(only) = &self.only {
                 return self.restricted_grid(depth, only, lanes);
             }
+            if depth == self.key.shapes.deepest() && lanes > self.held_lanes() {
+                let rows = lanes * (depth - BLINDING) - 1;
+                return argument(format!(
+                    "this needs more bases than are installed; install the set-up again, \
+                    or ask for an agreement from `zkp agree --rows {rows}`"
+                ));
+            }
             let kind = Kind::Grid(depth);
             let stored = kind
                 .files(self.key.shapes, lanes)
@@ -280,6 +287,16 @@ impl Srs {
         task.expect(files.iter().map(|(_, work)| work).sum());
         let files = files.into_iter();
         files.map(move |(lanes, announced)| self.points_of_file(kind, &lanes, announced, task))
+    }
+
+    /// The points of the first lanes of a kind, lane by lane.
+    pub(crate) fn by_lane(&self, kind: Kind, lanes: usize, task: &Task) -> Result<Vec<G1Affine>> {
+        let mut points = Vec::with_capacity(lanes * kind.points());
+        for part in self.points(kind, lanes, task) {
+            points.extend(kind.by_lane(part?));
+        }
+        points.truncate(lanes * kind.points());
+        Ok(points)
     }
 
     /// The progress units of computing the points of one file.

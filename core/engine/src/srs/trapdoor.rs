@@ -55,7 +55,7 @@ fn is_usable(tau: &Fr) -> bool {
         && tau.pow([LANES as u64]) != *tau
 }
 
-fn draw() -> Result<Fr> {
+pub fn draw() -> Result<Fr> {
     loop {
         let tau = random_stream(b"zkp-grid/1/dev-srs")?.scalar();
         if is_usable(&tau) {
