@@ -23,7 +23,7 @@ from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler import compile_script
 from zkp_nb.methods.output_rules import with_rule
 from zkp_nb.methods.public_files import public_file_advice, read_public_files, require_public_files_read
-from zkp_nb.methods.script import Script, ShownOptions, read_source
+from zkp_nb.methods.script import Script, read_source
 from zkp_nb.methods.shown.making import ShownMaker
 from zkp_nb.methods.shown.selection import ShownSelection
 from zkp_nb.methods.sizing.setup import oversized_outputs
@@ -64,9 +64,10 @@ def make_method(
             )
         return _make_standard(script, name, signers)
     output_rule = None if rule is None else OutputRule.read(rule)
+    script = replace(script, shown=script.shown._replace(has_rule=output_rule is not None))
     compilation, title = compilation_of(script), name or output_name(script.path)
     if not (publish or script.shown.is_on) and _writes_no_table(script, compilation):
-        showing = replace(script, shown=ShownOptions(is_on=True), answers=compilation.answers)
+        showing = replace(script, shown=script.shown._replace(is_on=True), answers=compilation.answers)
         trial = compile_script(showing)
         if any(compiled.outputs or compiled.problems for compiled in trial.shown):
             script = showing

@@ -35,12 +35,14 @@ class ShownOptions(NamedTuple):
         with_code: the method holds the text of the code.
         with_rows: the names of results to publish although they show rows of the data.
         without: the names of results to leave out.
+        has_rule: an output rule guards every row, and cannot follow the shortening of a long table.
     """
 
     is_on: bool = False
     with_code: bool = False
     with_rows: tuple[str, ...] = ()
     without: tuple[str, ...] = ()
+    has_rule: bool = False
 
     @staticmethod
     def of(shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str]) -> ShownOptions:

@@ -102,7 +102,7 @@ class TableTexts:
             value = [*value]
             with suppress(TypeError):
                 value.sort(key=lambda item: (pd.isna(item), item))
-        if isinstance(value, list | tuple | dict):
+        if isinstance(value, list | tuple | dict) and type(value).__name__ != "SimpleTable":
             return [*container_pieces(value, partial(self.pieces_of, is_quoted=True))]
         return self._split(repr(value) if is_quoted and isinstance(value, str) else str(value))
 

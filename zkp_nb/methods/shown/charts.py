@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, TypeAlias, cast
 
+import numpy as np
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -19,6 +20,11 @@ Data: TypeAlias = "pd.DataFrame | pd.Series[float]"
 _GROUPS: Final = ("hue", "row", "col", "color", "style", "facet_row", "facet_col")
 _ROLES: Final = ("labels", "names", "x", "y", "z", "height", "width", "values", *_GROUPS)
 _MAY_BE_STYLES: Final = ("color", "style")
+_DEFAULT_BINS: Final = 10
+_OTHER_HISTOGRAMS: Final = (
+    *("weights", "density", "cumulative", "range", "histnorm", "barnorm"),
+    *("binwidth", "binrange", "discrete", "log_scale"),
+)
 _ORDERS: Final = {"hue": "hue_order", "row": "row_order", "col": "col_order"}
 _ESTIMATORS: Final = {
     "mean": "mean",
@@ -74,8 +80,13 @@ def _pandas_table(plot: Plot) -> Data | None:
     table = plot.as_data(plot.owner)
     if table is None:
         raise Unsupported("A plot of this value is not supported.", todo="Plot a frame or a series.")
+    is_histogram = plot.text_option("kind", plot.name) == "hist" and "by" not in plot.options
     if table.ndim == 1:
-        return table
+        return (
+            _histogram(replace(plot, name="hist", args=[table], owner=None))
+            if is_histogram and not plot.args
+            else table
+        )
     frame = cast(pd.DataFrame, table)
     names = ("column", "by") if plot.name in ("hist", "boxplot") else ("x", "y")
     options = {**dict(zip(names, plot.args, strict=False)), **plot.options}
@@ -83,6 +94,9 @@ def _pandas_table(plot: Plot) -> Data | None:
     drawn = _labels(frame, options.get("y", options.get("column")))
     if not drawn:
         drawn = [label for label in frame.columns if label not in keys and _is_numeric(frame[label])]
+    if is_histogram and len(drawn) == 1 and len(plot.args) < 2 and not keys:
+        options = {name: value for name, value in plot.options.items() if name != "y"}
+        return _histogram(Plot("hist", [frame[drawn[0]]], options, plot.as_data))
     return frame.set_index(keys, drop=False)[drawn] if keys else frame[drawn]
 
 
@@ -167,12 +181,42 @@ def _counts(plot: Plot) -> Data | None:
 
 
 def _histogram(plot: Plot) -> Data | None:
-    """A histogram of labels counts them. One of numbers is given rows of the data."""
+    """The count of each label or bin. Where the library chooses the bins from the data, it is given rows."""
+    bins = plot.options.get("bins")
+    if plot.name == "hist" and bins is None:
+        bins = plot.args[1] if len(plot.args) == 2 else _DEFAULT_BINS
+        plot = replace(plot, args=plot.args[:1]) if len(plot.args) == 2 else plot
     frame, roles = _variables(plot, ("x",))
-    if frame is None or "x" not in roles or "y" in roles or frame[roles["x"]].dtype.kind != "O":
+    if frame is None or "x" not in roles or "y" in roles or plot.text_option("multiple", "") == "fill":
         return frame
-    plot.refuse_options("weights", "density", "histnorm", "barnorm")
-    return frame if plot.text_option("multiple", "") == "fill" else _counts(plot)
+    plot.refuse_options(*_OTHER_HISTOGRAMS)
+    if frame[roles["x"]].dtype.kind == "O":
+        return _counts(plot)
+    if plot.text_option("stat", "count") != "count" or plot.text_option("kind", "hist") != "hist":
+        return frame
+    if not _is_numeric(frame[roles["x"]]) or not isinstance(bins, int | list | tuple | range | np.ndarray):
+        return frame
+    if plot.options.get("common_bins") is False:
+        return frame
+    frame = frame.dropna()
+    frame["bin from"] = _bin_starts(
+        frame[roles["x"]], bins if isinstance(bins, int) else np.asarray(bins).tolist()
+    )
+    groups = [name for role, name in roles.items() if role != "x"]
+    return _count(_listed_categories(plot, frame, roles, "x"), [*groups, "bin from"])
+
+
+def _bin_starts(values: pd.Series[float], bins: int | Sequence[float]) -> pd.Series[float]:
+    """As in numpy, each bin includes its start, and the last one also its end."""
+    if isinstance(bins, int):
+        least = values.min()
+        spans = (values * 0 + values.max() - least).replace(0, 1)
+        numbers = ((values - least) * bins // spans).clip(upper=bins - 1)
+        return (least + numbers * spans / bins).round(6)
+    starts = values * 0 + bins[0]
+    for edge in bins[1:-1]:
+        starts = starts.mask(values >= edge, edge)
+    return starts.where(values.between(bins[0], bins[-1]))
 
 
 def _statistics(plot: Plot) -> Data | None:

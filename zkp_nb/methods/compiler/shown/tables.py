@@ -107,7 +107,7 @@ def tabulate(value: object, choices: Mapping[str, object] | None = None) -> Tabu
         places = [*range(edge_columns), *range(-edge_columns, 0)]
         frame = frame.but(columns=frame.columns[places], cols=[frame.cols[place] for place in places])
     max_rows = _count_of(settings["max_rows"])
-    if max_rows and _most_rows(frame) <= max_rows:
+    if max_rows and (_most_rows(frame) <= max_rows or current().script.shown.has_rule):
         max_rows = None
     formats = settings.get("formats")
     part = TablePart.model_validate(
