@@ -6,9 +6,10 @@ usage() {
     cat <<'TEXT'
 Usage: ./deploy.sh [COMMAND]
 
-On one server, with Docker Compose. Export DB_PASSWORD, JWT_SECRET and GRAFANA_ADMIN_PASSWORD first.
-  up                  Build the images, then start or update the stack (the default)
-  check               Only check the prerequisites
+On one server, with Docker Compose. The first time, export DB_PASSWORD, JWT_SECRET and GRAFANA_ADMIN_PASSWORD.
+  up                  Build the images, check the settings, then start or update the stack (the default)
+  check               Only build and check; the stack stays as it is
+  rollback            Go back to the previous images and settings, without a build
   add-secondary       Start one more node
   remove-secondary    Remove the node that was added last
   workers NUMBER      Prove large jobs on this many Dask workers; 0 removes the Dask cluster
@@ -25,25 +26,35 @@ On the Kubernetes cluster of the current kubectl context.
   kubernetes          Apply k8s/. ZKP_REGISTRY names the registry that holds the images.
                       ZKP_DASK_WORKERS=MIN-MAX adds Dask workers with an autoscaler; 0 removes them.
   kubernetes restore --restore-from=s3://BUCKET|pvc://CLAIM [--to-time TIME] [--backup LABEL] [--timeline N]
-  kubernetes export-secrets | import-secrets
+  kubernetes check | rollback | export-secrets | import-secrets
 
 Optional variables, such as S3_BUCKET or SLACK_WEBHOOK_URL, are kept once they are given.
-To remove one, add --unset NAME to `up` or `kubernetes`.
+To remove one, add --unset NAME to `up` or `kubernetes`. --unset certificate goes back to a generated certificate.
+At a terminal, a changed secret needs your confirmation, or --yes.
 TEXT
 }
 
 readonly caller=$PWD
 cd "$(dirname "$0")"
-readonly stack=docker-compose.production.yml secondaries=docker-compose.secondaries.yml
+stack=docker-compose.production.yml
+readonly secondaries=docker-compose.secondaries.yml
+readonly -a optional_services=(grafana jaeger)
 problems=()
 # shellcheck source=scripts/deploy/options.sh
 source scripts/deploy/options.sh
 # shellcheck source=scripts/deploy/kubernetes.sh
 source scripts/deploy/kubernetes.sh
-readonly -a stack_options=("${common_options[@]}" "${compose_options[@]}" COMPOSE_PROFILES ZKP_DASK_WORKERS ZKP_LEDGER_DASK_SCHEDULER)
+# shellcheck source=scripts/deploy/kubernetes_update.sh
+source scripts/deploy/kubernetes_update.sh
+# shellcheck source=scripts/deploy/update.sh
+source scripts/deploy/update.sh
+readonly -a dask_options=(COMPOSE_PROFILES ZKP_DASK_WORKERS ZKP_LEDGER_DASK_SCHEDULER)
+readonly -a stack_options=("${common_options[@]}" "${compose_options[@]}" "${dask_options[@]}")
+container_variables='' # NAME=VALUE lines of all existing containers
 declare -A in_file=() # the variables that .env has
 
 fail() { echo "Error: $1" >&2; exit 1; }
+warn() { echo "Warning: $1" >&2; }
 
 report() { # all problems at once, so that one run shows everything that is missing
     [ "${#problems[@]}" -gt 0 ] || return 0
@@ -53,8 +64,13 @@ report() { # all problems at once, so that one run shows everything that is miss
 
 check_secrets() {
     local name
-    for name in DB_PASSWORD JWT_SECRET GRAFANA_ADMIN_PASSWORD; do
-        [ -n "${!name:-}" ] || problems+=("$name is not set. For a new deployment: export $name=\$(openssl rand -hex 32)")
+    for name in "${secrets[@]}"; do
+        [ -z "${!name:-}" ] || continue
+        if [ -n "$container_variables${stored[ZKP_REVISION]:-}" ]; then
+            problems+=("$name is not set. Export the value that this ledger was deployed with, and do not make a new one.")
+        else
+            problems+=("$name is not set. For a new deployment: export $name=\$(openssl rand -hex 32)")
+        fi
     done
     if [ -n "${JWT_SECRET:-}" ] && [ "${#JWT_SECRET}" -lt 32 ]; then
         problems+=("JWT_SECRET has ${#JWT_SECRET} characters and needs at least 32. Make one with: openssl rand -hex 32")
@@ -63,6 +79,7 @@ check_secrets() {
 
 find_compose() {
     local version
+    command -v docker >/dev/null || problems+=("Docker is not installed. See https://docs.docker.com/engine/install/")
     if docker compose version >/dev/null 2>&1; then
         program=(docker compose)
     elif command -v docker-compose >/dev/null; then
@@ -78,15 +95,18 @@ find_compose() {
 }
 
 compose() {
-    local files=(-f "$stack")
+    local files=(--project-directory . -f "$stack")
     [ ! -e "$secondaries" ] || files+=(-f "$secondaries")
     "${program[@]}" "${files[@]}" "$@"
 }
 
+# Compose refuses its file without the secrets, even for commands that start no service.
+without_secrets() { DB_PASSWORD=unused JWT_SECRET=unused GRAFANA_ADMIN_PASSWORD=unused "$@"; }
+
 read_env_file() {
     local line value
-    [ -e .env ] || return 0
-    [ -r .env ] || fail ".env holds this deployment's settings, and this user cannot read it."
+    [ -e "$1" ] || return 0
+    [ -r "$1" ] || fail "$1 holds this deployment's settings, and this user cannot read it."
     while IFS= read -r line || [ -n "$line" ]; do
         [[ $line =~ ^(export +)?([A-Z0-9_]+)=(.+)$ ]] || continue
         value=${BASH_REMATCH[3]}
@@ -95,32 +115,56 @@ read_env_file() {
             \"*\") value=${value:1:-1} && value=${value//'\"'/'"'} && value=${value//'$$'/'$'} && value=${value//\\\\/\\} ;;
         esac
         stored[${BASH_REMATCH[2]}]=$value in_file[${BASH_REMATCH[2]}]=yes
-    done <.env
+    done <"$1"
 }
 
 # Containers that Compose alone, or an older deploy.sh, has started have settings that .env lacks.
 read_containers() {
     local containers lines name value
-    mapfile -t containers < <(compose ps --all --quiet setup postgres-primary alertmanager zkp-ledger-primary 2>/dev/null)
+    mapfile -t containers < <(without_secrets compose ps --all --quiet 2>/dev/null)
     [ "${#containers[@]}" -gt 0 ] || return 0
     lines=$(docker inspect --format '{{range .Config.Env}}{{println .}}{{end}}' "${containers[@]}")
-    value=$(compose port nginx 8443 2>/dev/null | head -n 1) || true
+    lines=${lines//GF_SECURITY_ADMIN_PASSWORD=/GRAFANA_ADMIN_PASSWORD=}
+    container_variables=$lines
+    value=$(without_secrets compose port nginx 8443 2>/dev/null | head -n 1) || true
     value=${value#0.0.0.0:}
     [[ ! $value =~ ^([0-9.]+:)?[1-9][0-9]*$ || $value == 443 ]] || lines+=$'\n'"ZKP_HTTPS_PORT=$value"
     while IFS= read -r value; do
         name=${value%%=*}
-        if [[ $value == ?*=?* ]] && is_among "$name" "${stack_options[@]}"; then stored[$name]=${stored[$name]:-${value#*=}}; fi
+        if [[ $value == ?*=?* ]] && is_among "$name" "${stack_options[@]}" "${secrets[@]}"; then stored[$name]=${stored[$name]:-${value#*=}}; fi
     done <<<"$lines"
+}
+
+# The containers count too: .env may have been edited, or an update may have stopped halfway.
+find_rotated_secrets() {
+    local name line deployed
+    for name in "${secrets[@]}"; do
+        deployed=${stored[$name]:-${!name:-}}
+        while IFS= read -r line; do
+            [[ $line != "$name="* || $line == "$name=${!name:-}" ]] || deployed=${line#*=}
+        done <<<"$container_variables"
+        [ "$deployed" = "${!name:-}" ] || rotated+=("$name")
+        [ "$name" != JWT_SECRET ] || replaced_jwt_secret=$deployed
+    done
+}
+
+keep_deployed_secrets() {
+    local name
+    for name in "${secrets[@]}"; do
+        [[ -n ${stored[$name]:-} && -n ${!name:-} && ${!name} != "${stored[$name]}" ]] || continue
+        warn "The exported $name differs from the deployed one, and is ignored. Only ./deploy.sh up changes it."
+        unset "$name"
+    done
 }
 
 check() {
     local name port
-    check_secrets
-    command -v docker >/dev/null || problems+=("Docker is not installed. See https://docs.docker.com/engine/install/")
-    find_compose
-    read_env_file
+    read_env_file .env
     [ "${#problems[@]}" -gt 0 ] || read_containers
-    merge_options "${stack_options[@]}"
+    is_among "$command" up check restore compose || keep_deployed_secrets
+    merge_options "${stack_options[@]}" "${secrets[@]}"
+    is_among "$command" down export-secrets import-secrets || check_secrets
+    find_rotated_secrets
     for name in "${!change[@]}"; do # Compose reads the others from .env, in its own syntax
         [[ ${change[$name]} == Kept && -n ${in_file[$name]:-} ]] || export "$name=${!name:-}"
     done
@@ -134,19 +178,19 @@ check() {
     fi
     [[ ${ZKP_BACKUP_FOLDER:-/} =~ ^(/|\./|\.\./)[^:]*$ ]] || problems+=("ZKP_BACKUP_FOLDER must begin with / or ./, and have no colon.")
     report
-    compose config --quiet || fail "The Compose files are not valid; the message above says why."
+    without_secrets compose config --quiet || fail "The Compose files are not valid; the message above says why."
     docker info >/dev/null 2>&1 \
         || fail "The Docker engine does not answer. Start it (systemctl start docker), and check that this user may use it."
 }
 
-remember() { # a variable, in the file that Compose reads by itself; one that is not set is removed
-    local others value=${!1:-}
-    others=$(grep -Ev "^(export +)?$1=" .env 2>/dev/null || true)
+remember() { # a variable, in the file that Compose reads by itself or in another; one that is not set is removed
+    local others value=${!1:-} file=${2:-.env}
+    others=$(grep -Ev "^(export +)?$1=" "$file" 2>/dev/null || true)
     if [[ $value == *[![:alnum:]_./:@+-]* ]]; then
         value=${value//\\/\\\\} && value=${value//'$'/'$$'} && value=\"${value//'"'/'\"'}\"
     fi
-    (umask 077 && printf '%s\n' ${others:+"$others"} ${!1+"$1=$value"} >.env.new)
-    mv .env.new .env
+    (umask 077 && printf '%s\n' ${others:+"$others"} ${!1+"$1=$value"} >"$file.new")
+    mv "$file.new" "$file"
 }
 
 save_options() {
@@ -161,11 +205,49 @@ save_options() {
 
 once() { compose run --rm --no-deps -T "$@"; }
 setup() { once setup "$@"; }
-on_a_node() { compose exec -T zkp-ledger-primary zkp-container "$@"; }
 
-start() {
-    compose up --detach --wait --wait-timeout 600 "$@" \
-        || fail "A service did not become healthy. See: ./deploy.sh status, and ./deploy.sh compose logs SERVICE"
+running_nodes() { compose ps --services --status running | grep '^zkp-ledger-'; }
+
+healthy_node() {
+    local node
+    for node in $(running_nodes); do
+        [[ $(compose ps --format json "$node") =~ \"Health\":\ *\"healthy\" ]] || continue
+        echo "$node"
+        return
+    done
+    return 1
+}
+
+on_a_node() {
+    local nodes
+    # Without the database no node is healthy, but any of them can still issue a token.
+    nodes=$({ healthy_node || running_nodes; } </dev/null) || fail "No node is running. See: ./deploy.sh status"
+    compose exec -T "${nodes%%$'\n'*}" zkp-container "$@"
+}
+
+fail_with_logs() { # services; options among them are skipped
+    local word services=()
+    for word in "$@"; do [[ $word == -* ]] || services+=("$word"); done
+    compose logs --tail 20 "${services[@]}" >&2 || true
+    fail "Stopped, because a service is not healthy. Above are the last log lines of: ${services[*]}"
+}
+
+start() { compose up --detach --wait --wait-timeout 600 "$@" || fail_with_logs "$@"; }
+
+report_ledger() { # a node's answer to `log-state`, the public address, and the command that resumes a restored log
+    case $1 in
+        open) echo "The ledger runs at $2." ;;
+        fenced)
+            echo "The restored ledger can be read at $2, but it ACCEPTS NO ENTRY yet."
+            echo "Get the newest receipt that any reader holds, which shows whether entries are missing. Then run:"
+            echo "  $3"
+            ;;
+        *) warn "The services at $2 are healthy, but no node could say whether the log accepts entries." ;;
+    esac
+}
+
+protect_output() { # The shell creates the file of `> FILE` readable for every user.
+    [ ! -f /dev/stdout ] || chmod go= /dev/stdout || warn "Other users may be able to read the file with the secrets."
 }
 
 # A new database could not be backed up beside another one's backups. With imported secrets, it would also fork the log.
@@ -179,30 +261,11 @@ refuse_new_database() {
 }
 
 prepare() { # all that needs no service to stop
-    compose build setup zkp-ledger-primary
-    # The containers have their own user, and read only this folder of the checkout.
-    chmod a+rx config && chmod a+r config/production.toml
     once backup-folder
     [ "$command" = restore ] || refuse_new_database # before new secrets are generated
-    [ ! -e certs/server.crt ] || cat certs/server.crt <(echo) certs/server.key | setup import-certificate
+    [ ! -e certs/server.crt ] || new_certificate | setup import-certificate
+    [ -z "$unset_certificate" ] || setup forget-certificate
     setup setup
-}
-
-up() {
-    local service
-    # Containers read their settings and certificates when they start, so a change must replace them.
-    ZKP_REVISION=$({ cat config/production.toml; setup fingerprint; } | cksum | cut -d ' ' -f 1)
-    export ZKP_REVISION
-    remember ZKP_REVISION
-    # One at a time, so that the others keep serving. Compose leaves an unchanged service alone.
-    for service in $(compose ps --services --status running); do start --no-deps "$service"; done
-    start
-    mkdir -p certs
-    setup authority >certs/authority.pem
-    echo "The ledger runs at https://${ZKP_PUBLIC_NAME:-localhost}:${ZKP_HTTPS_PORT:-443}, and Grafana at http://localhost:3000."
-    echo "Get a token:           ./deploy.sh token alice --role reader --role submitter"
-    echo "Save the signing key:  ./deploy.sh export-secrets > ledger-secrets.json"
-    [ -n "${S3_BUCKET:-}" ] || echo "Backups stay on this server until you set S3_ENDPOINT and S3_BUCKET."
 }
 
 add_secondary() {
@@ -231,9 +294,11 @@ remove_secondary() {
 }
 
 workers() {
-    local service nodes
+    local nodes
     [[ $* =~ ^(0|[1-9][0-9]*)$ ]] || fail "Give the number of workers, such as: ./deploy.sh workers 4"
-    nodes=$(compose ps --services --status running | grep '^zkp-ledger-') || fail "No node is running. Run ./deploy.sh first."
+    healthy_node >/dev/null || fail "No node is healthy. Run ./deploy.sh first."
+    docker image inspect zkp-dataset-ledger-services:checked >/dev/null 2>&1 || preflight
+    mapfile -t nodes < <(compose config --services | grep '^zkp-ledger-')
     if [ "$1" = 0 ]; then
         export COMPOSE_PROFILES="" ZKP_DASK_WORKERS="" ZKP_LEDGER_DASK_SCHEDULER=""
     else
@@ -244,7 +309,7 @@ workers() {
     remember ZKP_DASK_WORKERS
     remember ZKP_LEDGER_DASK_SCHEDULER
     # Nodes are replaced only if their setting changes, and one at a time.
-    for service in $nodes; do start --no-deps "$service"; done
+    update_services "${nodes[@]}"
     [ "$1" != 0 ] || compose --profile dask rm --stop --force dask-worker dask-scheduler
 }
 
@@ -270,8 +335,10 @@ restore() {
         echo "Reading $folder as $restore_from, with uid 1001."
     fi
     restore_options+=("--restore-from=$restore_from")
-    compose build setup
-    setup authority >/dev/null || fail "The backup needs the secrets it was made with: ./deploy.sh import-secrets < ledger-secrets.json"
+    confirm_secrets
+    preflight
+    tool authority >/dev/null || fail "The backup needs the secrets it was made with: ./deploy.sh import-secrets < ledger-secrets.json"
+    begin_update
     prepare
     services=$(compose ps --services)
     mapfile -t running < <(grep -E '^(zkp-ledger|postgres)-' <<<"$services")
@@ -300,6 +367,7 @@ restore() {
 
 import_secrets() {
     local passphrase
+    local -x ZKP_IMAGE_TAG=candidate
     compose build setup </dev/null
     passphrase=$(setup import-secrets)
     [ -n "$passphrase" ] || return 0
@@ -309,20 +377,45 @@ import_secrets() {
 }
 
 command=${1:-up}
-if [[ $command == --unset* ]]; then command=up; elif [ $# -gt 0 ]; then shift; fi
+if [[ $command == --unset* || $command == --yes ]]; then command=up; elif [ $# -gt 0 ]; then shift; fi
 case $command in
-    check | add-secondary | remove-secondary | status | export-secrets | import-secrets | down)
+    add-secondary | remove-secondary | status | export-secrets | import-secrets | down)
         [ $# = 0 ] || fail "$command takes no arguments." ;;
-    up) read_arguments no "$@" ;;
+    up | check) read_arguments no "$@" ;;
+    rollback)
+        [[ $* =~ ^(--yes)?$ ]] || fail "rollback takes only --yes."
+        read_arguments no "$@"
+        ;;
     restore) read_arguments yes "$@" ;;
     token | zkp | compose | workers | kubernetes) ;;
     help | -h | --help) usage; exit ;;
     *) usage >&2; exit 2 ;;
 esac
-[ "$command" = kubernetes ] || check </dev/null
+[ "$command" = kubernetes ] || find_compose </dev/null
+# What an emergency needs works without secrets, and whatever is wrong with the settings.
+if is_among "$command" status token zkp rollback || [[ $command == compose && ${1:-} =~ ^(logs|ps|top|exec)$ ]]; then
+    report
+    for name in "${secrets[@]}"; do export "$name=unused"; done
+elif [ "$command" != kubernetes ]; then
+    check </dev/null
+fi
 case $command in
-    up) save_options; prepare; up ;;
-    check) describe_options "${stack_options[@]}"; echo "All prerequisites are met." ;;
+    up)
+        confirm_secrets
+        preflight
+        begin_update
+        trap offer_rollback EXIT
+        save_options
+        prepare
+        up
+        ;;
+    check)
+        describe_options "${stack_options[@]}"
+        describe_secrets
+        preflight
+        echo "All prerequisites are met."
+        ;;
+    rollback) rollback ;;
     add-secondary) save_options; add_secondary ;;
     remove-secondary) remove_secondary ;;
     workers) save_options; workers "$@" ;;
@@ -330,9 +423,9 @@ case $command in
     status) compose ps --all ;;
     token) on_a_node zkp token "$@" ;;
     zkp) on_a_node zkp "$@" ;;
-    export-secrets) setup export-secrets ;;
-    import-secrets) import_secrets ;;
-    compose) compose "$@" ;;
-    down) save_options; compose down ;; # the containers may be all that has the settings
+    export-secrets) protect_output; without_secrets setup export-secrets ;;
+    import-secrets) without_secrets import_secrets ;;
+    compose) describe_secrets; compose "$@" ;;
+    down) save_options; without_secrets compose down ;; # the containers may be all that has the settings
     kubernetes) kubernetes "$@" ;;
 esac

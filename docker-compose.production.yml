@@ -2,7 +2,7 @@
 name: zkp-ledger
 services:
   setup:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -42,7 +42,7 @@ services:
     - secrets-jaeger:/opt/zkp-ledger/secrets/jaeger
     - grafana-provisioning:/opt/zkp-ledger/grafana
   backup-folder:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 0:0
     read_only: true
@@ -67,8 +67,46 @@ services:
     volumes:
     - ${ZKP_BACKUP_FOLDER:-./backups}:/opt/zkp-ledger/backups:z
     - backups:/opt/zkp-ledger/backup-volume:ro
+  preflight:
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
+    pull_policy: never
+    user: 1001:1001
+    read_only: true
+    cap_drop:
+    - ALL
+    security_opt:
+    - no-new-privileges:true
+    tmpfs:
+    - /tmp:mode=1777
+    logging:
+      driver: local
+    command:
+    - preflight
+    profiles:
+    - preflight
+    network_mode: none
+    mem_limit: ${ZKP_NODE_MEMORY:-4096m}
+    environment:
+      ZKP_PLATFORM: compose
+      DB_PASSWORD: null
+      JWT_SECRET: null
+      JWT_SECRET_PREVIOUS: null
+      ZKP_LEDGER_CLUSTER_ID: null
+      ZKP_LEDGER_MAX_PROVING_THREADS: null
+      S3_ENDPOINT: null
+      S3_BUCKET: null
+      S3_REGION: null
+      S3_ACCESS_KEY: null
+      S3_SECRET_KEY: null
+      SLACK_WEBHOOK_URL: null
+      PAGERDUTY_ROUTING_KEY: null
+      ZKP_PUBLIC_NAME: null
+      ZKP_CERTIFICATE: null
+    volumes:
+    - ./config:/opt/zkp-ledger/config:ro,z
+    - secrets-tls:/opt/zkp-ledger/public:ro
   etcd-1:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -110,7 +148,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   etcd-2:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -152,7 +190,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   etcd-3:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -194,7 +232,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   postgres-primary:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -244,7 +282,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   postgres-standby:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -294,7 +332,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   postgres-standby-2:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -344,7 +382,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   valkey:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -388,7 +426,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   dask-scheduler:
-    image: zkp-dataset-ledger:latest
+    image: zkp-dataset-ledger:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -431,7 +469,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   dask-worker:
-    image: zkp-dataset-ledger:latest
+    image: zkp-dataset-ledger:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -479,7 +517,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   zkp-ledger-secondary-1:
-    image: zkp-dataset-ledger:latest
+    image: zkp-dataset-ledger:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -540,7 +578,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   zkp-ledger-secondary-2:
-    image: zkp-dataset-ledger:latest
+    image: zkp-dataset-ledger:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -601,7 +639,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   zkp-ledger-primary:
-    image: zkp-dataset-ledger:latest
+    image: zkp-dataset-ledger:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -671,7 +709,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   nginx:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -712,7 +750,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   prometheus:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true
@@ -754,7 +792,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 60s
   alertmanager:
-    image: zkp-dataset-ledger-services:latest
+    image: zkp-dataset-ledger-services:${ZKP_IMAGE_TAG:-latest}
     pull_policy: never
     user: 1001:1001
     read_only: true

@@ -26,6 +26,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: alertmanager
+      annotations:
+        zkp-ledger/revision: none
     spec:
       securityContext:
         runAsNonRoot: true

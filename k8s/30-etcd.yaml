@@ -29,6 +29,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: etcd
+      annotations:
+        zkp-ledger/revision: none
     spec:
       securityContext:
         runAsNonRoot: true

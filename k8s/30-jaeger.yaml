@@ -27,6 +27,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: jaeger
+      annotations:
+        zkp-ledger/revision: none
     spec:
       securityContext:
         runAsNonRoot: true

@@ -28,6 +28,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: nginx
+      annotations:
+        zkp-ledger/revision: none
     spec:
       securityContext:
         runAsNonRoot: true

@@ -31,6 +31,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: postgres
+      annotations:
+        zkp-ledger/revision: none
     spec:
       securityContext:
         runAsNonRoot: true

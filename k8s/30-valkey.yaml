@@ -25,6 +25,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: valkey
+      annotations:
+        zkp-ledger/revision: none
     spec:
       securityContext:
         runAsNonRoot: true

@@ -29,6 +29,8 @@ spec:
       labels:
         app.kubernetes.io/name: zkp-ledger-secondary
         app.kubernetes.io/component: node
+      annotations:
+        zkp-ledger/revision: none
     spec:
       securityContext:
         runAsNonRoot: true

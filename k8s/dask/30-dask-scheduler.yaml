@@ -25,6 +25,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: dask-scheduler
+      annotations:
+        zkp-ledger/revision: none
     spec:
       securityContext:
         runAsNonRoot: true

@@ -2,6 +2,7 @@
 # Part of deploy.sh: its commands for Kubernetes.
 
 readonly -a kubernetes_options=("${common_options[@]}" ZKP_REGISTRY ZKP_TAG)
+revision=none dask_workers=0
 
 kube() { kubectl --namespace zkp-ledger "$@"; }
 field() { kube get "$1" --ignore-not-found -o "jsonpath={$2}"; } # of an object; empty if that does not exist
@@ -30,6 +31,7 @@ check_cluster() {
         problems+=("ZKP_DASK_WORKERS is not a number or a rising range, such as 4 or 2-10.")
     fi
     [ -z "${DB_PASSWORD:-}${JWT_SECRET:-}${GRAFANA_ADMIN_PASSWORD:-}" ] || check_secrets
+    [[ ${ZKP_ROLLOUT_SECONDS:-1} =~ ^[1-9][0-9]*$ ]] || problems+=("ZKP_ROLLOUT_SECONDS is not a positive number.")
     command -v kubectl >/dev/null || problems+=("kubectl is not installed. See https://kubernetes.io/docs/tasks/tools/")
     report
     kubectl config current-context >/dev/null 2>&1 || fail "kubectl has no current context. Choose one: kubectl config use-context NAME"
@@ -66,11 +68,19 @@ save_cluster_options() {
     [ -n "$(field secret/zkp-ledger-options .kind)" ] || kube create secret generic zkp-ledger-options
     # A patch, because applying would drop every key that it does not name.
     echo "{\"data\": {${data#, }}}" | kube patch secret zkp-ledger-options --type merge --patch-file /dev/stdin
-    echo "Running pods get these settings after: kubectl --namespace zkp-ledger rollout restart deployment,statefulset"
 }
 
-apply_cluster() { # with "stopped", no database server and no node starts
-    local file password count replicas scaling workers files=(k8s/*.yaml)
+render() { # a manifest, and optionally its number of replicas
+    local mark=$revision
+    [[ $1 != *zkp-ledger-* || $dask_workers == 0 ]] || mark+=-dask # Nodes restart when the Dask cluster comes or goes.
+    echo ---
+    sed -e "s|image: \(zkp-dataset-ledger.*\):latest|image: $(image '\1')|" -e "${2:+s/^  replicas: .*/  replicas: $2/}" \
+        -e "s/^  minReplicas: .*/  minReplicas: ${dask_workers%-*}/; s/^  maxReplicas: .*/  maxReplicas: ${dask_workers#*-}/" \
+        -e "s|zkp-ledger/revision: .*|zkp-ledger/revision: '$mark'|" "$1"
+}
+
+apply_settings() { # everything except the workloads
+    local file password scaling files=(k8s/[12]*.yaml k8s/30-zkp-ledger-nodes.yaml)
     kubectl apply -f k8s/00-namespace.yaml
     if [ -n "${DB_PASSWORD:-}" ]; then
         password=$(printf %s "$DB_PASSWORD" | od -An -v -tx1 | tr -d ' \n' | sed 's/../%&/g')
@@ -80,49 +90,56 @@ apply_cluster() { # with "stopped", no database server and no node starts
     if [ -e certs/server.crt ]; then
         type=kubernetes.io/tls put_secret zkp-ledger-tls tls.crt "$(cat certs/server.crt)" tls.key "$(cat certs/server.key)"
     fi
+    [ -z "$unset_certificate" ] || kube delete secret zkp-ledger-tls --ignore-not-found # The job setup generates one.
     save_cluster_options
     kubectl create configmap zkp-ledger-config --from-file config/production.toml --dry-run=client -o yaml | apply
     # A job cannot be changed, and running this one again changes nothing that exists.
     kube delete job setup --ignore-not-found
-    replicas=$(field deployment/zkp-ledger-secondary .spec.replicas)
     # A Dask cluster that exists is always updated, because its workers must have the nodes' version.
     scaling=$(field hpa/dask-worker '.spec.minReplicas}-{.spec.maxReplicas')
-    workers=${ZKP_DASK_WORKERS:-${scaling:-0}}
-    if [ "$workers" != 0 ]; then
-        files=(k8s/dask/*.yaml "${files[@]}") # first, so that new nodes find its address
+    dask_workers=${ZKP_DASK_WORKERS:-${scaling:-0}}
+    if [ "$dask_workers" != 0 ]; then
+        files+=(k8s/dask/[12]*.yaml)
     elif [ -n "$scaling" ]; then
         kubectl delete --ignore-not-found -f k8s/dask/
     fi
-    for file in "${files[@]}"; do
-        count=
-        [[ $file != *secondary.yaml ]] || count=$replicas
-        [[ ${1:-} != stopped || ! $file =~ (postgres|primary|secondary)\.yaml$ ]] || count=0
-        echo ---
-        sed -e "s|image: \(zkp-dataset-ledger.*\):latest|image: $(image '\1')|" -e "${count:+s/^  replicas: .*/  replicas: $count/}" \
-            -e "s/^  minReplicas: .*/  minReplicas: ${workers%-*}/; s/^  maxReplicas: .*/  maxReplicas: ${workers#*-}/" "$file"
-    done | kubectl apply -f -
-    # Nodes read their settings when they start, and the Dask cluster may have come or gone.
-    if [[ -n $replicas && (-z $scaling && $workers != 0 || -n $scaling && $workers == 0) ]]; then
-        kube rollout restart deployment zkp-ledger-primary zkp-ledger-secondary
-    fi
+    for file in "${files[@]}"; do render "$file"; done | kubectl apply -f -
 }
 
-# Runs a job of k8s/restore, prints its log, and sets job_status to its exit code; to 1 if it never started.
+apply_stopped_cluster() { # no database server and no node starts
+    local file files=(k8s/30-*.yaml)
+    apply_settings
+    [ "$dask_workers" = 0 ] || files+=(k8s/dask/30-*.yaml)
+    for file in "${files[@]}"; do
+        if [[ $file =~ (postgres|primary|secondary)\.yaml$ ]]; then render "$file" 0; else render "$file"; fi
+    done | kubectl apply -f -
+}
+
+# Runs a job of k8s/restore.
 run_job() { # name; JSON members to add to its pod, and to its container; the container's arguments
-    local name=$1 pod=$2 container=$3 arguments state started='' deadline=$((SECONDS + 600))
+    local name=$1 pod=$2 container=$3 arguments
     shift 3
     arguments=$(printf ', "%s"' "$name" "$@")
     container="{\"name\": \"restore\", \"image\": \"$(image zkp-dataset-ledger-services)\", \"args\": [${arguments#, }]$container}"
     kube delete job "$name" --ignore-not-found --cascade=foreground
     kube patch --local -f "k8s/restore/$name.yaml" -o yaml \
         --patch "{\"spec\": {\"suspend\": false, \"template\": {\"spec\": {\"containers\": [$container]$pod}}}}" | kube create -f -
+    wait_for_job "$name"
+}
+
+# Prints the job's log, and sets job_status to its exit code; to 1 if it never started.
+wait_for_job() {
+    local name=$1 state started='' deadline=$((SECONDS + 600))
     job_status=unknown
     while true; do
         state=$(kube get pods --selector "job-name=$name" \
             -o 'jsonpath={.items[*].status.phase}:{.items[*].status.containerStatuses[0].state.terminated.exitCode}') || state=Unknown
         case $state in
             Succeeded:* | Failed:*) break ;;
-            Pending:* | :) [ "$SECONDS" -lt "$deadline" ] || break ;;
+            Pending:* | :)
+                [ "$SECONDS" -lt "$deadline" ] || break
+                [[ ! $(kube get pods --selector "job-name=$name" -o 'jsonpath={..waiting.reason}') =~ ImagePullBackOff|InvalidImageName ]] || break
+                ;;
             *) deadline=$((SECONDS + 60)) started=yes ;;
         esac
         sleep 1
@@ -185,7 +202,14 @@ restore_cluster() {
         counts+=("${number:-0}")
     done
     # An empty database would sign with the same key, so on a new cluster none starts.
-    if [ "${counts[0]}" = 0 ]; then apply_cluster stopped; else save_cluster_options; fi
+    if [ "${counts[0]}" = 0 ]; then
+        find_rotated_cluster_secrets
+        confirm_secrets
+        preflight_cluster
+        apply_stopped_cluster
+    else
+        save_cluster_options
+    fi
     kube apply -f k8s/restore/network-policies.yaml
 
     if [ "${counts[0]}" != 0 ]; then
@@ -210,7 +234,11 @@ restore_cluster() {
     scale 3 "$((counts[1] ? counts[1] : 1))" "$((counts[2] ? counts[2] : 2))"
     kube rollout status statefulset/postgres --timeout=1800s \
         || fail "The data is restored, but PostgreSQL is not ready yet. See: kubectl --namespace zkp-ledger logs postgres-$server"
-    echo "Restored. If etcd was lost too, the log signs again only after \`zkp backups resume\`; see docs/deployment.md."
+    if ! kube rollout status deployment/zkp-ledger-primary --timeout=600s; then
+        print_failure deployment/zkp-ledger-primary
+        fail "The data is restored, but the first node is not ready."
+    fi
+    report_cluster
 }
 
 kubernetes() {
@@ -218,6 +246,7 @@ kubernetes() {
         export-secrets)
             check_cluster
             [ -n "$(field secret/zkp-ledger-authority .kind)" ] || fail "This cluster has no secrets yet. Wait for the job setup."
+            protect_output
             kube get secret zkp-ledger-{authority,secrets,options} --ignore-not-found -o yaml
             ;;
         import-secrets)
@@ -233,12 +262,30 @@ kubernetes() {
             load_cluster_options
             restore_cluster
             ;;
+        check)
+            read_arguments no "${@:2}"
+            check_cluster
+            load_cluster_options
+            describe_options "${kubernetes_options[@]}"
+            find_rotated_cluster_secrets
+            describe_secrets
+            preflight_cluster
+            ;;
+        rollback)
+            [[ ${*:2} =~ ^(--yes)?$ ]] || fail "rollback takes only --yes."
+            read_arguments no "${@:2}"
+            unset "${secrets[@]}"
+            check_cluster
+            rollback_cluster
+            ;;
         *)
             read_arguments no "$@"
             check_cluster
             load_cluster_options
-            apply_cluster
-            echo "Applied. Watch it start with: kubectl get pods --namespace zkp-ledger --watch"
+            find_rotated_cluster_secrets
+            confirm_secrets
+            preflight_cluster
+            update_cluster
             ;;
     esac
 }

@@ -8,6 +8,9 @@ readonly -a common_options=(
 readonly -a compose_options=(
     ZKP_HTTPS_PORT ZKP_STATUS_PORT ZKP_LEDGER_PROMETHEUS_PORT ZKP_NODE_MEMORY ZKP_BACKUP_FOLDER BASE_IMAGE WHEEL
 )
+readonly -a secrets=(DB_PASSWORD JWT_SECRET GRAFANA_ADMIN_PASSWORD)
+rotated=()           # the secrets that this run changes
+replaced_jwt_secret='' confirmed='' unset_certificate=''
 declare -A stored=() # the deployment's values, by name
 declare -A change=() # what this run does to each: Added, Changed, Removed or Kept
 unwanted=()          # the names after --unset
@@ -19,13 +22,18 @@ read_arguments() { # whether those of a restore are allowed, then the arguments
     local restoring=$1 option value
     shift
     while [ $# -gt 0 ]; do
+        if [ "$1" = --yes ]; then
+            confirmed=yes
+            shift
+            continue
+        fi
         option=${1%%=*}
         if [ "$option" = "$1" ]; then value=${2:-}; [ $# = 1 ] || shift; else value=${1#*=}; fi
         shift
         [[ $option == --unset || ($restoring == yes && $option == --*) ]] || fail "$option is not an option of this command. See --help."
         [ -n "$value" ] || fail "$option needs a value."
         case $option in
-            --unset) unwanted+=("$value") ;;
+            --unset) if [ "$value" = certificate ]; then unset_certificate=yes; else unwanted+=("$value"); fi ;;
             --restore-from) restore_from=$value ;;
             *) restore_options+=("$option=$value") ;;
         esac
@@ -36,7 +44,10 @@ read_arguments() { # whether those of a restore are allowed, then the arguments
 merge_options() { # names; afterwards each variable holds the value to deploy
     local name value
     for name in "${unwanted[@]}"; do
-        is_among "$name" "$@" || problems+=("--unset $name names no optional setting. They are: $*")
+        if ! is_among "$name" "$@" || is_among "$name" "${secrets[@]}"; then
+            value=$*
+            problems+=("--unset $name names no optional setting. They are: ${value% "${secrets[*]}"}")
+        fi
     done
     for name in "$@"; do
         value=${!name:-}
@@ -70,6 +81,7 @@ check_options() {
         problems+=("BACKUP_PASSPHRASE needs at least 16 characters, and no space at either end. Make one with: openssl rand -hex 32")
     fi
     if [ -e certs/server.crt ] || [ -e certs/server.key ]; then
+        [ -z "$unset_certificate" ] || problems+=("To go back to a generated certificate, first move certs/server.crt and certs/server.key away.")
         for name in certs/server.crt certs/server.key; do
             [ -r "$name" ] || problems+=("$name is missing or unreadable. Your own certificate needs both files.")
         done
@@ -92,4 +104,36 @@ describe_options() { # names, in the order to print; never values, since most ar
     for name in ZKP_LEDGER_NODE_ID ZKP_LEDGER_NODE_ROLE ZKP_LEDGER_BIND_ADDRESS "${compose_options[@]}"; do
         [ -z "${!name:-}" ] || is_among "$name" "$@" || echo "Ignored: $name. See Settings in docs/deployment.md."
     done
+}
+
+new_certificate() { # the operator's chain and key, or "generated", or nothing if the deployed one stays
+    if [ -n "$unset_certificate" ]; then
+        echo generated
+    elif [ -e certs/server.crt ]; then
+        echo "certs/server.crt" # Text outside PEM blocks is ignored, and empty files must not look like none.
+        cat certs/server.crt <(echo) certs/server.key
+    fi
+}
+
+describe_secrets() {
+    local name effect
+    for name in "${rotated[@]}"; do
+        case $name in
+            DB_PASSWORD) effect="The ledger will be unavailable until the database and the nodes have restarted." ;;
+            GRAFANA_ADMIN_PASSWORD) effect="Grafana reads it only at its first start, so change the password in Grafana too." ;;
+            JWT_SECRET)
+                effect="Every token signed with the deployed one will be refused, unless JWT_SECRET_PREVIOUS has that value."
+                [ "${JWT_SECRET_PREVIOUS:-}" != "$replaced_jwt_secret" ] || effect="Existing tokens stay valid through JWT_SECRET_PREVIOUS."
+                ;;
+        esac
+        warn "$name differs from the deployed one. $effect"
+    done
+}
+
+confirm_secrets() { # asks only at a terminal, so that scripts can rotate a secret
+    local answer
+    describe_secrets
+    [[ ${#rotated[@]} -gt 0 && -z $confirmed && -t 0 && -t 2 ]] || return 0
+    read -rp "Change ${rotated[*]}? [y/N] " answer || true
+    [[ ${answer,,} =~ ^(y|yes)$ ]] || fail "Nothing was changed. To deploy with the existing secrets, first run: unset ${secrets[*]}"
 }

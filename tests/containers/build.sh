@@ -4,6 +4,7 @@
 #   tests/containers/build.sh FOLDER
 #
 # FOLDER keeps the base image and the layers between runs.
+# With WHEEL=prebuilt, the images get this checkout's compiled native module, which saves building the core again.
 set -euo pipefail
 work=$1
 export BUILDAH_ISOLATION=chroot
@@ -25,8 +26,17 @@ pinned=$(sed -n 's/^ARG RUST_VERSION=//p' Dockerfile.production) toolchain=()
 if [[ $(rustc --version 2>/dev/null) == "rustc $pinned "* ]]; then
     toolchain=(--volume "$(rustc --print sysroot):/root/.rustup/toolchains/$pinned-$(rustc --print host-tuple):ro")
 fi
+context=.
+if [ "${WHEEL:-source}" = prebuilt ]; then
+    context=$work/context
+    rm -rf "$context"
+    mkdir -p "$context/dist"
+    cp --parents .dockerignore requirements.production.txt scripts/page_runtime.py "$context"
+    "${PYTHON:-.venv/bin/python}" tests/containers/pack_wheel.py "$context/dist"
+fi
 # buildah 1.28 skips the stage that the default of WHEEL names, unless the argument is given.
 for target in node:zkp-dataset-ledger services:zkp-dataset-ledger-services; do
-    "${buildah[@]}" build --layers --pull-never --file Dockerfile.production --target "${target%:*}" \
-        --tag "${target#*:}:latest" --build-arg BASE_IMAGE=localhost/debian-base --build-arg WHEEL=source "${toolchain[@]}" .
+    "${buildah[@]}" build --layers --pull-never --file "$PWD/Dockerfile.production" --target "${target%:*}" \
+        --tag "${target#*:}:latest" --build-arg BASE_IMAGE=localhost/debian-base --build-arg "WHEEL=${WHEEL:-source}" \
+        "${toolchain[@]}" "$context"
 done

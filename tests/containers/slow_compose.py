@@ -25,6 +25,14 @@ SECRETS = {
     "GRAFANA_ADMIN_PASSWORD": "grafana",
 }
 
+TUNING = {
+    "shared_buffers": "160MB",
+    "effective_cache_size": "1GB",
+    "work_mem": "8MB",
+    "maintenance_work_mem": "96MB",
+    "max_connections": 320,
+}
+
 PROVE = """
 import sys, pandas as pd, zkp_nb as zkp
 url, token, name, prover, copies = sys.argv[1:]
@@ -39,7 +47,7 @@ assert zkp.verify("adults.zkp")
 @pytest.fixture(scope="module")
 def checkout(tmp_path_factory):
     folder = tmp_path_factory.mktemp("checkout")
-    for name in ("deploy.sh", "docker-compose.production.yml"):
+    for name in ("deploy.sh", "docker-compose.yml", "docker-compose.production.yml"):
         shutil.copy(ROOT / name, folder)
     for name in ("config", "scripts"):
         shutil.copytree(ROOT / name, folder / name)
@@ -171,6 +179,56 @@ def test_compose_reads_a_saved_setting_as_it_was_given(checkout, environment, tm
     assert services[POSTGRES[0]]["environment"]["S3_SECRET_KEY"] == AWKWARD
 
 
+def test_compose_finds_the_stack_without_a_file_name_or_exported_secrets(checkout, environment, tmp_path):
+    for name in ("docker-compose.yml", "docker-compose.production.yml"):
+        shutil.copy(checkout / name, tmp_path)
+    (tmp_path / ".env").write_text("".join(f"{name}=stored\n" for name in SECRETS))
+    options = {
+        "cwd": tmp_path,
+        "env": {name: environment[name] for name in environment.keys() - SECRETS.keys()},
+    }
+    named = run("docker-compose", "-f", "docker-compose.production.yml", "config", **options)
+    assert run("docker-compose", "config", **options) == named
+
+
+@pytest.mark.parametrize(
+    ("text", "variables", "message"),
+    [
+        ((ROOT / "config/production.toml").read_text(), {}, "The settings are valid"),
+        ("[security]\nrate_limit_requests_per_minute = 3", {}, "The settings are valid"),
+        ("[security]\nrate_limit_request_per_minute = 9", {}, "Did you mean rate_limit_requests_per_minute"),
+        ("[postgresql]\nwork_mem = '1kB'", {}, "outside the valid range"),
+        ("[postgresql]\nshared_buffers = '4TB'", {}, "shared_buffers is too large"),
+        ("", {"SLACK_WEBHOOK_URL": "no-address"}, "Alertmanager refuses"),
+    ],
+    ids=["shipped", "low-rate", "misspelt", "range", "memory", "webhook"],
+)
+def test_the_image_checks_settings_with_its_own_programs(
+    stack, environment, tmp_path, text, variables, message
+):
+    (tmp_path / "config").mkdir()
+    (tmp_path / "config/production.toml").write_text(text)
+    services = stack.services
+    stack.resolve(
+        [shutil.copy(ROOT / "docker-compose.production.yml", tmp_path)],
+        environment | variables | {"COMPOSE_PROFILES": "preflight"},
+    )
+    command = stack.command("preflight")
+    stack.services = services
+    done = subprocess.run(command, capture_output=True, text=True)
+    assert message in done.stdout + done.stderr
+    assert (done.returncode == 0) == (message == "The settings are valid")
+
+
+def test_nodes_have_the_runtime_of_the_verifier_page(stack):
+    stack.execute(
+        NODES[0],
+        "python",
+        "-c",
+        "from zkp_nb.notebook.page import runtime; assert runtime.read_bundle().bytecode",
+    )
+
+
 def test_proofs_are_logged_through_nginx(stack, client):
     until(lambda: upstreams(stack) == [(8080, 3), (8081, 2), (8082, 2)], "nginx does not find the nodes")
     client.prove("first")
@@ -185,14 +243,16 @@ def test_proofs_are_logged_through_nginx(stack, client):
         old.wrap_socket(connection, server_hostname=client.address[0])
 
 
-def test_the_plain_port_serves_only_what_needs_no_token(stack, client):
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_the_status_port_serves_only_what_needs_no_token(stack, client, scheme):
     (port,) = (port for port in stack.services["nginx"]["ports"] if port["published"] == "8080")
     assert port["host_ip"] == "127.0.0.1"
     url, headers = (
-        f"http://{stack.addresses['nginx']}:{port['target']}",
+        f"{scheme}://{stack.addresses['nginx']}:{port['target']}",
         {"Authorization": f"Bearer {client.token}"},
     )
-    with httpx.Client(base_url=url, headers=headers, trust_env=False, timeout=60) as plain:
+    tls = ssl.create_default_context(cafile=client.authority)
+    with httpx.Client(base_url=url, headers=headers, verify=tls, trust_env=False, timeout=60) as plain:
         assert plain.get("/health").status_code == 200
         assert NODES[0] not in plain.get("/api/cluster/status").raise_for_status().text
         assert plain.get("/api/v1/entries").status_code == 404
@@ -247,7 +307,11 @@ def test_a_large_job_is_proven_on_a_dask_worker(stack, client, checkout, environ
     def workers(number):
         """The function of deploy.sh itself, without the steps that need an engine."""
         functions = (checkout / "deploy.sh").read_text().partition("\ncommand=")[0]
-        script = f"{functions}\ncompose() {{ echo {NODES[0]}; }}; start() {{ :; }}; workers {number}"
+        stubs = "".join(
+            f"{name}() {{ :; }}; "
+            for name in ("compose", "docker", "healthy_node", "start", "update_services")
+        )
+        script = f"{functions}\n{stubs}workers {number}"
         run("bash", "-c", script, checkout / "deploy.sh", env=environment)
         stack.resolve([checkout / "docker-compose.production.yml"], environment)
 
@@ -266,6 +330,20 @@ def test_a_large_job_is_proven_on_a_dask_worker(stack, client, checkout, environ
     assert stack.services[NODES[0]]["environment"]["ZKP_LEDGER_DASK_SCHEDULER"] == ""
 
 
+def test_a_replaced_database_server_has_the_operators_tuning(stack, checkout):
+    with (checkout / "config/production.toml").open("a") as settings:
+        settings.write("[postgresql]\n" + "".join(f"{name} = {value!r}\n" for name, value in TUNING.items()))
+    password = (stack.volume("secrets-postgres") / "postgres_password").read_text()
+    psql = ("env", f"PGPASSWORD={password}", "psql", "-At", "--host=localhost", "--username=postgres")
+    for server in POSTGRES:  # as an update does
+        stack.stop(server)
+        stack.start(server)
+        shown = stack.execute(server, *psql, *(f"--command=SHOW {name}" for name in TUNING))
+        assert shown.split() == [*map(str, TUNING.values())]
+    until(lambda: len(servers(stack, "streaming")) == 2, "a standby does not follow")
+    until(lambda: servers(stack, "streaming", "Sync"), "no standby is synchronous")
+
+
 def test_the_database_fails_over(stack, client):
     (leader,) = servers(stack, "running", "Leader")
     size = client.size()
@@ -273,6 +351,22 @@ def test_the_database_fails_over(stack, client):
     client.prove("third")
     assert client.size() > size
     stack.start(leader)
+
+
+def forget_signed_checkpoints(stack):
+    """Leaves etcd without high-water marks, as on a new server."""
+    etcdctl = ("etcdctl", *stack.services["etcd-1"]["healthcheck"]["test"][4:])
+    for key in stack.execute("etcd-1", *etcdctl, "get", "", "--prefix", "--keys-only").split():
+        if "checkpoint" in key:
+            stack.execute("etcd-1", *etcdctl, "del", key)
+
+
+def log_states(stack):
+    """What deploy.sh is told, and what anybody is."""
+    summary = httpx.get(
+        f"http://{stack.addresses['nginx']}:8080/api/cluster/status", trust_env=False, timeout=60
+    )
+    return stack.execute(NODES[0], "zkp-container", "log-state").strip(), summary.json()["status"]
 
 
 def test_a_restore_with_another_password_keeps_the_log(stack, client, checkout, environment):
@@ -300,8 +394,13 @@ def test_a_restore_with_another_password_keeps_the_log(stack, client, checkout, 
         lambda: subprocess.run(leads, capture_output=True).returncode == 0,
         "the restored server does not lead",
     )
+    forget_signed_checkpoints(stack)
     stack.start(*POSTGRES[1:], NODES[0])
     assert client.size() == size
+    assert log_states(stack) == ("fenced", "fenced")
+    receipt = (client.folder / "adults.zkp").read_text()
+    stack.execute(NODES[0], "bash", "-c", "cat | zkp-container zkp backups resume /dev/stdin", input=receipt)
+    assert log_states(stack) == ("open", "ok")
     client.prove("fourth")
 
 

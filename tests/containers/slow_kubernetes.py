@@ -7,13 +7,13 @@ import os
 import secrets
 import shutil
 import subprocess
-import threading
 from pathlib import Path
 
 import pytest
 import trustme
 from cryptography.hazmat.primitives.asymmetric import rsa
 
+from tests.containers.kubelet import kubelet
 from tests.containers.stack import run, until
 from zkp_nb.server.deploy import credentials
 from zkp_nb.server.deploy.containers import provisioning
@@ -64,6 +64,7 @@ def folder(tmp_path_factory):
                 "--kubeconfig=kubeconfig",
                 "--leader-elect=false",
                 "--secure-port=0",
+                "--kube-api-qps=200",
             ),
             "--controllers=deployment,replicaset,statefulset,job,serviceaccount,disruption,garbagecollector,"
             "horizontalpodautoscaling",
@@ -103,6 +104,21 @@ def items(folder, *what):
 
 def stored_secrets(folder):
     return {each["metadata"]["name"]: each["data"] for each in items(folder, "secrets")}
+
+
+def kind(pod):
+    return pod["metadata"]["labels"]["app.kubernetes.io/name"]
+
+
+def deploy_sh(folder, *arguments, root=ROOT, fails=lambda _: False, code=0, **variables):
+    """Returns what the script printed, and the pods that started meanwhile."""
+    command = [root / "deploy.sh", "kubernetes", *arguments]
+    with kubelet(folder, PORT, fails) as reporter:
+        done = subprocess.run(
+            command, env=environment(folder) | variables, capture_output=True, text=True, timeout=400
+        )
+    assert done.returncode == code, done.stdout + done.stderr
+    return done.stdout + done.stderr, [pod for pod, _ in reporter.seen]
 
 
 def test_all_pods_are_admitted_at_the_restricted_level(folder):
@@ -161,9 +177,12 @@ def test_deploy_sh_applies_the_operators_secrets_and_registry(folder, tmp_path):
         "ZKP_TAG": "1",
         "ZKP_PUBLIC_NAME": "ledger.example.org",
     }
-    run(tmp_path / "deploy.sh", "kubernetes", env=environment(folder) | given)
+    printed, _ = deploy_sh(folder, root=tmp_path, **given)
+    assert "JWT_SECRET differs from the deployed one" in printed
     stored = stored_secrets(folder)
-    run(tmp_path / "deploy.sh", "kubernetes", env=environment(folder) | given)
+    printed, started = deploy_sh(folder, root=tmp_path, **given)
+    assert "differs" not in printed
+    assert [*map(kind, started)] == ["preflight", "setup"]
     assert stored_secrets(folder) == stored
     url = base64.b64decode(stored["zkp-ledger-secrets"]["database-url"]).decode()
     assert Container({"DATABASE_URL": url}).database_password() == PASSWORD
@@ -177,7 +196,7 @@ def test_deploy_sh_applies_the_operators_secrets_and_registry(folder, tmp_path):
 
 def test_deploy_sh_adds_updates_and_removes_the_dask_cluster(folder):
     def deploy(**variables):
-        run(ROOT / "deploy.sh", "kubernetes", env=environment(folder) | variables)
+        deploy_sh(folder, **variables)
         return [(each["spec"]["minReplicas"], each["spec"]["maxReplicas"]) for each in items(folder, "hpa")]
 
     def deployment(name):
@@ -209,7 +228,7 @@ def options(folder):
 
 def test_deploy_sh_keeps_settings_until_they_are_unset(folder):
     def deploy(*arguments, **variables):
-        return run(ROOT / "deploy.sh", "kubernetes", *arguments, env=environment(folder) | variables)
+        return deploy_sh(folder, *arguments, **variables)[0]
 
     given = S3 | {"BACKUP_PASSPHRASE": PASSWORD, "SLACK_WEBHOOK_URL": "https://127.0.0.1:1/hook"}
     assert "Added: S3_ENDPOINT" in deploy(**given)
@@ -223,38 +242,44 @@ def test_deploy_sh_keeps_settings_until_they_are_unset(folder):
     assert image == "registry.example.org/team/zkp-dataset-ledger-services:2"
 
 
+def deployed_state(folder):
+    stored = stored_secrets(folder)
+    templates = [workload["spec"]["template"] for workload in items(folder, "statefulset,deployment")]
+    return templates, stored["zkp-ledger-options"], stored["zkp-ledger-secrets"]
+
+
+def test_refused_settings_change_nothing(folder):
+    before = deployed_state(folder)
+    printed, (job,) = deploy_sh(folder, fails=lambda _: True, code=1, ZKP_TAG="3", S3_BUCKET="other")
+    assert "Nothing was changed" in printed
+    assert job["spec"]["containers"][0]["image"].endswith(":3")
+    assert deployed_state(folder) == before
+    assert "zkp-ledger-candidate" not in stored_secrets(folder)
+
+
+def test_an_update_starts_with_the_pod_that_is_down_stops_there_and_is_undone(folder):
+    before = deployed_state(folder)
+    with kubelet(folder, PORT) as reporter:
+        reporter.set_status(json.loads(kubectl(folder, "get", "pod/postgres-0", "-o", "json")), fails=True)
+    mistake = {"ZKP_TAG": "3", "S3_BUCKET": "other", "ZKP_ROLLOUT_SECONDS": "15"}
+    printed, started = deploy_sh(folder, fails=lambda pod: kind(pod) == "postgres", code=1, **mistake)
+    assert [pod["metadata"]["name"] for pod in started[2:]] == ["postgres-0"]  # after the two jobs
+    assert "./deploy.sh kubernetes rollback" in printed
+    _, started = deploy_sh(folder, "rollback", ZKP_TAG="3")
+    assert [pod["metadata"]["name"] for pod in started] == ["postgres-0"]
+    assert deployed_state(folder) == before
+
+
 def recover(folder, *arguments, failing="", **variables):
     """Runs the script, and reports in a kubelet's place that its pods end or are ready.
 
     Returns:
         Its exit code, and for each job its pod and the number of database pods that existed beside it.
     """
-    jobs, ending = [], threading.Event()
-
-    def report():
-        while not ending.wait(1):
-            pods = items(folder, "pods", "-l", "app.kubernetes.io/name in (restore, postgres)")
-            servers = [pod for pod in pods if "job-name" not in pod["metadata"]["labels"]]
-            for pod in pods:
-                if pod["status"]["phase"] != "Pending":
-                    continue
-                status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
-                if pod not in servers:
-                    jobs.append((pod["spec"], len(servers)))
-                    code = int(pod["metadata"]["labels"]["job-name"] == failing)
-                    ended = {"name": "restore", "state": {"terminated": {"exitCode": code}}}
-                    status = {"phase": "Failed" if code else "Succeeded", "containerStatuses": [ended]}
-                name, patch = pod["metadata"]["name"], json.dumps({"status": status})
-                attempt(folder, "patch", "pod", name, "--subresource=status", "--patch", patch)
-
-    kubelet = threading.Thread(target=report)
-    kubelet.start()
-    try:
-        command = [ROOT / "scripts/disaster-recovery.sh", "--kubernetes", *arguments]
-        return subprocess.run(command, env=environment(folder) | variables, timeout=400).returncode, jobs
-    finally:
-        ending.set()
-        kubelet.join()
+    command = [ROOT / "scripts/disaster-recovery.sh", "--kubernetes", *arguments]
+    with kubelet(folder, PORT, lambda pod: pod["metadata"]["labels"].get("job-name") == failing) as reporter:
+        code = subprocess.run(command, env=environment(folder) | variables, timeout=400).returncode
+    return code, [(pod["spec"], servers) for pod, servers in reporter.seen if kind(pod) == "restore"]
 
 
 def claims(pod):

@@ -93,7 +93,10 @@ def test_an_existing_deployment_gains_only_the_dask_certificate(tmp_path):
     shutil.rmtree(tmp_path / "dask")
     assert provisioning.provide(store, "compose") == ["dask"]
     assert store.read("dask")["authority.pem"] != store.read("node")["authority.pem"]
-    assert [name for name, each in COMPOSE.items() if "profiles" in each] == ["dask-scheduler", "dask-worker"]
+    assert [name for name, each in COMPOSE.items() if each.get("profiles") == ["dask"]] == [
+        "dask-scheduler",
+        "dask-worker",
+    ]
 
 
 def container_of(root, platform, group, variables):

@@ -4,10 +4,13 @@ import re
 import shutil
 import subprocess
 import sys
+import threading
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
+from tests.containers.engine import CLIENT, Engine
 from zkp_nb.server.deploy.containers import manifests
 
 ROOT = Path(__file__).parents[2]
@@ -15,21 +18,6 @@ SECRETS = {"DB_PASSWORD": "p", "JWT_SECRET": "j" * 32, "GRAFANA_ADMIN_PASSWORD":
 S3 = {"S3_ENDPOINT": "https://127.0.0.1:1", "S3_BUCKET": "b", "S3_ACCESS_KEY": "a", "S3_SECRET_KEY": "s3cret"}
 AWKWARD = 'it\'s a "$ecret" #1 \\ $$ \\" & ${HOME}\\'
 RUNNING = "postgres-primary postgres-standby zkp-ledger-primary"
-
-DOCKER = r"""#!/usr/bin/env bash
-call=${*#-f}
-echo "${call#compose  docker-compose.production.yml }" >>"$HOME/calls"
-case "$*" in
-    *${FAILS:-nothing fails}*) exit "${CODE:-1}" ;;
-    "compose version --short") echo 2.30.0 ;;
-    *"ps --services"*) printf '%s\n' $RUNNING ;;
-    *"ps --all --quiet"*) [ -z "$CONTAINERS" ] || echo 1d ;;
-    *"port nginx 8443") echo 0.0.0.0:4443 ;;
-    inspect*) echo "$CONTAINERS" ;;
-    *"setup import-secrets") cat ;;
-    *needs-restore) [[ -n $EMPTY && $* =~ $EMPTY ]] && echo yes || echo no ;;
-esac
-"""
 
 KUBECTL = r"""#!/usr/bin/env bash
 call=$*
@@ -58,20 +46,26 @@ class Server:
         self.folder, self.checkout = folder, folder / "checkout"
         for name in ("scripts", "config", "k8s"):
             shutil.copytree(ROOT / name, self.checkout / name)
-        shutil.copy(ROOT / "deploy.sh", self.checkout)
+        for name in ("deploy.sh", "docker-compose.production.yml"):
+            shutil.copy(ROOT / name, self.checkout)
+        self.engine = Engine(folder)
         for name in ("bin", "old backups"):
             (folder / name).mkdir()
-        for name, text in {"docker": DOCKER, "kubectl": KUBECTL}.items():
+        for name, text in {"docker": CLIENT, "kubectl": KUBECTL}.items():
             (folder / "bin" / name).write_text(text)
             (folder / "bin" / name).chmod(0o755)
 
-    def run(self, script, *arguments, text="", **variables):
+    def run(self, script, *arguments, text="", streams=None, **variables):
         calls = self.folder / "calls"
         calls.write_text("")
-        own = {"PATH": f"{self.folder}/bin:/usr/bin:/bin", "HOME": str(self.folder), "RUNNING": RUNNING}
-        options = {"cwd": self.folder, "env": SECRETS | own | variables, "input": text, "timeout": 60}
-        done = subprocess.run([self.checkout / script, *arguments], capture_output=True, text=True, **options)
-        self.calls, self.output = calls.read_text().splitlines(), done.stdout + done.stderr
+        self.engine.replaced.clear()
+        own = {"PATH": f"{self.folder}/bin:/usr/bin:/bin", "HOME": str(self.folder)}
+        own["ENGINE_PORT"] = str(self.engine.server_address[1])
+        options = {"cwd": self.folder, "env": SECRETS | own | variables, "timeout": 120}
+        options |= {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT} | (streams or {"input": text})
+        done = subprocess.run([self.checkout / script, *arguments], text=True, **options)
+        self.calls = calls.read_text().splitlines()
+        self.output = done.stdout
         return done.returncode
 
     def deploy(self, *arguments, **variables):
@@ -85,12 +79,27 @@ class Server:
 
     def saved(self):
         lines = (self.checkout / ".env").read_text().splitlines()
-        return dict(line.split("=", 1) for line in lines if not line.startswith(("ZKP_REVISION", "#")))
+        return dict(
+            line.split("=", 1) for line in lines if not line.startswith(("ZKP_REVISION", "#", *SECRETS))
+        )
+
+
+@contextmanager
+def serving(folder):
+    server = Server(folder)
+    with server.engine:
+        threading.Thread(target=server.engine.serve_forever, args=[0.01]).start()
+        try:
+            yield server
+        finally:
+            server.engine.shutdown()
 
 
 @pytest.fixture
 def server(tmp_path):
-    return Server(tmp_path)
+    with serving(tmp_path) as server:
+        server.engine.start_by_hand(SECRETS, RUNNING.split())
+        yield server
 
 
 def test_deploy_sh_keeps_every_variable_that_the_manifests_read(server):
@@ -98,7 +107,11 @@ def test_deploy_sh_keeps_every_variable_that_the_manifests_read(server):
     kept = set(re.search(r"They are: (.*)", server.output)[1].split())
     files = manifests.generated()
     read = re.findall(r"\$\{(\w+):-|(\w+): null$", files.pop("docker-compose.production.yml"), re.MULTILINE)
-    assert {"".join(names) for names in read} - kept == {"ZKP_REVISION"}
+    assert {"".join(names) for names in read} - kept - SECRETS.keys() == {
+        "ZKP_REVISION",
+        "ZKP_IMAGE_TAG",
+        "ZKP_CERTIFICATE",
+    }
     assert server.deploy("kubernetes", "--unset", "NOTHING") == 1
     kept = set(re.search(r"They are: (.*)", server.output)[1].split())
     assert set(re.findall(r"name: zkp-ledger-options\s+key: (\w+)", "".join(files.values()))) == kept - {
@@ -145,8 +158,8 @@ def test_a_refused_setting_changes_nothing(server, arguments, variables, message
 
 @pytest.mark.parametrize("command", ["up", "down"])
 def test_settings_that_only_the_containers_have_are_taken_over(server, command):
-    environment = "\n".join(f"{name}={value}" for name, value in (S3 | SECRETS | {"S3_REGION": ""}).items())
-    assert server.deploy(command, CONTAINERS=environment) == 0
+    server.engine.start_by_hand(S3 | SECRETS)
+    assert server.deploy(command, PUBLISHED="4443") == 0
     assert server.saved() == S3 | {"ZKP_HTTPS_PORT": "4443"}
 
 
@@ -157,8 +170,10 @@ def test_an_imported_passphrase_is_kept(server):
 
 def test_backups_are_carried_over_before_and_after_the_servers_are_replaced(server):
     assert server.deploy() == 0
-    steps = [call.split()[-1] for call in server.called("backup-folder|^up ")]
-    assert steps == ["backup-folder", *RUNNING.split(), "600"]  # the last starts all services
+    steps = server.called("backup-folder$|^up .*postgres")
+    assert steps[0].endswith("backup-folder")
+    # The last step also runs what the servers depend on.
+    assert [step for step in steps if "--no-deps" not in step] == steps[-1:]
 
 
 def test_no_new_database_starts_beside_backups(server):

@@ -9,6 +9,7 @@ import ssl
 import threading
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
+from datetime import datetime
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from socketserver import BaseServer, StreamRequestHandler, TCPServer
@@ -168,6 +169,27 @@ def test_a_proxy_that_does_not_answer_is_named(monkeypatch: pytest.MonkeyPatch) 
 def test_an_unknown_authority_is_refused(secure: tuple[int, str]) -> None:
     with pytest.raises(LedgerError, match=r"certificate is not trusted.*SSL_CERT_FILE"):
         ask(f"https://127.0.0.1:{secure[0]}")
+
+
+@pytest.mark.parametrize(
+    ("name", "dates", "message"),
+    [
+        ("ledger.test", {}, "for another host name"),
+        ("127.0.0.1", {"not_after": datetime(2020, 1, 1)}, "has expired"),
+        ("127.0.0.1", {"not_before": datetime(2900, 1, 1)}, "not valid yet"),
+    ],
+)
+def test_a_trusted_certificate_is_refused_for_its_real_fault(name, dates, message, tmp_path, monkeypatch):
+    authority = trustme.CA()
+    authority.cert_pem.write_to_path(str(tmp_path / "authority.pem"))
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "authority.pem"))
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    authority.issue_cert(name, **dates).configure_cert(context)
+    server = HTTPServer(("127.0.0.1", 0), Echo)
+    server.socket = context.wrap_socket(server.socket, server_side=True)
+    with running(server) as port, pytest.raises(LedgerError, match=message) as raised:
+        ask(f"https://127.0.0.1:{port}")
+    assert "SSL_CERT_FILE" not in str(raised.value)
 
 
 def test_the_store_of_the_system_is_trusted(monkeypatch: pytest.MonkeyPatch, secure: tuple[int, str]) -> None:

@@ -50,7 +50,7 @@ def test_the_file_that_ships_has_every_key_and_its_default(secrets: dict[str, st
             continue
         model = getattr(settings, section)
         keys = {key for key in type(model).model_fields if getattr(field.default, key) not in (None, "", ())}
-        assert set(document[section]) == keys, section
+        assert set(document.get(section, ())) == keys, section
         for key in keys - said_otherwise:
             assert getattr(model, key) == getattr(field.default, key), (section, key)
 
@@ -72,6 +72,7 @@ def test_every_setting_is_used() -> None:
     idle = {
         (section, key)
         for section, field in Settings.model_fields.items()
+        if section != "postgresql"  # read by the database servers
         for key in type(field.default).model_fields
         if not {(section, key), ("settings", key)} & found
     }

@@ -16,6 +16,7 @@ from tenacity import RetryCallState, Retrying, retry_if_exception_type, stop_aft
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ProofRejected, SetupError, StatementError, ZkpError
 from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import UnreadableEntry
+from zkp_nb.ledger.certificates import certificate_problem
 from zkp_nb.ledger.connections import client_for, is_loopback, proxy_for
 
 MAX_ANSWER: Final = 64 * 1024 * 1024
@@ -173,20 +174,12 @@ class Http:
 
     def _failure(self, error: Exception) -> Unreachable | _Again:
         what = f"The server {self._url} cannot be reached."
-        if _is_untrusted(error):
-            todo = "Add its authority to the system's certificate store, or name a PEM file of it in SSL_CERT_FILE."
-            return Unreachable(what, why="Its certificate is not trusted.", todo=todo)
+        if problem := certificate_problem(error):
+            return Unreachable(what, why=problem.why, todo=problem.todo)
         todo = "Check the address and the network, then try again."
         if self._proxy is not None:
             todo = f"Check the proxy {self._proxy.url.netloc.decode()}, or add the server's host to NO_PROXY."
         return _Again(Unreachable(what, why=f"The connection says: {error}.", todo=todo), None)
-
-
-def _is_untrusted(error: BaseException | None) -> bool:
-    """Whether a certificate was refused. The message differs between systems, so the causes are searched."""
-    while error is not None and not isinstance(error, ssl.SSLCertVerificationError):
-        error = error.__cause__ or error.__context__
-    return error is not None
 
 
 def _go_on_with_trace(request: httpx.Request) -> None:

@@ -65,6 +65,7 @@ NODE_MEMORY: Final = 320
 
 Port = Annotated[int, Field(ge=0, le=65_535)]
 Count = Annotated[int, Field(ge=1)]
+MemorySize = Annotated[str, Field(pattern=r"^[0-9]+ ?(kB|MB|GB|TB)$")]
 
 
 class SettingsError(ZkpError):
@@ -148,6 +149,18 @@ class DatabaseSection(_Section):
     tls_authority: Path | None = None
     tls_certificate: Path | None = None
     tls_private_key: Path | None = None
+
+
+class PostgresqlSection(_Section):
+    """Parameters of the database servers in a container deployment, which share the nodes' settings file."""
+
+    shared_buffers: MemorySize | None = None
+    effective_cache_size: MemorySize | None = None
+    work_mem: MemorySize | None = None
+    maintenance_work_mem: MemorySize | None = None
+    max_connections: Annotated[int, Field(ge=25, le=10_000, strict=True)] | None = (
+        None  # Patroni ignores fewer
+    )
 
 
 class CryptoSection(_Section):
@@ -277,6 +290,7 @@ class Settings(BaseSettings):
     server: ServerSection = ServerSection()
     database: DatabaseSection = DatabaseSection()  # before `cluster`, whose validator reads it
     cluster: ClusterSection = ClusterSection()
+    postgresql: PostgresqlSection = PostgresqlSection()
     crypto: CryptoSection = CryptoSection()
     security: SecuritySection = SecuritySection()
     backup: BackupSection = BackupSection()

@@ -22,6 +22,7 @@ from zkp_nb.server.deploy.containers import (
     nodes,
     provisioning,
     recovery,
+    rollout,
     services,
 )
 from zkp_nb.server.deploy.containers.context import Container, Start, log
@@ -70,9 +71,29 @@ def _setup(container: Container, volumes: provisioning.Store) -> None:
     changed = provisioning.provide(
         store, container.platform, container.environment.get("ZKP_PUBLIC_NAME", "")
     )
-    log("info", f"generated secrets for: {', '.join(changed)}" if changed else "all secrets exist")
+    log(
+        "info",
+        f"generated secrets for: {', '.join(changed)}"
+        if changed
+        else "the generated keys and certificates are unchanged",
+    )
     if on_compose:
         services.write_dashboards(container, _authority(volumes)["authority"])
+
+
+def _preflight(container: Container) -> int:
+    """Prints plain sentences, since an operator reads them at a terminal."""
+    from zkp_nb.server.deploy.containers import preflight  # It imports the whole server.
+
+    try:
+        warnings = preflight.check(container)
+    except ZkpError as error:
+        print(f"Error: {error}", file=sys.stderr)
+        return 1
+    for warning in warnings:
+        print(f"Warning: {warning}", file=sys.stderr)
+    print("The settings are valid.")
+    return 0
 
 
 def _authority(volumes: provisioning.Store) -> dict[str, str]:
@@ -119,6 +140,21 @@ def run(container: Container, arguments: Sequence[str]) -> int:
             print(_import_secrets(volumes, sys.stdin.read()), end="")
         case ["import-certificate"]:
             provisioning.import_certificate(volumes, sys.stdin.read())
+        case ["export-certificate"]:
+            public = volumes.read("tls")
+            print(public["tls.crt"] + public["tls.key"], end="")
+        case ["forget-certificate"]:
+            provisioning.forget_certificate(volumes, container.environment.get("ZKP_PUBLIC_NAME", ""))
+        case ["preflight"]:
+            return _preflight(container)
+        case ["next-step", names, updated, rotated]:
+            health = rollout.read_health(sys.stdin.read())
+            step = rollout.next_step(
+                names.split(), updated.split(), health, new_password="DB_PASSWORD" in rotated
+            )
+            print(step.action, *step.services)
+        case ["log-state"]:
+            print("fenced" if nodes.is_fenced(container) else "open")
         case ["forget", name]:
             nodes.announcement(container, name).unlink(missing_ok=True)
         case ["needs-restore"]:

@@ -9,12 +9,13 @@ from zkp_nb.server.deploy.containers.layout import Probe, Service
 
 _IMAGES: Final = {layout.NODE_IMAGE: "node", layout.SERVICES_IMAGE: "services"}
 _BACKUP_FOLDER: Final = f"${{ZKP_BACKUP_FOLDER:-./backups}}:{layout.BACKUPS}:z"
+_NODE_MEMORY: Final = f"${{ZKP_NODE_MEMORY:-{layout.MEMORY_LIMIT_MB}m}}"
 _SETTINGS: Final = f"./config:{layout.CONFIG}:ro,z"
 
 
 def document() -> dict[str, Any]:
     """The whole Compose file."""
-    services = {"setup": _setup(), "backup-folder": _backup_folder()}
+    services = {"setup": _setup(), "backup-folder": _backup_folder(), "preflight": _preflight()}
     for service in layout.SERVICES:
         for index, (name, port) in enumerate(service.addresses("compose").items()):
             services[name] = _member(service, name, port, first=index == 0)
@@ -26,7 +27,7 @@ def document() -> dict[str, Any]:
 
 def _confined(image: str, uid: int) -> dict[str, Any]:
     return {
-        "image": image,
+        "image": image.replace(":latest", ":${ZKP_IMAGE_TAG:-latest}"),
         **({"pull_policy": "never"} if image in _IMAGES else {}),
         "user": f"{uid}:{uid}",
         "read_only": True,
@@ -59,6 +60,18 @@ def _setup() -> dict[str, Any]:
     }
 
 
+def _preflight() -> dict[str, Any]:
+    return {
+        **_confined(layout.SERVICES_IMAGE, layout.UID),
+        "command": ["preflight"],
+        "profiles": ["preflight"],  # so that only `compose run` starts it
+        "network_mode": "none",
+        "mem_limit": _NODE_MEMORY,
+        "environment": {"ZKP_PLATFORM": "compose", **dict.fromkeys(layout.CHECKED_VARIABLES)},
+        "volumes": [_SETTINGS, f"secrets-tls:{layout.PUBLIC}:ro"],
+    }
+
+
 def _backup_folder() -> dict[str, Any]:
     """Starts as root, which alone can hand over a folder that Docker has created, and then drops that user."""
     return {
@@ -88,7 +101,7 @@ def _member(service: Service, name: str, port: int, *, first: bool) -> dict[str,
         member["volumes"] = mounts
     if service.is_node:
         member |= {
-            "mem_limit": f"${{ZKP_NODE_MEMORY:-{layout.MEMORY_LIMIT_MB}m}}",
+            "mem_limit": _NODE_MEMORY,
             "networks": ["default", "dask"],
         }
     if service.is_dask:

@@ -77,8 +77,9 @@ class Container:
 
     @property
     def settings_file(self) -> Path:
-        """The operator's settings, which may be absent."""
-        return self.path(layout.CONFIG / "production.toml")
+        """The operator's settings, which may be absent. On Compose, deploy.sh keeps a copy that it has checked."""
+        checked = self.path(layout.CONFIG / ".deployed" / f"{self.environment.get('ZKP_REVISION', '')}.toml")
+        return checked if checked.exists() else self.path(layout.CONFIG / "production.toml")
 
     def settings(self, section: str) -> dict[str, Any]:
         """Returns a section of the operator's settings."""
@@ -119,7 +120,7 @@ class Container:
             "listen": "0.0.0.0",
             "trusted_proxies": ANYWHERE,
             "database_clients": ANYWHERE,
-            **{key: value for key, value in tuning.items() if value is not None},
+            **{key: int(value) for key, value in tuning.items() if value is not None},
             **{key: self.secret(key) for key in SHARED.get(service.certs, ())},
         }
         return Configuration(Topology((*members, *more)), name, common | variables)

@@ -12,7 +12,7 @@ from psycopg import sql
 from zkp_nb.server.backups.pgbackrest import archive_parameters
 from zkp_nb.server.deploy.configuration import Configuration
 from zkp_nb.server.deploy.containers import layout
-from zkp_nb.server.deploy.containers.context import Container, Start
+from zkp_nb.server.deploy.containers.context import Container, Start, log
 from zkp_nb.server.deploy.containers.nodes import variables_for
 from zkp_nb.server.settings import DatabaseSection
 
@@ -39,6 +39,28 @@ def backup_environment(container: Container) -> dict[str, str]:
     return found | given | {"PGPASSWORD": container.secret("postgres_password")}
 
 
+def tuning(container: Container) -> dict[str, str]:
+    """Returns the parameters of PostgreSQL that the operator has set."""
+    return {name: str(value) for name, value in container.settings("postgresql").items()}
+
+
+def _share_max_connections(patroni_file: str, number: str) -> None:
+    """Patroni takes this parameter only from etcd, because all servers must agree on it."""
+    command = [
+        "patronictl",
+        "-c",
+        patroni_file,
+        "edit-config",
+        "--force",
+        "--pg",
+        f"max_connections={number}",
+    ]
+    try:
+        subprocess.run(command, capture_output=True, check=True, timeout=60)
+    except subprocess.SubprocessError:
+        log("warning", "etcd has no database yet or does not answer, so max_connections is not changed there")
+
+
 def start(container: Container) -> Start:
     """Prepares Patroni and the backup scheduler."""
     configuration = configure(container)
@@ -49,6 +71,12 @@ def start(container: Container) -> Start:
     )
     parameters = patroni["postgresql"]["parameters"]
     parameters |= archive_parameters(pgbackrest)
+    parameters |= tuning(container)
+    if max_connections := parameters.pop("max_connections", None):
+        patroni["bootstrap"]["dcs"]["postgresql"]["parameters"]["max_connections"] = int(max_connections)
+    patroni_file = container.write("patroni.yml", yaml.safe_dump(patroni))
+    if max_connections:
+        _share_max_connections(patroni_file, max_connections)
     sockets, port = parameters["unix_socket_directories"], configuration["ports"]["postgres"]
     Path(sockets).mkdir(parents=True, exist_ok=True)
     backups = [
@@ -69,7 +97,7 @@ def start(container: Container) -> Start:
         is_set = is_set or _set_password(container, sockets, port)
 
     # PGPASSWORD is for the backups. It would override the password with which a standby replicates.
-    command = ["env", "-u", "PGPASSWORD", "patroni", container.write("patroni.yml", yaml.safe_dump(patroni))]
+    command = ["env", "-u", "PGPASSWORD", "patroni", patroni_file]
     return Start([command, backups, exporter], backup_environment(container), set_password)
 
 

@@ -44,7 +44,7 @@ def files() -> dict[str, list[Manifest]]:
     for service in layout.SERVICES:
         if not service.is_dask:
             found[f"30-{service.name}.yaml"] = [_service(service), _workload(service), *_budget(service)]
-    found |= _dask() | _restore()
+    found |= _dask() | _restore() | {"update/preflight.yaml": [_preflight()]}
     nodes = {"matchLabels": {_COMPONENT: "node"}}
     metrics = [{"name": "metrics", "port": layout.PRIMARY.ports["metrics"]}]
     every_node = {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": nodes["matchLabels"]}
@@ -91,6 +91,39 @@ def _dask() -> dict[str, list[Manifest]]:
             _object("autoscaling/v2", "HorizontalPodAutoscaler", worker.name, spec=scaling),
         ],
     }
+
+
+def _preflight() -> Manifest:
+    """A job that checks the settings which deploy.sh has put into a secret of their own."""
+    candidate = "zkp-ledger-candidate"
+    settings = {"secretName": candidate, "items": [{"key": "production.toml", "path": "production.toml"}]}
+    certificate = {"secretName": "zkp-ledger-tls", "optional": True, "defaultMode": 0o440}
+    volumes: dict[str, Manifest] = {
+        "/tmp": {"name": "tmp", "emptyDir": {"medium": "Memory"}},
+        str(layout.CONFIG): {"name": "config", "secret": settings},
+        str(layout.PUBLIC): {"name": "public", "secret": certificate},
+    }
+    resources = ("256Mi", layout.PRIMARY.resources[1], "100m", "1000m")
+    container = _container("preflight", layout.SERVICES_IMAGE, ("preflight",), resources) | {
+        "env": [
+            {"name": "ZKP_PLATFORM", "value": "kubernetes"},
+            *_options(layout.CHECKED_VARIABLES, candidate),
+        ],
+        "volumeMounts": _mounts(volumes),
+    }
+    pod = _pod(layout.UID) | {
+        "automountServiceAccountToken": False,
+        "restartPolicy": "Never",
+        # It shows that the nodes' image can be pulled too.
+        "initContainers": [
+            _container("node-image", layout.NODE_IMAGE, (), resources) | {"command": ["true"]}
+        ],
+        "containers": [container],
+        "volumes": list(volumes.values()),
+    }
+    template = {"metadata": {"labels": {_NAME: "preflight"}}, "spec": pod}
+    spec = {"backoffLimit": 0, "ttlSecondsAfterFinished": 600, "template": template}
+    return _object("batch/v1", "Job", "preflight", spec=spec)
 
 
 def _restore() -> dict[str, list[Manifest]]:
@@ -191,9 +224,11 @@ def _budget(service: Service) -> list[Manifest]:
 
 def _workload(service: Service) -> Manifest:
     labels = {_NAME: service.name} | ({_COMPONENT: "node"} if service.is_node else {})
+    # deploy.sh puts a checksum of the settings here, so that a change replaces the pods.
+    metadata = {"labels": labels, "annotations": {"zkp-ledger/revision": "none"}}
     spec: Manifest = {
         "selector": _select(service.name),
-        "template": {"metadata": {"labels": labels}, "spec": _service_pod(service)},
+        "template": {"metadata": metadata, "spec": _service_pod(service)},
     }
     spec = {"replicas": _replicas(service), **spec}
     if not service.volumes:
@@ -318,11 +353,11 @@ def _environment(service: Service) -> list[Manifest]:
     ]
 
 
-def _options(names: tuple[str, ...]) -> list[Manifest]:
+def _options(names: tuple[str, ...], secret: str = "zkp-ledger-options") -> list[Manifest]:
     return [
         {
             "name": name,
-            "valueFrom": {"secretKeyRef": {"name": "zkp-ledger-options", "key": name, "optional": True}},
+            "valueFrom": {"secretKeyRef": {"name": secret, "key": name, "optional": True}},
         }
         for name in names
     ]

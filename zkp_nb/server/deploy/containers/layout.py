@@ -352,5 +352,17 @@ SERVICES: Final = (
 GROUPS: Final = ("authority", "tls", "dask", *dict.fromkeys(each.certs for each in SERVICES if each.certs))
 """The groups of generated secrets. Each is a volume on Compose, and the secret `zkp-ledger-GROUP` on Kubernetes."""
 
+CERTIFICATE_SETTING: Final = "ZKP_CERTIFICATE"
+"""The variable in which deploy.sh gives the preflight check a new certificate and key, or the word `generated`."""
+CHECKED_VARIABLES: Final = (
+    *PRIMARY.secrets,
+    *PRIMARY.options,
+    *S3_OPTIONS,
+    *ALERTMANAGER.options,
+    "ZKP_PUBLIC_NAME",
+    CERTIFICATE_SETTING,
+)
+"""The variables that the preflight check gets."""
+
 RENAMED: Final = {"GRAFANA_ADMIN_PASSWORD": "GF_SECURITY_ADMIN_PASSWORD"}
 """The name that a secret has inside its container, where that differs."""

@@ -11,6 +11,8 @@ from typing import Final
 
 import psycopg
 
+from zkp_nb.errors import ZkpError
+from zkp_nb.server.backups.database import Session, fence
 from zkp_nb.server.deploy.containers import dask_cluster, layout
 from zkp_nb.server.deploy.containers.context import Container, Start, log
 from zkp_nb.server.deploy.topology import PORTS, Member
@@ -136,24 +138,37 @@ def _address_towards(peer: tuple[str, int]) -> str:
         return str(probe.getsockname()[0])
 
 
-def _wait_for_database(variables: dict[str, str]) -> tuple[str, int]:
-    """Returns the primary's address. On the first start, the database is created at the same time as the nodes."""
+def is_fenced(container: Container) -> bool:
+    """Whether the database was restored, and accepts no entry until `zkp backups resume`."""
+    try:
+        with _connect(environment(container)) as connection:
+            return fence(connection) is not None
+    except psycopg.OperationalError as error:
+        raise ZkpError("The database does not answer.", why=f"{error}.") from None
+
+
+def _connect(variables: dict[str, str]) -> Session:
     default = DatabaseSection()
     servers = [each.rpartition(":") for each in json.loads(variables["ZKP_LEDGER_DATABASE__HOSTS"])]
+    return psycopg.connect(
+        host=",".join(host for host, _, _ in servers),
+        port=",".join(port for _, _, port in servers),
+        user=default.user,
+        dbname=default.name,
+        password=variables["DB_PASSWORD"],
+        sslmode="verify-ca",
+        sslrootcert=variables["ZKP_LEDGER_DATABASE__TLS_AUTHORITY"],
+        target_session_attrs="read-write",
+        connect_timeout=5,
+    )
+
+
+def _wait_for_database(variables: dict[str, str]) -> tuple[str, int]:
+    """Returns the primary's address. On the first start, the database is created at the same time as the nodes."""
     reported = 0.0
     while True:
         try:
-            with psycopg.connect(
-                host=",".join(host for host, _, _ in servers),
-                port=",".join(port for _, _, port in servers),
-                user=default.user,
-                dbname=default.name,
-                password=variables["DB_PASSWORD"],
-                sslmode="verify-ca",
-                sslrootcert=variables["ZKP_LEDGER_DATABASE__TLS_AUTHORITY"],
-                target_session_attrs="read-write",
-                connect_timeout=5,
-            ) as connection:
+            with _connect(variables) as connection:
                 return connection.info.host, connection.info.port
         except psycopg.OperationalError as error:
             if time.monotonic() > reported + 30:

@@ -24,6 +24,7 @@ from zkp_nb.server.deploy.containers import jaeger, layout
 from zkp_nb.server.deploy.containers.database_url import database_password
 from zkp_nb.util.files import write_private
 
+AUTHORITY_NAME: Final = "zkp ledger"
 RENEW_WITHIN: Final = datetime.timedelta(days=90)
 
 SHARED: Final = {
@@ -180,6 +181,15 @@ def import_certificate(store: Store, text: str) -> None:
     store.write("tls", {"tls.key": private.decode(), "tls.crt": public.decode()})
 
 
+def forget_certificate(store: Store, public_name: str) -> None:
+    """Replaces the public certificate with a generated one. Deleting it instead would stop a running nginx."""
+    provide(store, "compose", public_name)
+    root = store.read("authority")
+    names, _ = _groups(root, "compose", public_name)["tls"]
+    key, certificate = _issue(root, names)
+    store.write("tls", {"tls.key": key, "tls.crt": certificate})
+
+
 def _provide_for_dask(store: Store) -> bool:
     """Creates or renews the Dask cluster's certificate, and returns whether it did.
 
@@ -205,7 +215,7 @@ def _certificate_authority(name: str) -> dict[str, str]:
 def _new_authority() -> dict[str, str]:
     passwords = ("postgres_password", "replication_password", "counters_password")
     return {
-        **_certificate_authority("zkp ledger"),
+        **_certificate_authority(AUTHORITY_NAME),
         **{name: secrets.token_urlsafe(32) for name in passwords},
         "log_signing_key": credentials.pem(ed25519.Ed25519PrivateKey.generate()),  # last: it marks completion
     }

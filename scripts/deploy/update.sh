@@ -1,0 +1,166 @@
+# shellcheck shell=bash disable=SC2154,SC2034 # the variables of deploy.sh and options.sh
+# Part of deploy.sh: a checked update on Compose, and the way back.
+#
+# New images are tagged `candidate`, and become `latest` only after they have accepted the settings. They are then also
+# tagged `checked`. That tag stays during a rollback, because older images may lack the commands that this script uses.
+# `current` is the last deployment that became healthy, and `previous` the one before. Each is a tag and a folder.
+
+readonly history=.deploy
+readonly -a images=(zkp-dataset-ledger zkp-dataset-ledger-services)
+
+tool() { ZKP_IMAGE_TAG=checked setup "$@"; }
+
+tag_images() { # from, to
+    local image
+    for image in "${images[@]}"; do docker tag "$image:$1" "$image:$2" || return; done
+}
+
+preflight() {
+    local service
+    for service in "${optional_services[@]}"; do
+        compose pull --quiet "$service" || warn "The image of $service cannot be pulled. The ledger can run without it."
+    done
+    ZKP_IMAGE_TAG=candidate compose build setup zkp-ledger-primary
+    # The containers have their own user, and read only this folder of the checkout.
+    chmod a+rx config && chmod a+r config/production.toml
+    ZKP_IMAGE_TAG=candidate ZKP_CERTIFICATE=$(new_certificate) once preflight </dev/null \
+        || fail "The settings did not pass the check. Nothing was changed."
+    tag_images candidate checked
+}
+
+save_deployment() { # folder, settings file
+    local image
+    rm -rf "$1"
+    mkdir -m 700 "$1"
+    cp "$2" "$1/production.toml"
+    cp "$stack" "$1/compose.yml"
+    [ ! -e .env ] || cp .env "$1/env"
+    tool export-certificate </dev/null >"$1/certificate.pem"
+    for image in "${images[@]}"; do docker image inspect --format '{{.Id}}' "$image:latest"; done >"$1/images"
+}
+
+# Compose alone, or an older deploy.sh, started the stack and kept no copy of its production.toml.
+adopt_running_deployment() {
+    local name
+    save_deployment "$history/new" config/production.toml
+    for name in "${!stored[@]}"; do
+        [ -n "${in_file[$name]:-}" ] || (export "$name=${stored[$name]}" && remember "$name" "$history/new/env")
+    done
+    tag_images latest current
+    mv "$history/new" "$history/current"
+}
+
+offer_rollback() {
+    [ -d "$history/current" ] || return 0
+    echo "To go back to the last images and settings that worked, without a build: ./deploy.sh rollback" >&2
+}
+
+begin_update() {
+    mkdir -p "$history"
+    if [[ ! -d $history/current && ! -e $history/unfinished ]] && healthy_node >/dev/null; then adopt_running_deployment; fi
+    touch "$history/unfinished"
+    tag_images checked latest
+}
+
+finish_update() {
+    save_deployment "$history/new" "config/.deployed/$ZKP_REVISION.toml"
+    # A run that changed nothing must not replace the way back.
+    if [[ $command != rollback && -d $history/current && $(sort "$history"/new/*) != "$(sort "$history"/current/*)" ]]; then
+        rm -rf "$history/previous"
+        if tag_images current previous; then mv "$history/current" "$history/previous"; fi
+    fi
+    tag_images latest current
+    rm -rf "$history/current" "$history/unfinished"
+    mv "$history/new" "$history/current"
+}
+
+update_services() { # names; rollout.py chooses their order
+    local step action listing group updated=()
+    while true; do
+        listing=$(compose ps --format json)
+        step=$(tool next-step "$*" "${updated[*]}" "${rotated[*]}" <<<"$listing")
+        action=${step%% *}
+        read -ra group <<<"${step#* }"
+        case $action in
+            start) start --no-deps "${group[@]}" ;;
+            recreate) start --no-deps --force-recreate "${group[@]}" ;;
+            finish) return ;;
+            *) fail_with_logs "${group[@]}" ;;
+        esac
+        updated+=("${group[@]}")
+    done
+}
+
+up() {
+    local service services required=()
+    # Containers read their settings and certificates when they start, so a change must replace them.
+    ZKP_REVISION=$({ cat config/production.toml; setup fingerprint; } | cksum | cut -d ' ' -f 1)
+    export ZKP_REVISION
+    # They read this copy, so that a later mistake in the operator's file cannot break a restart.
+    install -d -m 755 config/.deployed
+    install -C -m 644 config/production.toml "config/.deployed/$ZKP_REVISION.toml"
+    remember ZKP_REVISION
+    services=$(compose config --services)
+    for service in $services; do
+        is_among "$service" setup backup-folder "${optional_services[@]}" || required+=("$service")
+    done
+    update_services "${required[@]}"
+    start "${required[@]}" # also runs the one-off services that they depend on
+    finish_update
+    trap - EXIT
+    mkdir -p certs
+    setup authority >certs/authority.pem
+    for service in "${optional_services[@]}"; do
+        if ! compose up --detach --wait --wait-timeout 120 --no-deps "$service"; then
+            warn "$service did not start, and the ledger runs without it. See: ./deploy.sh compose logs $service"
+        elif [ "$service" = grafana ]; then
+            echo "Grafana runs at http://localhost:3000."
+        fi
+    done
+    report_ledger "$(on_a_node log-state </dev/null || true)" "https://${ZKP_PUBLIC_NAME:-localhost}:${ZKP_HTTPS_PORT:-443}" \
+        "./deploy.sh zkp backups resume config/RECEIPT    # after copying it into config/"
+    echo "Get a token:           ./deploy.sh token alice --role reader --role submitter"
+    echo "Save the signing key:  ./deploy.sh export-secrets > ledger-secrets.json"
+    [[ $command != up || ! -d $history/previous ]] || echo "Undo the last change:  ./deploy.sh rollback"
+    [ -n "${S3_BUCKET:-}" ] || echo "Backups stay on this server until you set S3_ENDPOINT and S3_BUCKET."
+}
+
+rollback() {
+    local name image target=previous rejected
+    [ ! -e "$history/unfinished" ] || target=current
+    [ -d "$history/$target" ] || fail "There is no earlier deployment to go back to."
+    for image in "${images[@]}"; do
+        docker image inspect "$image:$target" "$image:checked" >/dev/null \
+            || fail "The kept images were deleted. Check out the earlier release, and run ./deploy.sh."
+    done
+    stack=$history/$target/compose.yml
+    read_env_file .env
+    read_containers
+    # This shell may still export the mistake.
+    unset "${stack_options[@]}" "${secrets[@]}"
+    # The number of Dask workers is not a part of an update, so it stays.
+    for name in "${dask_options[@]}"; do [ -z "${stored[$name]:-}" ] || export "$name=${stored[$name]}"; done
+    stored=()
+    read_env_file "$history/$target/env"
+    merge_options "${common_options[@]}" "${compose_options[@]}" "${secrets[@]}"
+    find_rotated_secrets
+    confirm_secrets
+
+    if [ "$target" = previous ]; then
+        tag_images previous current
+        rm -rf "$history/current"
+        mv "$history/previous" "$history/current"
+        touch "$history/unfinished"
+    fi
+    stack=$history/current/compose.yml
+    rejected=$(mktemp -d "$history/rejected-XXXX")
+    for name in .env config/production.toml; do [ ! -e "$name" ] || cp "$name" "$rejected"; done
+    echo "Going back. The replaced .env and production.toml are in $rejected."
+    install -m 600 "$history/current/env" .env
+    install -m 644 "$history/current/production.toml" config/production.toml
+    for name in "${dask_options[@]}"; do remember "$name"; done
+    tag_images current latest
+    tool import-certificate <"$history/current/certificate.pem"
+    setup setup
+    up
+}
