@@ -17,3 +17,17 @@ jobs:
       deep: true
     permissions:
       contents: read
+
+  docker:
+    name: deploy.sh on a Docker engine
+    runs-on: ubuntu-24.04
+    timeout-minutes: 75
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - run: tests/containers/on_docker.sh
+      - if: failure()
+        run: ./deploy.sh status && ./deploy.sh compose logs --tail 100

@@ -50,12 +50,16 @@ class ClusterDocument(BaseModel):
     nodes: list[NodeDocument]
     replication_lag_bytes: int
     checkpoint: CheckpointDocument
+    fenced: bool = False
 
 
 class ClusterSummary(BaseModel):
-    """What anybody may know: no names, addresses or checkpoint. `nodes_running` is null while etcd is away."""
+    """What anybody may know: no names, addresses or checkpoint. `nodes_running` is null while etcd is away.
 
-    status: Literal["ok", "unavailable"]
+    A `fenced` ledger was restored. It can be read, but accepts no entry until `zkp backups resume`.
+    """
+
+    status: Literal["ok", "fenced", "unavailable"]
     nodes_running: int | None
 
 
@@ -141,9 +145,11 @@ def _members(node: Node) -> list[Member]:
 def _summary(node: Node) -> ClusterSummary:
     try:
         running = sum(each.state == "running" for each in _members(node))
+        if node.ready():
+            return ClusterSummary(status="unavailable", nodes_running=running)
+        return ClusterSummary(status="fenced" if node.storage.is_fenced() else "ok", nodes_running=running)
     except LedgerError:
         return ClusterSummary(status="unavailable", nodes_running=None)
-    return ClusterSummary(status="unavailable" if node.ready() else "ok", nodes_running=running)
 
 
 def _status(node: Node, namespace: Namespace) -> ClusterDocument:
@@ -155,6 +161,7 @@ def _status(node: Node, namespace: Namespace) -> ClusterDocument:
         leader=there[0].name if there else "",
         term=there[0].since if there else 0,
         nodes=[NodeDocument(id=each.name, state=each.state) for each in there],
+        fenced=node.storage.is_fenced(),
         replication_lag_bytes=node.storage.replication_lag(),
         checkpoint=CheckpointDocument(size=head.size, root=base64.b64encode(head.root).decode()),
     )
