@@ -38,12 +38,19 @@ _custodian_option = click.option(
 @click.option("--any-method", is_flag=True, help="Do not limit the handover to --method.")
 @click.option("--outputs-only", is_flag=True, help="Pad the table, so that its row count stays private.")
 @click.option("--out", type=data_file, help="With an agreement, the file to write. Default: NAME.handover.")
+@click.option(
+    "--to",
+    multiple=True,
+    metavar="KEY",
+    help="Encrypt the handover to this key of `zkp key encryption`. May be repeated.",
+)
 @file_options
 @project_option
 @quiet_option
 def handover(
     files: Sequence[Source],
     out: Path | None,
+    to: Sequence[str],
     name: str | None,
     method: Path | None,
     organisation: str,
@@ -70,7 +77,7 @@ def handover(
     from zkp_nb.verification.handovers import handover_sentence
 
     if withdrawal is not None:
-        if method is None or files or correction is not None or organisation or period or out:
+        if method is None or files or correction is not None or organisation or period or out or to:
             raise click.UsageError("--withdraw needs --method, and takes only --name besides.")
         withdraw(method, withdrawal, name)
         return
@@ -89,9 +96,12 @@ def handover(
             out,
             folder,
             quiet,
+            to=to,
             correction=correction,
         )
         return
+    if to:
+        raise click.UsageError("--to needs an agreement as --method.")
     if out or len(files) > 1:
         raise click.UsageError("--out and several files need an agreement as --method.")
     key, source = required_signer().key, sources[0]

@@ -105,6 +105,7 @@ def write_handover(
     folder: Path,
     quiet: bool,
     correction: str | None = None,
+    to: Sequence[str] = (),
 ) -> None:
     """`zkp handover` with an agreement."""
     from zkp_nb.parties.handover import CONFIDENTIAL, make_handover
@@ -114,13 +115,18 @@ def write_handover(
     with progress_bar(quiet) as progress:
         handover = make_handover(
             tables, agreement, organisation=organisation, period=period, outputs_only=outputs_only, out=out,
-            project=folder, correction=correction, progress=progress,
+            project=folder, correction=correction, to=to, progress=progress,
         )  # fmt: skip
     for statement in handover.statements:
         tell("✓", handover_sentence(statement, names_method=False))
     for note in handover.notes:
         say(f"Note on {note}", err=True)
-    say(f"Wrote {handover.path}. {CONFIDENTIAL}")
+    if handover.recipients:
+        say(f"Wrote {handover.path}, encrypted to {', '.join(handover.recipients)}.")
+        say("The analyst can read the whole data files in it, with every column and sheet.")
+    else:
+        say(f"Wrote {handover.path}. {CONFIDENTIAL}")
+        say("To encrypt it, add --to KEY. The analyst gets that key from: zkp key encryption")
     _say_filed(handover.method)
     say(f"The analyst runs: zkp prove {handover.path.name}")
 
