@@ -46,6 +46,7 @@ ROLE_OF: tuple[tuple[str, str, tuple[str, ...]], ...] = (
     ("GET", "/api/v1/receipts/0", ("reader",)),
     ("POST", "/api/v1/entries", ("submitter",)),
     ("GET", "/api/v1/prover", ("prover",)),
+    ("GET", f"/api/v1/prover/setups/{'0' * 64}", ("prover",)),
     ("GET", "/api/v1/jobs", ("prover",)),
     ("POST", "/api/v1/jobs", ("prover",)),
     ("GET", f"/api/v1/jobs/{'0' * 36}", ("prover",)),

@@ -26,7 +26,7 @@ from tests.server.test_ledger_api import problem
 from tests.server.work import Gate, commit_request, loans, task_of
 from zkp_nb.errors import TableError
 from zkp_nb.proving import LocalProver
-from zkp_nb.proving.upload import announcement
+from zkp_nb.proving.upload import Source
 from zkp_nb.proving.wire import read_table, table_chunks
 from zkp_nb.server import Settings, SettingsError, create_app
 from zkp_nb.server.jobs.memory import memory_of, setup_of
@@ -69,7 +69,7 @@ def test_no_job_takes_more_than_was_told(
                 "context": task.context,
                 "statement": task.statement.document(),
                 "records": [each.record.model_dump(mode="json") for each in held],
-                "uploads": [announcement(each.table, each.seed) for each in held],
+                "uploads": [Source.of_table(each.table, each.seed).announcement() for each in held],
             }
         )
     )

@@ -14,6 +14,8 @@ import uuid
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Annotated, Any, Final
 
 from pydantic import FailFast, TypeAdapter, ValidationError
@@ -31,10 +33,12 @@ from zkp_nb.errors import (
 from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import ProofEntry, canonical_json
 from zkp_nb.ledger.http import Http, nonsense, safe_url
-from zkp_nb.progress import Progress
+from zkp_nb.progress import Progress, stage
+from zkp_nb.proving.ceremony import write_installed_bases
 from zkp_nb.proving.protocol import CommittedTable, Task
-from zkp_nb.proving.upload import announcement, send_table
-from zkp_nb.srs import other_setup, srs_id_of
+from zkp_nb.proving.setup_size import key_grids
+from zkp_nb.proving.upload import Source, send_upload
+from zkp_nb.srs import SetupOverride, known_key, most_rows, other_setup, override, srs_id_of
 from zkp_nb.table import Table
 from zkp_nb.verification.openings import opened_table
 from zkp_nb.verification.verifiers import check_table
@@ -65,7 +69,7 @@ class RemoteJob:
     """A job of this caller's on the server.
 
     Attributes:
-        id, task: names; the task is "commit", "prove" or "open".
+        id, task: names; the task is "commit", "prove", "open" or "setup".
         state: "waiting" (for data), "queued", "running", "succeeded", "failed" or "cancelled".
         done, total: steps of the work.
         ahead: queued jobs that were submitted earlier.
@@ -93,6 +97,8 @@ class RemoteProver:
     While it works, `progress` is told of the stages "upload", "waiting on the server" (with the number of jobs
     ahead), "commit", "prove" or "open", and "waiting for the server" while it cannot be reached.
 
+    In the steps of an agreement it works under the agreement's setup, which it sends to a server that lacks it.
+
     Args:
         url: of the server, "https://ledger.example.org".
         token: a JWT or an API key with the role prover.
@@ -117,7 +123,8 @@ class RemoteProver:
         self._http = Http(self.url, token, tls, patience)
         self._patience = _PATIENCE_AT_WORK * patience
         self._tell: Callable[[str], object] | None = tell
-        self._key: bytes | None = None
+        self._agreed = override()
+        self._key = known_key(self._agreed.srs_id) if self._agreed else None
 
     def __repr__(self) -> str:
         return f"RemoteProver({self.url!r})"
@@ -127,7 +134,7 @@ class RemoteProver:
         self._http.close()
 
     def verification_key(self) -> bytes:
-        """The encoded verification key of the server's trusted setup."""
+        """The encoded verification key of the agreement's trusted setup, or else of the server's."""
         if self._key is None:
             shown = self._http.json("/api/v1/prover")
             self._key = _decoded(shown.get("verification_key"))
@@ -228,13 +235,43 @@ class RemoteProver:
     def _run(
         self, request: dict[str, Any], tables: Sequence[tuple[Table, bytes]], progress: Progress | None
     ) -> Mapping[str, Any]:
-        """Submits, uploads and waits. Any interruption, including an exception from `progress`, cancels the job.
+        """Runs a job about some tables.
 
         Where the server has lost what was uploaded, as a cluster may when its database fails over, it is sent again.
         """
-        self._warn()
         report = progress or (lambda *_: None)
-        request["uploads"] = [announcement(table, seed) for table, seed in tables]
+        if self._agreed and self._provide_setup(self._agreed, report) and request["task"] == "commit":
+            request["srs_id"] = self._agreed.srs_id
+        self._warn()
+        return self._submit(request, [Source.of_table(table, seed) for table, seed in tables], report)
+
+    def _provide_setup(self, agreed: SetupOverride, report: Progress) -> bool:
+        """Sends the agreement's bases unless the server has them. False for a server that knows only its own setup."""
+        _, depths = key_grids(self.verification_key())
+        rows = most_rows(agreed.lanes, depths)
+        path = f"/api/v1/prover/setups/{agreed.srs_id}"
+        shown = self._http.json(path, missing=True, waiting=lambda: report(_AWAY, 0, 0))
+        if not shown:
+            if self._http.json("/api/v1/prover").get("srs_id") == agreed.srs_id:
+                return False
+            raise SetupError(
+                "The server lacks the agreement's trusted setup, and is too old to receive it.",
+                todo="Ask its operator to upgrade zkp-nb, or prove here with ZKP_NB_PROVER=local.",
+            )
+        if not isinstance(held_rows := shown.get("rows"), int):
+            raise nonsense()
+        if held_rows < rows:
+            with TemporaryDirectory() as scratch:
+                bases = Path(scratch, "bases")
+                write_installed_bases(bases, agreed.srs_id, rows, stage(report, "set-up"))
+                self._submit({"task": "setup"}, [Source.of_file(bases)], report)
+        return True
+
+    def _submit(
+        self, request: dict[str, Any], sources: Sequence[Source], report: Progress
+    ) -> Mapping[str, Any]:
+        """Submits, uploads and waits. Any interruption, including an exception from `report`, cancels the job."""
+        request["uploads"] = [source.announcement() for source in sources]
         job = self._http.json(
             "/api/v1/jobs",
             method="POST",
@@ -248,7 +285,7 @@ class RemoteProver:
         )
         path = f"/api/v1/jobs/{job.get('id')}"
         try:
-            self._upload(path, [table for table, _ in tables], request["uploads"], report)
+            self._upload(path, sources, request["uploads"], report)
             return self._wait(path, str(request["task"]), report)
         except BaseException as error:
             self._abandon(path)
@@ -267,7 +304,7 @@ class RemoteProver:
             )
 
     def _upload(
-        self, path: str, tables: Sequence[Table], announced: Sequence[Mapping[str, Any]], report: Progress
+        self, path: str, sources: Sequence[Source], announced: Sequence[Mapping[str, Any]], report: Progress
     ) -> None:
         lengths = [int(each["length"]) for each in announced]
         before = 0
@@ -275,11 +312,11 @@ class RemoteProver:
         def sent(offset: int) -> None:
             report("upload", before + offset, sum(lengths))
 
-        for number, (table, length) in enumerate(zip(tables, lengths, strict=True)):
-            send_table(
+        for number, (source, length) in enumerate(zip(sources, lengths, strict=True)):
+            send_upload(
                 self._http,
                 f"{path}/uploads/{number}",
-                table,
+                source,
                 length,
                 sent,
                 waiting=lambda: report(_AWAY, 0, 0),

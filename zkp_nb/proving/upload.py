@@ -1,4 +1,4 @@
-"""Resumable upload of a table to a server: announced by length and digest, then sent in chunks.
+"""Resumable upload of a table or a file to a server: announced by length and digest, then sent in chunks.
 
 The protocol is tus 1.0 (tus.io) with its checksum extension.
 """
@@ -8,7 +8,10 @@ from __future__ import annotations
 import base64
 import hashlib
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any, Final
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from typing import Final
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.http import Http, Refused, Unreachable, nonsense
@@ -26,19 +29,48 @@ _FRUITLESS: Final = 20
 _AGAIN: Final = frozenset({"conflict", "checksum-mismatch", "timeout", "rate-limited", "unavailable"})
 
 
-def announcement(table: Table, seed: bytes) -> dict[str, Any]:
-    """The description of a table in a job's request, before its upload: length, SHA-256, and the seed that opens it."""
-    length, digest = 0, hashlib.sha256()
-    for chunk in table_chunks(table):
-        length += len(chunk)
-        digest.update(chunk)
-    return {"length": length, "sha256": digest.hexdigest(), "seed": seed.hex()}
+@dataclass(frozen=True)
+class Source:
+    """Something to upload.
+
+    Attributes:
+        chunks: yields the same bytes on every call.
+        seed: opens the commitments of a table.
+    """
+
+    chunks: Callable[[], Iterator[bytes]]
+    seed: bytes | None = field(default=None, repr=False)
+
+    @classmethod
+    def of_table(cls, table: Table, seed: bytes) -> Source:
+        """A table in its wire format."""
+        return cls(partial(table_chunks, table), seed)
+
+    @classmethod
+    def of_file(cls, path: Path) -> Source:
+        """The content of a file."""
+
+        def chunks() -> Iterator[bytes]:
+            with path.open("rb") as file:
+                yield from iter(partial(file.read, PIECE), b"")
+
+        return cls(chunks)
+
+    def announcement(self) -> dict[str, int | str]:
+        """Its description in a job's request: length, SHA-256, and any seed."""
+        length = 0
+        digest = hashlib.sha256()
+        for chunk in self.chunks():
+            length += len(chunk)
+            digest.update(chunk)
+        seed = {} if self.seed is None else {"seed": self.seed.hex()}
+        return {"length": length, "sha256": digest.hexdigest(), **seed}
 
 
-def send_table(
+def send_upload(
     http: Http,
     path: str,
-    table: Table,
+    source: Source,
     length: int,
     sent: Callable[[int], None],
     waiting: Callable[[], None],
@@ -49,7 +81,7 @@ def send_table(
     Args:
         http: the server.
         path: the path of the upload.
-        table, length: the table, and the length of its stream in bytes.
+        source, length: what to send, and its length in bytes.
         sent: called with the number of bytes that have arrived.
         waiting: called while the server cannot be reached.
         check: called when the server's state is unexpected; raises if the job has ended.
@@ -62,7 +94,7 @@ def send_table(
         offset = _offset(http, path, waiting)
         best, fruitless = max(best, offset), 0 if offset > best else fruitless + 1
         try:
-            for piece in _pieces(table, offset, size):
+            for piece in _pieces(source, offset, size):
                 sent(offset)
                 _send(http, path, offset, piece)
                 offset += len(piece)
@@ -100,10 +132,10 @@ def _send(http: Http, path: str, offset: int, piece: bytes) -> None:
     http.answer(path, method="PATCH", content=piece, headers=headers, patience=0.0)
 
 
-def _pieces(table: Table, offset: int, size: int) -> Iterator[bytes]:
-    """The table's stream from a byte offset, in chunks."""
+def _pieces(source: Source, offset: int, size: int) -> Iterator[bytes]:
+    """The source's stream from a byte offset, in chunks."""
     held, skipped = bytearray(), 0
-    for chunk in table_chunks(table):
+    for chunk in source.chunks():
         fresh = min(len(chunk), max(0, offset - skipped))
         skipped += fresh
         held += memoryview(chunk)[fresh:]

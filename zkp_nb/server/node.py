@@ -27,6 +27,7 @@ from zkp_nb.server.cache import Cache
 from zkp_nb.server.cluster.members import Condition, Members
 from zkp_nb.server.cluster.setups import ClusterSetups
 from zkp_nb.server.jobs import SqlJobs, Workers
+from zkp_nb.server.jobs.sent_setups import SentSetups
 from zkp_nb.server.metrics import Metrics
 from zkp_nb.server.namespaces import Namespace, Namespaces
 from zkp_nb.server.quota import Quota
@@ -151,6 +152,7 @@ class Node:
                 ended=metrics.job_ended,
                 uses_dask=uses_dask,
                 setups=setups,
+                sent=None if prover else SentSetups(storage.jobs, make_prover),
             ),
             threads=ThreadPoolExecutor(settings.performance.max_worker_threads, "zkp-node"),
             tracing=tracing,

@@ -41,6 +41,7 @@ from zkp_nb.server.jobs.model import (
     JobRequest,
     OpenRequest,
     ProveRequest,
+    SetupRequest,
     State,
 )
 from zkp_nb.server.namespaces import Access
@@ -95,7 +96,7 @@ class FailureDocument(BaseModel):
 class JobDocument(BaseModel):
     """A job. `ahead` counts its namespace's jobs before it.
 
-    `result` holds `commitments` with their `srs_id`, `proofs` (base64) or an `opening`.
+    `result` holds `commitments` with their `srs_id`, `proofs` (base64), an `opening`, or a setup's `srs_id` and `rows`.
     """
 
     id: str
@@ -137,9 +138,15 @@ class ProverDocument(BaseModel):
     origin: Origin
 
 
+class CapacityDocument(BaseModel):
+    """The most rows of a table under a setup; 0 if the server lacks it."""
+
+    rows: int
+
+
 REQUEST: Final[TypeAdapter[AnyRequest]] = TypeAdapter(JobRequest)
 
-_BODY: Final = json_body(CommitRequest, ProveRequest, OpenRequest)
+_BODY: Final = json_body(CommitRequest, ProveRequest, OpenRequest, SetupRequest)
 _PIECE: Final[dict[str, Any]] = {
     "requestBody": {
         "required": True,
@@ -171,6 +178,20 @@ async def get_prover(request: Request, _: Prover) -> Response:
         srs_id=srs_id_of(key), verification_key=base64.b64encode(key).decode(), origin=origin
     )
     return answer_json(request, document, FRESH)
+
+
+@router.get(
+    "/prover/setups/{srs_id}",
+    response_model=CapacityDocument,
+    responses=responses(404),
+    operation_id="getProverSetup",
+)
+async def get_prover_setup(
+    request: Request, _: Prover, srs_id: Annotated[str, Path(pattern=r"^[0-9a-f]{64}$")]
+) -> Response:
+    """Whether the server can prove under a setup. If it cannot, send the bases in a `setup` job."""
+    node = node_of(request)
+    return answer_json(request, CapacityDocument(rows=await node.work(node.workers.rows_under, srs_id)))
 
 
 @router.post(
@@ -345,12 +366,20 @@ def _check(node: Node, request: AnyRequest, srs_id: str | None) -> int:
     limit = node.settings.crypto.max_upload_bytes
     if sum(upload.length for upload in request.uploads) > limit:
         raise Problem("too-large", f"The tables of one job have at most {limit:,} bytes.")
+    if isinstance(request, SetupRequest):
+        return _memory(node, request)
     if isinstance(request, CommitRequest):
         if table_depth(request.n_rows) != request.depth:
             raise SetupError("The depth does not match the number of rows.")
         for column in request.columns:
             ColumnType.from_json(column.type)
-        if srs_id is not None and srs_id != (current := srs_id_of(node.workers.verification_key())):
+        if request.srs_id is not None:
+            if not node.workers.rows_under(request.srs_id):
+                raise SetupError(
+                    f"The server lacks the setup {request.srs_id[:16]}.",
+                    todo="Send its bases in a `setup` job.",
+                )
+        elif srs_id is not None and srs_id != (current := srs_id_of(node.workers.verification_key())):
             raise other_setup(srs_id, current)
         return _memory(node, request)
     records = [request.record] if isinstance(request, OpenRequest) else request.records

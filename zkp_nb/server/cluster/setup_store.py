@@ -13,11 +13,14 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import LedgerError, SetupError
-from zkp_nb.srs import srs_id_of
+from zkp_nb.srs import most_rows, srs_id_of
 from zkp_nb.storage.sql import Database, Schema
 from zkp_nb.util.files import write_private
 
 CHUNK_BYTES: Final = 4 * 2**20
+
+_FIRST_FILE_CELLS: Final = 2**16
+"""The cells in the first file of a grid. Each further file doubles the grid."""
 
 KEY_FILE: Final = "vk"
 """The verification key in a setup's folder. A folder that has it counts as complete."""
@@ -52,6 +55,18 @@ class StoredSetup:
     def srs_id(self) -> str:
         """Its id."""
         return srs_id_of(self.key)
+
+    @property
+    def rows(self) -> int:
+        """The most rows of a table. The setup of an agreement may have only the first files of its deepest grid."""
+        from zkp_nb.proving.setup_size import key_grids
+
+        lanes, depths = key_grids(self.key)
+        if files := sum(
+            name.startswith(f"grid-{max(depths)}-") and "multiples" not in name for name in self.files
+        ):
+            lanes = min(lanes, _FIRST_FILE_CELLS // max(depths) * 2 ** (files - 1))
+        return most_rows(lanes, depths)
 
     @property
     def is_development(self) -> bool:
@@ -92,6 +107,8 @@ class SetupStore:
                         " DO UPDATE SET data = excluded.data WHERE setup_chunks.data <> excluded.data",
                         (digest, chunk),
                     )
+        if stored := self.get(setup.srs_id):  # An agreement may bring fewer lanes of the same setup.
+            setup = StoredSetup(setup.key, stored.files | setup.files)
         with self._database.writing() as connection:
             connection.execute(
                 "INSERT INTO setups VALUES (?, ?, ?) ON CONFLICT (srs_id) DO UPDATE SET files = excluded.files",

@@ -66,9 +66,11 @@ class ClusterSetups:
             self._join()
         return current
 
-    def has(self, srs_id: str) -> bool:
-        """Whether the cluster can prove under this setup."""
-        return srs_id == self.current().srs_id or self._store.get(srs_id) is not None
+    def rows_under(self, srs_id: str) -> int:
+        """The most rows of a table under one of the cluster's setups; 0 for any other setup."""
+        current = self.current()
+        setup = current if current.srs_id == srs_id else self._store.get(srs_id)
+        return setup.rows if setup else 0
 
     def prover(self, srs_id: str) -> Prover:
         """A prover for one of the cluster's setups."""

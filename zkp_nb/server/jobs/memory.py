@@ -7,7 +7,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from zkp_nb.server.jobs.model import AnyRequest, CommitRequest, OpenRequest, ProveRequest
+from zkp_nb.server.jobs.model import (
+    AnyRequest,
+    CommitRequest,
+    OpenRequest,
+    ProveRequest,
+    SetupRequest,
+    TableRequest,
+)
 from zkp_nb.srs import MAX_DEPTH
 
 if TYPE_CHECKING:
@@ -26,6 +33,9 @@ _MOST_PARTS: Final = 3
 _OF_SETUP: Final = 128
 """Bytes of the set-up for each row."""
 
+_COPIES_OF_BASES: Final = 6
+"""Bases take twice their length once decoded, and half of them are copied twice while they are installed."""
+
 _OF_COLUMN: Final = 32
 """Bytes that a column of a program takes for each row: an element of the field."""
 
@@ -36,6 +46,8 @@ def memory_of(request: AnyRequest, uses_dask: bool = False) -> int:
     Raises:
         StatementError: its statement is malformed, or does not fit its records.
     """
+    if isinstance(request, SetupRequest):
+        return _JOB + _COPIES_OF_BASES * request.uploads[0].length
     alike = _JOB + _COPIES * _tables(request) + setup_of(request, uses_dask)
     if not isinstance(request, ProveRequest):
         return alike
@@ -55,7 +67,7 @@ def memory_of(request: AnyRequest, uses_dask: bool = False) -> int:
     return alike + large + small
 
 
-def _tables(request: AnyRequest) -> int:
+def _tables(request: TableRequest) -> int:
     """Bytes of the cells. On their way, eight truth values are one byte; here each is one."""
     tables = [request] if isinstance(request, CommitRequest) else _records(request)
     truths = sum(_MOST_PARTS * len(table.columns) * table.n_rows for table in tables)
@@ -75,7 +87,7 @@ def _is_for_dask(request: AnyRequest) -> bool:
 
 def setup_of(request: AnyRequest, uses_dask: bool = False) -> int:
     """The part of that which a node keeps, as the next job needs it, too."""
-    if uses_dask and _is_for_dask(request):
+    if isinstance(request, SetupRequest) or (uses_dask and _is_for_dask(request)):
         return 0
     if isinstance(request, CommitRequest):
         return _OF_SETUP * request.n_rows

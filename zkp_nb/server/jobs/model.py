@@ -2,7 +2,7 @@
 
 A job waits until its tables are uploaded, is queued, runs on a worker, and ends as succeeded, failed or
 cancelled. In every case the tables and the request with its seeds are then deleted; only public results
-remain: commitments or proofs.
+remain: commitments or proofs. The upload of a `setup` job is public too, and is kept for later jobs.
 """
 
 from __future__ import annotations
@@ -36,17 +36,25 @@ class _Strict(FailFastModel):
     model_config = ConfigDict(extra="forbid", frozen=True, strict=True)
 
 
-class Upload(_Strict):
-    """A table that will be uploaded as an Arrow IPC stream (`zkp_nb.proving.wire`).
+class FileUpload(_Strict):
+    """A file that will be uploaded.
 
     Attributes:
-        length: bytes of the stream.
-        sha256: of the stream, hexadecimal.
-        seed: opens the table's commitments, 32 bytes, hexadecimal; kept as long as the job, never shown.
+        length: in bytes.
+        sha256: hexadecimal.
     """
 
     length: Annotated[int, Field(ge=1, le=2**53 - 1)]
     sha256: Hex32
+
+
+class Upload(FileUpload):
+    """A table that will be uploaded as an Arrow IPC stream (`zkp_nb.proving.wire`).
+
+    Attributes:
+        seed: opens the table's commitments, 32 bytes, hexadecimal; kept as long as the job, never shown.
+    """
+
     seed: Annotated[SecretStr, Field(min_length=64, max_length=64)]
 
     @field_validator("seed")
@@ -70,9 +78,15 @@ class ColumnSchema(_Strict):
 
 
 class CommitRequest(_Strict):
-    """Commit a table: every part of every column."""
+    """Commit a table: every part of every column.
+
+    Attributes:
+        srs_id: the setup to commit under; by default the server's own.
+    """
 
     task: Literal["commit"]
+    # Left out when empty, because released nodes of the same cluster refuse a field that they do not know.
+    srs_id: Hex32 | None = Field(default=None, exclude_if=lambda srs_id: srs_id is None)
     n_rows: Annotated[int, Field(ge=0, le=2**32)]
     depth: Annotated[int, Field(ge=4, le=16_384)]
     columns: Annotated[tuple[ColumnSchema, ...], Field(min_length=1, max_length=10_000)]
@@ -108,7 +122,15 @@ class OpenRequest(_Strict):
     uploads: Annotated[tuple[Upload, ...], Field(min_length=1, max_length=1)]
 
 
-AnyRequest: TypeAlias = CommitRequest | ProveRequest | OpenRequest
+class SetupRequest(_Strict):
+    """Check the bases of an agreement's trusted setup, and keep them for later jobs."""
+
+    task: Literal["setup"]
+    uploads: Annotated[tuple[FileUpload, ...], Field(min_length=1, max_length=1)]
+
+
+TableRequest: TypeAlias = CommitRequest | ProveRequest | OpenRequest
+AnyRequest: TypeAlias = TableRequest | SetupRequest
 JobRequest = Annotated[AnyRequest, Field(discriminator="task")]
 """What a job is to do."""
 
@@ -177,6 +199,25 @@ class Claimed:
     open: Callable[[int], BufferedReader] = field(repr=False)
     memory: int = 0
     parent: str = ""
+
+
+@dataclass(frozen=True)
+class SentSetup:
+    """The kept upload of a `setup` job that succeeded.
+
+    Attributes:
+        job, owner: the job's id and owner.
+        sha256: of the upload.
+        rows: of the largest table that the bases hold.
+        ended: when the job ended, as an RFC 3339 time.
+    """
+
+    job: str
+    owner: str
+    sha256: str
+    srs_id: str
+    rows: int
+    ended: str
 
 
 def node_of_worker(worker: str) -> str:

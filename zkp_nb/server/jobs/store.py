@@ -6,6 +6,8 @@ import json
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from datetime import UTC, datetime, timedelta
+from functools import partial
+from io import BufferedReader
 from typing import Any, Final
 
 from pydantic import TypeAdapter
@@ -21,6 +23,7 @@ from zkp_nb.server.jobs.model import (
     JobEvent,
     JobRequest,
     Part,
+    SentSetup,
     State,
 )
 from zkp_nb.server.jobs.uploads import REQUEST, UploadLost, Uploads
@@ -63,6 +66,11 @@ _REQUEST: Final[TypeAdapter[AnyRequest]] = TypeAdapter(JobRequest)
 _DEAD: Final = ("internal", f"Its worker died {MAX_ATTEMPTS} times; it is given up.")
 _GONE: Final = ("gone", "What was uploaded for the job is lost; submit it again.")
 _TIME: Final = "%Y-%m-%dT%H:%M:%SZ"
+
+MAX_SENT_SETUPS: Final = 16
+"""The setups of one owner that are kept."""
+
+_IS_SENT_SETUP: Final = "task = 'setup' AND result IS NOT NULL"
 
 _ENDING: Final = "ending"
 """State in the database of a job whose end is decided, while what was uploaded for it is deleted.
@@ -238,9 +246,37 @@ class SqlJobs:
         except (UploadLost, ValueError):
             self.finish(job_id, worker, _GONE)
             return None
-        return Claimed(
-            job_id, request, lambda number: self._uploads.open(job_id, f"{number}.arrow"), memory, traced
-        )
+        return Claimed(job_id, request, partial(self.open_upload, job_id), memory, traced)
+
+    def open_upload(self, job_id: str, number: int) -> BufferedReader:
+        """An upload of a job. Opening or reading it raises `UploadLost` if it is gone."""
+        return self._uploads.open(job_id, f"{number}.arrow")
+
+    def sent_setups(self) -> list[SentSetup]:
+        """The setups whose uploads are kept, newest first."""
+        if not (job_ids := self._uploads.jobs()):
+            return []
+        marks = ",".join("?" * len(job_ids))
+        with self._database.reading() as connection:
+            rows = connection.execute(
+                "SELECT id, owner, sha256, result, updated FROM jobs JOIN uploads ON job = id"
+                f" WHERE id IN ({marks}) AND {_IS_SENT_SETUP} ORDER BY jobs.number DESC",
+                tuple(job_ids),
+            ).fetchall()
+        return [
+            SentSetup(job_id, owner, sha256, ended=updated, **json.loads(result))
+            for job_id, owner, sha256, result, updated in rows
+        ]
+
+    def drop_if_lost(self, setup: SentSetup) -> bool:
+        """Forgets a setup whose upload a database failover has emptied, and returns whether it did."""
+        try:
+            with self._uploads.open(setup.job, REQUEST) as request:
+                request.read(1)
+        except UploadLost:
+            self._uploads.delete(setup.job)
+            return True
+        return False
 
     def progress(self, job_id: str, worker: str, done: int, total: int) -> bool:
         """Note progress. False where the work is to be given up: cancelled, or another worker's now."""
@@ -306,7 +342,7 @@ class SqlJobs:
         return self._put_back(dead, died=True) if dead else 0
 
     def tidy(self, hours: float) -> None:
-        """Cancel jobs that have waited so long for their upload, and finish what a crash has left half done."""
+        """Cancel jobs that have waited so long for their upload, drop setups as old, and clean up after a crash."""
         with self._database.reading() as connection:
             before = _text(_now(connection) - timedelta(hours=hours))
             late = connection.execute(
@@ -314,6 +350,11 @@ class SqlJobs:
             ).fetchall()
         for (job_id,) in late:
             self.cancel(job_id)
+        per_owner = Counter[str]()
+        for setup in self.sent_setups():
+            per_owner[setup.owner] += 1
+            if setup.ended < before or per_owner[setup.owner] > MAX_SENT_SETUPS:
+                self._uploads.delete(setup.job)
         self._clean()
 
     def _clean(self) -> None:
@@ -345,8 +386,8 @@ class SqlJobs:
         return len(rows)
 
     def _conclude(self, job_id: str) -> State:
-        """End a job whose end is decided: whoever sees the end finds nothing that was uploaded."""
-        self._uploads.delete(job_id)
+        """End a job whose end is decided: whoever sees the end finds no table that was uploaded."""
+        self._delete_if_over(job_id)
         with self._database.writing() as connection:
             state, error, result = connection.execute(
                 "SELECT state, error, length(result) FROM jobs WHERE id = ?", (job_id,)
@@ -371,8 +412,11 @@ class SqlJobs:
 
     def _delete_if_over(self, job_id: str) -> None:
         with self._database.reading() as connection:
-            row = connection.execute("SELECT state FROM jobs WHERE id = ?", (job_id,)).fetchone()
-        if row is None or row[0] in OVER or row[0] == _ENDING:
+            row = connection.execute(
+                f"SELECT state, ({_IS_SENT_SETUP}) FROM jobs WHERE id = ?", (job_id,)
+            ).fetchone()
+        state, is_kept = row or (_ENDING, False)
+        if (state in OVER or state == _ENDING) and not is_kept:
             self._uploads.delete(job_id)
 
 

@@ -29,6 +29,8 @@ from zkp_nb.server.jobs.model import (
     CommitRequest,
     OpenRequest,
     ProveRequest,
+    SetupRequest,
+    Upload,
     node_of_worker,
 )
 from zkp_nb.server.jobs.store import SqlJobs
@@ -43,6 +45,7 @@ if TYPE_CHECKING:
     from zkp_nb.progress import Progress
     from zkp_nb.proving.protocol import CommittedTable, Prover
     from zkp_nb.server.cluster.setups import ClusterSetups
+    from zkp_nb.server.jobs.sent_setups import SentSetups
     from zkp_nb.server.tracing import Tracing
     from zkp_nb.table import Table
 
@@ -91,6 +94,7 @@ class Workers:
         ended: told the task, state and seconds of each job that ends here.
         uses_dask: whether the prover hands large tables to a Dask cluster, which saves memory here.
         setups: those of the node's cluster, whose provers take the place of `prover`.
+        sent: the setups that clients send, unless the node has only `prover`.
     """
 
     def __init__(
@@ -106,8 +110,10 @@ class Workers:
         ended: Callable[[str, str, float], None] = lambda *_: None,
         uses_dask: bool = False,
         setups: ClusterSetups | None = None,
+        sent: SentSetups | None = None,
     ) -> None:
         self.setups = setups
+        self._sent = sent
         self._jobs = jobs
         self._make = prover
         self._prover: Prover | None = None
@@ -167,7 +173,7 @@ class Workers:
             raise SetupError(
                 "The tables were committed under different setups.", todo="Commit them again on this server."
             )
-        if not (self.setups.has(srs_id) if self.setups else srs_id == srs_id_of(self.verification_key())):
+        if not self.rows_under(srs_id):
             raise SetupError(
                 "The tables were committed under another setup than that of this server.",
                 why=f"Theirs is {srs_id[:16]}, and the server's is {srs_id_of(self.verification_key())[:16]}.",
@@ -175,8 +181,32 @@ class Workers:
             )
         return srs_id
 
+    def rows_under(self, srs_id: str) -> int:
+        """The most rows of a table that this node can prove about under a setup; 0 if it lacks that setup."""
+        sent = self._sent.find(srs_id) if self._sent else None
+        return max(self._own_rows(srs_id), sent.rows if sent else 0)
+
+    def _own_rows(self, srs_id: str) -> int:
+        from zkp_nb.proving.setup_size import capacity_of
+
+        if self.setups is not None:
+            return self.setups.rows_under(srs_id)
+        key = self.verification_key()
+        return capacity_of(key) if srs_id_of(key) == srs_id else 0
+
+    def _prover_for(self, srs_id: str | None, claimed: Claimed, hand: _Hand) -> Prover:
+        if srs_id is None:
+            return self.prover()
+        own_rows = self._own_rows(srs_id)
+        if self._sent and (sent := self._sent.find(srs_id)) and sent.rows > own_rows:
+            hand.memory = claimed.memory  # It shares its setup with no other job.
+            return self._sent.prover(sent, self._reporter(hand))
+        if not own_rows:
+            raise UploadLost  # The setup was there when the job was submitted.
+        return self.prover(srs_id)
+
     def prover(self, srs_id: str | None = None) -> Prover:
-        """The prover for a setup that `check_setup` accepts; by default for that under which tables are committed."""
+        """The prover for one of the server's own setups; by default for that under which tables are committed."""
         if self.setups is not None:
             return self.setups.prover(srs_id or self.setups.current().srs_id)
         with self._making:
@@ -240,6 +270,8 @@ class Workers:
                 if time.monotonic() - tidied > _TIDY_SECONDS:
                     tidied = time.monotonic()
                     self._jobs.tidy(self._hours)
+                    if self._sent is not None:
+                        self._sent.tidy()
             except Exception as error:  # noqa: BLE001  # mostly the storage is away: the work goes on
                 log("error", "progress cannot be noted", **describe(error))
 
@@ -299,17 +331,24 @@ class Workers:
     def _result(self, claimed: Claimed, hand: _Hand) -> dict[str, Any]:
         request = claimed.request
         report = self._reporter(hand)
+        if isinstance(request, SetupRequest):
+            if self._sent is None:
+                raise SetupError("This server proves only under its own setup.", todo="Prove locally.")
+            return self._sent.receive(claimed, report)
         if isinstance(request, CommitRequest):
-            return self._commit(request, claimed, report)
+            return self._commit(self._prover_for(request.srs_id, claimed, hand), request, claimed, report)
         if isinstance(request, OpenRequest):
-            prover = self.prover(self.check_setup([request.record]))
+            prover = self._prover_for(request.record.srs_id, claimed, hand)
             return {"opening": prover.open(_held(request.record, claimed, 0), report).hex()}
-        return self._prove(request, claimed, report)
+        return self._prove(
+            self._prover_for(request.records[0].srs_id, claimed, hand), request, claimed, report
+        )
 
-    def _commit(self, request: CommitRequest, claimed: Claimed, report: Progress) -> dict[str, Any]:
+    def _commit(
+        self, prover: Prover, request: CommitRequest, claimed: Claimed, report: Progress
+    ) -> dict[str, Any]:
         table = _table(claimed, 0, request.n_rows, [each.model_dump() for each in request.columns])
         seed = bytes.fromhex(request.uploads[0].seed.get_secret_value())
-        prover = self.prover()
         points = prover.commit(table, request.depth, seed, report)
         commitments = [{part: point.hex() for part, point in column.items()} for column in points]
         srs_id = srs_id_of(prover.verification_key())
@@ -317,11 +356,12 @@ class Workers:
             self._insist(partial(self.setups.note_commit, commitments[0], srs_id))
         return {"commitments": commitments, "srs_id": srs_id}
 
-    def _prove(self, request: ProveRequest, claimed: Claimed, report: Progress) -> dict[str, Any]:
+    def _prove(
+        self, prover: Prover, request: ProveRequest, claimed: Claimed, report: Progress
+    ) -> dict[str, Any]:
         from zkp_nb.circuits.statement import parse
         from zkp_nb.proving.protocol import Task
 
-        prover = self.prover(self.check_setup(request.records))
         tables = {record.id: _held(record, claimed, number) for number, record in enumerate(request.records)}
         statement = parse(dict(request.statement))
         proofs = prover.prove(Task(statement, request.context, tables), report)
@@ -343,7 +383,9 @@ def _held(record: DatasetRecord, claimed: Claimed, number: int) -> CommittedTabl
     from zkp_nb.proving.protocol import CommittedTable
 
     columns = [{"name": c.name, "type": c.type, "nullable": c.nullable} for c in record.columns]
-    seed = bytes.fromhex(claimed.request.uploads[number].seed.get_secret_value())
+    upload = claimed.request.uploads[number]
+    assert isinstance(upload, Upload)
+    seed = bytes.fromhex(upload.seed.get_secret_value())
     return CommittedTable(record, _table(claimed, number, record.n_rows, columns), seed)
 
 
