@@ -51,7 +51,7 @@ def agree(
     This RUNS the script on its dummy data, as zkp method make does. Put -- before the script's own options.
 
     SCRIPT may also be a method or an agreement that somebody proposes. Nothing is run then. Unless its setup is
-    public, you contribute to it, so that its author cannot forge proofs. Give --custodian all the same, with the
+    public, it gets your secret, so that its author cannot forge proofs. Give --custodian all the same, with the
     keys that you have from the custodians themselves.
 
     SCRIPT may be a standard method, which needs no data. zkp method make NAME lists the settings of each:
