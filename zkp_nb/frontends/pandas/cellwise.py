@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping
 from functools import partial
@@ -233,6 +234,7 @@ def isin(self: Values, values: Any) -> Any:
 def replace(self: Values, to_replace: Any = _ABSENT, value: Any = _ABSENT, regex: Any = False) -> Any:
     if not isinstance(regex, bool):
         to_replace, regex = regex, True
+    regex = regex or isinstance(to_replace, re.Pattern)
 
     def one(col: Col, old: Any, new: Any = value, *, is_aimed: bool = True) -> Col:
         if isinstance(old, Series | Row) and new is _ABSENT:

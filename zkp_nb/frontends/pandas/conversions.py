@@ -131,6 +131,8 @@ def substituted(col: Col, pairs: Mapping[Any, Any], regex: bool = False) -> Col:
             else:
                 col = c.case([(strings.applied("contains", col, old, na=False), constant(new))], c.once(col))
         return col
+    if regex:
+        pairs = {old: new for old, new in pairs.items() if not isinstance(old, re.Pattern)}
     pairs = {old: new for old, new in pairs.items() if constant(old).expr == NULL or c.comparable(col, old)}
     if not c.may_be_float(col):
         pairs = {old: new for old, new in pairs.items() if old not in (np.inf, -np.inf) or old is pd.NA}

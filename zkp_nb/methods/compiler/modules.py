@@ -49,7 +49,7 @@ _PURE: Final = _any_of(r"""
     yaml/((safe_|full_)?load|(Safe|Full)Loader|YAMLError) zkp_nb/methods/compiler""")
 _READING: Final = _any_of("""
     pandas polars numpy scipy statsmodels sklearn lifelines linearmodels fairlearn pingouin tableone patsy xgboost
-    lightgbm shap duckdb zkp_nb openpyxl xlsxwriter docx joblib/dump pickle csv yaml hashlib os shutil subprocess
+    lightgbm shap duckdb zkp_nb openpyxl xlsxwriter docx joblib/(dump|load) pickle csv yaml hashlib os shutil subprocess
     jinja2 mako markdown great_tables itables prettytable texttable pytablewriter stargazer dataframe_image df2img
     reportlab fpdf pptx humanize babel wordcloud squarify ydata_profiling pandas_profiling sweetviz skimpy
     holoviews hvplot cufflinks chart_studio pygal pywaffle joypy upsetplot matplotlib_venn adjustText
@@ -78,6 +78,10 @@ class Module(Library):
             return session.search_path
         if re.fullmatch(r"(pandas|polars)\.(read|scan)_\w+", path) or READERS.fullmatch(path):
             return partial(readers.read_table, path)
+        if re.fullmatch(r"pandas\.io(\.(stata|parsers|excel|json))?", path):
+            return Module(path)
+        if path.startswith("pandas.io.") and READERS.fullmatch(f"pandas.{name}"):
+            return partial(readers.read_table, f"pandas.{name}")
         if path in ("pyarrow.parquet", "pyarrow.feather", "pyarrow.csv"):
             return Module(path)
         if re.fullmatch(r"tqdm(\.\w+)?\.tqdm", path):

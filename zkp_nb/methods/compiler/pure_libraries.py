@@ -12,7 +12,7 @@ from typing import Final
 from zkp_nb.methods.compilation import Problem
 from zkp_nb.methods.compiler.session import Session
 
-_MAX_SOURCE_BYTES: Final = 2**20
+_MAX_SOURCE_BYTES: Final = 256 * 1024
 """A larger library takes long to rewrite, and is unlikely to use only supported operations."""
 
 

@@ -39,6 +39,9 @@ MUTATORS: Final = frozenset(
 _CHANGE_ARGUMENTS: Final = ("copyto", "fill_diagonal", "place", "put", "putmask", "shuffle", "at")
 """The functions of numpy that write into an argument."""
 
+_UNKNOWN_CALL_IN_LIBRARY: Final = 200
+"""Its weight in operations. The attempt to compile a library that is full of such calls then ends soon."""
+
 _READS: Final = re.compile(
     r"(get|str|iso|join|with_)\w*|read|now|utcnow|today|time|date|resolve|expanduser|format|split"
 )
@@ -128,6 +131,10 @@ def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str,
     """Calls a function that is not compiled."""
     known = function if isinstance(function, Foreign) else Foreign(function.reason)
     given = [*args, *options.values()]
+    if current().library_files:
+        caller = next(current().frames(with_libraries=True), None)
+        if caller and caller.f_code.co_filename in current().library_files:
+            current().count_operation(_UNKNOWN_CALL_IN_LIBRARY)
     if not known.is_display or known.aliases:
         run_callbacks([*given, *known.aliases], known)
         if not known.only_reads or known.name in _CHANGE_ARGUMENTS or is_in_place(options):

@@ -25,7 +25,18 @@ from zkp_nb.table.recorded.names import is_file_of, source_name, source_names
 from zkp_nb.table.recorded.options import option_texts, table_options
 from zkp_nb.table.sources.patterns import is_pattern, matching_files
 
-_LIBRARIES: Final = ("pandas", "polars", "pyreadstat", "pyarrow.parquet", "pyarrow.feather", "pyarrow.csv")
+_LIBRARIES: Final = (
+    "pandas",
+    "polars",
+    "pyreadstat",
+    "pyarrow.parquet",
+    "pyarrow.feather",
+    "pyarrow.csv",
+    "pandas.io.stata",
+    "pandas.io.parsers",
+    "pandas.io.excel",
+    "pandas.io.json",
+)
 
 
 class ReadCall(NamedTuple):
