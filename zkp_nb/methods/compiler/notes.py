@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final, NamedTuple
+from typing import Final
 
 from zkp_nb.formats.documents import is_printable
 from zkp_nb.formats.methods.steps import step_numbers
@@ -15,17 +15,11 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.methods.compiler.table_names import Origin, ScriptTables
 from zkp_nb.methods.compiler.values import Value
 from zkp_nb.methods.script import Location
 
 _MAX_NAME: Final = 200
-
-
-class Origin(NamedTuple):
-    """A place, and the name of a variable or column, or ""."""
-
-    location: Location
-    name: str = ""
 
 
 class Origins:
@@ -34,6 +28,7 @@ class Origins:
     def __init__(self) -> None:
         self._exprs: dict[Expr, Origin] = {}
         self._steps: dict[object, Origin] = {}
+        self._tables = ScriptTables()
         self._opaques: dict[int | str, Location] = {}
         self._seen: dict[int, Expr] = {}
 
@@ -41,6 +36,8 @@ class Origins:
         """Records the results of an operation. Returns the reasons of the unknown columns that it made."""
         reasons = []
         for value in values:
+            if rows := _rows_of(value):
+                self._tables.add(rows, location)
             for key in _step_keys(value):
                 self._steps.setdefault(key, Origin(location))
             pending = [col.expr for col in _cols_of(value)]
@@ -62,9 +59,8 @@ class Origins:
         """Records the first name of a table, a column or a scalar."""
         if not is_printable(name) or len(name) > _MAX_NAME or PLACEHOLDER.search(name):
             return
-        for key in _step_keys(value):
-            if key in self._steps and not self._steps[key].name:
-                self._steps[key] = self._steps[key]._replace(name=name)
+        if rows := _rows_of(value):
+            self._tables.add_name(rows, name, [col.expr for col in _cols_of(value)])
         match _cols_of(value):
             case [Col(expr=Call() as expr)]:
                 self._exprs.setdefault(expr, Origin(location, name))
@@ -83,11 +79,13 @@ class Origins:
         """The template with its notes, given the plan of this run before and after its columns were renamed."""
         numbers, noted = step_numbers(template), set[Expr]()
         notes = [_note(numbers[template.plan], Origin(written_at))]
+        tables = self._tables.origins_in(plan)
         for own, final in zip(op.operators_of(plan), op.operators_of(renamed), strict=True):
             if final not in numbers:
                 continue
             origins = [self._steps[key] for key in _operator_keys(own) if key in self._steps]
-            notes += [_note(numbers[final], origin) for origin in origins[:1]]
+            if origins:
+                notes.append(_note(numbers[final], tables.get(own, origins[0])))
             for exprs in zip(op.expressions_of(own), op.expressions_of(final), strict=True):
                 for part, final_part in zip(*map(walk, exprs), strict=True):
                     if part in self._exprs and part not in noted:
@@ -108,12 +106,16 @@ def _cols_of(value: Value) -> list[Col]:
     return [*(cols.values() if isinstance(cols, dict) else cols)]
 
 
-def _step_keys(value: Value) -> list[object]:
-    """What identifies the operator that gave a table its rows, also after unused columns are pruned."""
+def _rows_of(value: Value) -> deferred.RowSet | None:
     rows = vars(value).get("rows") if isinstance(value, Symbolic) else None
-    if not isinstance(rows, Rows):
+    return rows.members if isinstance(rows, Rows) else None
+
+
+def _step_keys(value: Value) -> list[object]:
+    """What the operator that gave a table its rows does, whatever its input. It finds a line, but never a name."""
+    if (rows := _rows_of(value)) is None:
         return []
-    step, base = rows.members.step, rows.members.lineage[-1].step
+    step, base = rows.step, rows.lineage[-1].step
     keys: list[object] = [base.keys] if isinstance(base, deferred.Groups) and base.keys else []
     if isinstance(step, deferred.Base):
         return _operator_keys(step.plan)

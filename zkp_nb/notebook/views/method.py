@@ -39,7 +39,7 @@ def sentence_view(text: str) -> Content:
 
 def _section_view(section: Section) -> Content:
     heading = element("h3", printable(section.heading.removesuffix(":")))
-    if not section.steps:
+    if not (section.steps or section.is_shared):
         return [heading, [element("p", printable(sentence.text)) for sentence in section.sentences]]
     sentences = [
         [
@@ -51,5 +51,7 @@ def _section_view(section: Section) -> Content:
     return [
         heading,
         sentences,
-        folded("Exact steps", (element("p", printable(step)) for step in section.steps)),
+        folded("Exact steps", (element("p", printable(step)) for step in section.steps))
+        if section.steps
+        else None,
     ]

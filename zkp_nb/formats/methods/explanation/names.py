@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 
 from zkp_nb.formats.methods.explanation import terms as t
@@ -27,9 +27,14 @@ _OF_STATISTICS: Final = {
 class Names(dict[t.Term, str]):
     """The names given so far. None is that of a source, of a source column or of another term, in any case."""
 
-    def __init__(self, translation: Translation) -> None:
-        self._translation = translation
-        given = [name for source, columns in translation.schemas.items() for name in (source, *columns)]
+    def __init__(self, translations: Collection[Translation], schemas: Mapping[str, Collection[str]]) -> None:
+        self.in_script = _script_names(translations)
+        self._column_names = {
+            term: name
+            for translation in reversed([*translations])
+            for term, name in translation.column_names.items()
+        }
+        given = [name for source, columns in schemas.items() for name in (source, *columns)]
         t.charge(sum(1 + len(name) // 16 for name in given))
         self._taken = {name.lower() for name in given}
         self._repetitions = Counter[str]()
@@ -48,7 +53,7 @@ class Names(dict[t.Term, str]):
         return name
 
     def _hints(self, term: t.Term, aliases: Sequence[t.Term]) -> Iterator[str | None]:
-        yield from map(self._translation.script_names.get, (term, *aliases))
+        yield from map(self.in_script.get, (term, *aliases))
         match term:
             case t.Groups():
                 yield " ".join(["by", *map(self._word, term.keys)])
@@ -58,7 +63,7 @@ class Names(dict[t.Term, str]):
                 function = _OF_STATISTICS.get(term.function, term.function)
                 subjects = map(self._word, (term.arg, *operands_of("and", term.where)))
                 yield " ".join(["median" if term.fraction == "0.5" else function, *subjects])
-        for column in filter(None, map(self._translation.column_names.get, (*aliases, term))):
+        for column in filter(None, map(self._column_names.get, (*aliases, term))):
             yield re.sub(r"(_[0-9]+)? ?(\{.*)?$", "", column[:_MAX_LENGTH])
         yield "value"
 
@@ -71,3 +76,15 @@ class Names(dict[t.Term, str]):
             ):
                 return text[:_MAX_LENGTH]
         return self.get(value, "") if value else ""
+
+
+def _script_names(translations: Collection[Translation]) -> dict[t.Term, str]:
+    """The first name of each term. Groups that several tables of the script share get the name of none of them."""
+    names: dict[t.Term, str] = {}
+    for translation in reversed([*translations]):
+        names |= translation.script_names
+    for translation in translations:
+        for term in translation.terms:
+            if isinstance(term, t.Groups) and translation.script_names.get(term) != names.get(term):
+                names.pop(term, None)
+    return names

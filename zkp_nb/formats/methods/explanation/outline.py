@@ -7,7 +7,8 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.formats.methods.explanation.conventions import convention_sentences
-from zkp_nb.formats.methods.explanation.sentences import Explanation, Sentence
+from zkp_nb.formats.methods.explanation.glossary import Glossary, Sentence
+from zkp_nb.formats.methods.explanation.sentences import Explanation, SharedSteps
 from zkp_nb.formats.methods.explanation.shown_results import notebook_sections
 from zkp_nb.formats.methods.explanation.terms import NoWording, limited_work
 from zkp_nb.formats.methods.explanation.translation import Translation
@@ -25,6 +26,8 @@ class Section(NamedTuple):
     heading: str
     sentences: Sequence[Sentence]
     steps: Sequence[str] = ()
+    is_shared: bool = False
+    """Whether it defines what several outputs use."""
 
     def lines(self) -> Iterator[str]:
         """Yields it as text."""
@@ -34,14 +37,21 @@ class Section(NamedTuple):
 
 
 def explain_outputs(method: Method) -> dict[str, Explanation]:
-    """The explanation of each output that has one."""
-    explanations, schemas = {}, {name: source.columns for name, source in method.sources.items()}
+    """The explanation of each output that has one. A label means the same in all of them."""
+    schemas = {name: source.columns for name, source in method.sources.items()}
+    translations = {}
     with limited_work():
         for name, template in method.outputs.items():
             # In version 1 a check binds only where it is evaluated, so it cannot be promised as a condition.
             if method.version > 1 or not any(map(has_checks, template.plans)):
                 with suppress(NoWording, RecursionError):
-                    explanations[name] = Explanation(Translation(template, schemas))
+                    translations[name] = Translation(template, schemas)
+    explanations = {}
+    with limited_work(), suppress(NoWording):
+        glossary = Glossary(translations.values(), schemas)
+        for name, translation in translations.items():
+            with suppress(NoWording, RecursionError):
+                explanations[name] = Explanation(translation, glossary)
     return explanations
 
 
@@ -75,9 +85,14 @@ def sections_of(method: Method, *, as_steps: bool = False) -> Iterator[Section]:
         quoted = (f"| {line}" for line in public.text.replace("\t", "    ").removesuffix("\n").split("\n"))
         yield _section(f"Public file {identifier(public.path)}, as its author gave it:", quoted)
     explanations = {} if as_steps else explain_outputs(method)
+    shared = SharedSteps(explanations.values())
+    if shared.sentences:
+        yield Section("Steps that several outputs share:", shared.sentences, is_shared=True)
     for name, steps in method.steps.items():
         if name in explanations:
-            yield Section(f"Output {identifier(name)}:", explanations[name].sentences, steps)
+            yield Section(
+                f"Output {identifier(name)}:", explanations[name].sentences_without(shared.parts), steps
+            )
         else:
             yield _section(f"Output {identifier(name)}, in exact steps:", steps)
     if conventions := [*convention_sentences(explanations.values())]:

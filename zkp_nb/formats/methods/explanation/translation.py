@@ -79,6 +79,7 @@ class Translation:
 
     Attributes:
         categories: for each rule, its rows and its value.
+        terms: all that the output mentions, each after its children. The `roots` are mentioned directly.
         script_names: from the notes.
         column_names: from the plan, for values that need a name and have no note.
 
@@ -102,6 +103,8 @@ class Translation:
             (block.rows, block.values[0]) for block in map(self._block, template.plans[:-1])
         )
         self.requirements = tuple(dict.fromkeys(self._requirements(result)))
+        self.roots = [*t.terms_in((self.categories, self.blocks, self.requirements))]
+        self.terms = t.reachable(self.roots)
         names = dict([*self._noted_names()][::-1])
         # A table of one column lends its name to that column too.
         of_rows = {name for term, name in names.items() if isinstance(term, t.Groups)}
