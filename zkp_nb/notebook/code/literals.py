@@ -43,7 +43,7 @@ def _words(text: str) -> frozenset[str]:
     return frozenset(text.split())
 
 
-_CONSTRUCTORS: Final = _words(
+FRAME_CONSTRUCTORS: Final = _words(
     "DataFrame LazyFrame StringIO from_dict from_dicts from_list from_pydict from_pylist from_records table"
 )
 _PURE: Final = _words(
@@ -250,7 +250,7 @@ def _walk(node: ast.AST) -> Iterator[ast.AST]:
     """The tree without the cells that a frame is built from. The names of its columns stay."""
     yield node
     children: Iterable[ast.AST] = ast.iter_child_nodes(node)
-    if isinstance(node, ast.Call) and called_name(node) in _CONSTRUCTORS:
+    if isinstance(node, ast.Call) and called_name(node) in FRAME_CONSTRUCTORS:
         given = [*node.args[:1], *(each.value for each in node.keywords if each.arg in ("data", "index"))]
         inner = [each for argument in given for each in ast.walk(argument)]
         keys = [key for each in inner if isinstance(each, ast.Dict) for key in each.keys if key is not None]
@@ -291,7 +291,7 @@ def _data_variables(node: ast.stmt) -> frozenset[str]:
     given = [
         argument
         for call in ast.walk(node)
-        if isinstance(call, ast.Call) and called_name(call) in _CONSTRUCTORS
+        if isinstance(call, ast.Call) and called_name(call) in FRAME_CONSTRUCTORS
         for argument in call.args[:1]
     ]
     columns = [value for each in given if isinstance(each, ast.Dict) for value in each.values]

@@ -9,16 +9,17 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import ZkpError
+from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.methods.output_files import files_of, path_in
-from zkp_nb.methods.publishing import publish_file
+from zkp_nb.methods.publishing import PublishedFile, publish_file
 from zkp_nb.methods.running.sorting import stable_sorts
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.sources import MethodSources, adopted_frames
 from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.code import WholeCode
+from zkp_nb.notebook.publishing.compiled import CompiledScript
 from zkp_nb.notebook.publishing.plain_files import prove_file
 from zkp_nb.notebook.publishing.plain_run import plain_run
 from zkp_nb.notebook.publishing.query import write_results
@@ -31,6 +32,7 @@ from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.proving.disclosure.merging import merged_disclosure
 from zkp_nb.receipt import Receipt
 from zkp_nb.table import from_frame
+from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import audit
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.output_files.names import poses_as_output
@@ -156,6 +158,25 @@ def _namesakes_note(outputs: Sequence[Output], names: set[str]) -> str:
     return f"Rename or leave out {listed(namesakes)}: {advice}." if namesakes else ""
 
 
+def _prove_table(
+    table: WrittenTable,
+    method: Method | None,
+    compiled: CompiledScript | None,
+    progress: Progress | None,
+    *,
+    is_public: bool,
+) -> PublishedFile:
+    """Proves a table by its traced code, or else by the compiled script."""
+    try:
+        return prove_file(table, method, progress, is_public=is_public)
+    except MethodError:
+        is_traced = isinstance(table.computation, WholeCode)
+        computation = compiled.table_in(table.file) if compiled and is_traced else None
+        if computation is None:
+            raise
+    return prove_file(replace(table, computation=computation), None, progress, is_public=is_public)
+
+
 def snapshot(_: object, frame: object, is_read: bool) -> tuple[object, WholeCode] | bytes | None:
     """A written frame with its code, or the digest of one that was read."""
     if not is_read:
@@ -194,6 +215,7 @@ def run_outputs(
     receipts: list[Receipt] = []
     shared: dict[object, Receipt] = {}
     notes = [trouble]
+    compiled = CompiledScript(job.script) if job.script and not method else None
     with progress_bar(quiet) as bar:
         progress = progress or bar
         for path, file, parts in _group_by_file(chosen, method):
@@ -207,7 +229,7 @@ def run_outputs(
                     proven, note = publish_file(method, file, path, parts, progress)
                     notes.append(note)
                 else:
-                    proven, note = prove_file(parts[0], method, progress, is_public=is_public)
+                    proven, note = _prove_table(parts[0], method, compiled, progress, is_public=is_public)
                     notes.append(note)
             except ZkpError as error:
                 outputs.append(Output(path, "failed", reasons=(str(error),)))
@@ -232,6 +254,7 @@ def run_outputs(
     )
 
 
+@sharing_work()
 def audit_run(run: Followed, method: Method | None) -> Followed:
     """The run, failed if the audit of its method would fail. Whom to trust for the setup and the data is left open."""
     if run.code or method is None or method.version == 1:
