@@ -6,6 +6,8 @@ import numpy as np
 import pandas as pd
 import pytest
 
+import zkp_nb as zkp
+from tests.parties.conftest import party
 from zkp_nb.methods.checking.evaluation import bind_frames, evaluate_plan, instantiate
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.script import Script, ShownOptions
@@ -80,3 +82,14 @@ def test_a_shown_result_that_is_too_large_does_not_refuse_the_others(script):
     made = make_method(replace(job, shown=ShownOptions(is_on=True)), rows=10**6)
     assert [*made.method.outputs] == ["out"]
     assert any(line.startswith("Not confirmed") and "`replace`" in line for line in made.report)
+
+
+@pytest.mark.slow("methods")
+def test_the_agreed_rows_can_be_handed_over_and_proven(script):
+    with party("everyone"):
+        key = zkp.create_key("custodian@example.org")
+        agreement = zkp.agree(script(CLEANING).path, by="Union", custodians=key, rows=500, check=False)
+        assert agreement.rows >= 500
+        assert any("costly step" in note for note in agreement.notes)
+        result = zkp.prove_result(zkp.make_handover(staff(500), agreement))
+    assert zkp.check_result(result, agreement.id).ok

@@ -13,8 +13,10 @@ from zkp_nb.formats.bundles import METHOD, bundle_kind, bundle_path, write_bundl
 from zkp_nb.formats.methods.document import SUFFIX, AnyMethod, Method, file_stem, output_name
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.ledger.keys import required_signer
+from zkp_nb.methods.checking.evaluation import Tables
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.script import ShownOptions
+from zkp_nb.methods.sizing.setup import setup_size, source_capacity
 from zkp_nb.notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.example_page import check_has_example, write_example_page
 from zkp_nb.parties.methods import Arguments, Paths, parse_custodians, script_at
@@ -22,6 +24,8 @@ from zkp_nb.parties.proposals import approved_ledger, with_approved_custodians
 from zkp_nb.parties.register import file_agreement
 from zkp_nb.parties.setups import write_setup
 from zkp_nb.progress import Progress, with_progress_bar
+from zkp_nb.util.shared_work import sharing_work
+from zkp_nb.verification.auditing.policy import PUBLIC
 
 
 @dataclass(frozen=True)
@@ -31,7 +35,7 @@ class Agreement:
     Attributes:
         path: the file for the custodians. It holds no secret.
         id: for readers. It confirms both the method and its setup.
-        rows: of the largest table that the setup holds.
+        rows: of the largest source that the setup has room for, as estimated from the dummy data.
         notes: what the check of the method against its script found.
     """
 
@@ -46,6 +50,7 @@ class Agreement:
 
 
 @with_progress_bar
+@sharing_work()
 def agree(
     script: AnyMethod | None = None, arguments: Arguments = (), *, by: str, custodians: str | Sequence[str] = (),
     name: str | None = None, organisation: str = "", period: str = "", rule: AnyOutputRule | None = None,
@@ -72,7 +77,7 @@ def agree(
         organisation, period: what every handover must state.
         setup: "public", or a ceremony or an agreement whose setup to use. By default a new one, unless a
             proposal's own is public, has your contribution, or is a ceremony that can take it.
-        rows: of the largest table; by default 31,231.
+        rows: of the largest source; by default 31,231. The setup is larger if a step of the script needs that.
         rule, publish, variables, renames, check: as in `zkp method make`.
         public: small text files that the script reads, such as code lists. They become part of the method.
         shown: confirm what the script displays, prints and plots. That is the default if it writes no table.
@@ -104,6 +109,7 @@ def agree(
     notes: Sequence[str] = ()
     showing = ShownOptions.of(shown, with_code, with_rows, without)
     proposal = None
+    dummies: Tables = {}
     if isinstance(script, Method) or is_bundle or path.endswith(SUFFIX):
         if arguments or name or rule or publish or variables or renames or public or showing.is_on:
             raise MethodError(
@@ -135,9 +141,14 @@ def agree(
         if example:
             check_has_example(job)
         method, notes, dummies = make_method(
-            job, name, publish, renames, signers, check=check, progress=progress, rule=rule
+            job, name, publish, renames, signers, check=check, progress=progress, rule=rule, rows=rows
         )
     agreed = method.with_handover_terms(organisation, period, named=True)
+    if dummies:
+        size = setup_size(method, dummies, rows)
+        notes = [*notes, *size.notes]
+        if setup in (None, PUBLIC):  # A ceremony has the size that it has.
+            rows = size.rows
     with TemporaryDirectory() as scratch:
         written = write_setup(Path(scratch), setup or (Path(path) if is_bundle else None), by, rows, progress)
         agreed = agreed.with_setup(written.description)
@@ -157,4 +168,5 @@ def agree(
         write_bundle(target, "agreement", {METHOD: agreed.to_bytes(), written.file.name: written.file})
     if named_ledger:
         file_agreement(agreed, target)
-    return Agreement(target, agreed.agreement_id, agreed, written.rows, (*notes, *written.notes))
+    capacity = source_capacity(method, dummies, written.rows) if dummies else written.rows
+    return Agreement(target, agreed.agreement_id, agreed, capacity, (*notes, *written.notes))
