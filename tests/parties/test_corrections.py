@@ -25,7 +25,7 @@ def test_a_second_table_must_be_called_a_correction(job):
     RAISED.to_csv("payroll.csv", index=False)
     assert run(["handover", "payroll.csv", "--method", "total.agreement", "--correction", "A late rise"]) == 0
     audit = zkp.check_result(zkp.prove_result("payroll.handover"), job.agreement.id)
-    assert audit.summary.startswith("Confirmed. Its data are a correction: `A late rise`.")
+    assert audit.summary.startswith("Confirmed. The data are a correction: `A late rise`.")
     assert [statement.corrects for statement in audit.handovers.values()] == [job.handover.statements[0].id]
     assert "may have signed other tables" in str(audit)
     # Signing it again elsewhere does not shed the reason.

@@ -36,7 +36,7 @@ def test_of_two_contradicting_results_one_is_confirmed(job):
     assert REASON in first.summary
     assert job.method.page in str(first)
     second = zkp.check_result("second.result", job.id, online=True)
-    assert second.summary.startswith(f"Confirmed. Its data are a correction: `{REASON}`.")
+    assert second.summary.startswith(f"Confirmed. The data are a correction: `{REASON}`.")
     assert job.method.id not in str(second)
 
 

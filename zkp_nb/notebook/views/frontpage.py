@@ -86,7 +86,7 @@ def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool =
         is_waived |= not audit.standing.is_online
         if audit.standing.page:
             link = element(
-                "a", "See the current result in the register", href=audit.standing.page, rel="noreferrer"
+                "a", "Open this agreement in the register", href=audit.standing.page, rel="noreferrer"
             )
             lines.append(element("p", link))
     return banner(audit.status, headline, lines, is_waived=is_waived)

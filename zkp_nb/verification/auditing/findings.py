@@ -288,7 +288,7 @@ class Audit:
         reasons = dict.fromkeys(
             fence(statement.reason) for statement in self.handovers.values() if statement.reason
         )
-        return f"{verdict} Its data are a correction: {listed(reasons)}." if reasons else verdict
+        return f"{verdict} The data are a correction: {listed(reasons)}." if reasons else verdict
 
     def verdict_lines(self) -> Iterator[str]:
         """Yields the summary, then the next steps unless the audit failed."""
