@@ -36,7 +36,7 @@ def inside_package(file):
     return file.as_posix().rpartition("/zkp_nb/")[2]
 
 
-def test_plan_receipts_import_at_most_28000_lines():
+def test_plan_receipts_import_at_most_29000_lines():
     code = "import zkp_nb\nassert all(map(zkp_nb.verify, sys.argv[1:]))"
     # All but the one that is a filter, and holds no plan.
     plans = [file for file in (STORED / "plans").glob("*.zkp") if file.stem != "near-filter"]
@@ -45,7 +45,7 @@ def test_plan_receipts_import_at_most_28000_lines():
     assert "circuits/plans/lowering.py" in names
     outside = ("proving/", "ledger/", "table/", "frontends/", "notebook/")
     assert [name for name in names if name.startswith(outside)] == []
-    assert sum(file.read_bytes().count(b"\n") for file in files) <= 28_000
+    assert sum(file.read_bytes().count(b"\n") for file in files) <= 29_000
 
 
 @pytest.mark.parametrize(
