@@ -85,7 +85,7 @@ def test_approving_a_proposal_takes_its_setup_from_its_author(job):
 
 
 def test_only_the_handover_holds_secrets(job):
-    handover, result = members_of(job.handover), job.result.path.read_bytes()
+    handover, result = members_of(job.handover), b"".join(members_of(job.result).values())
     assert b"CONFIDENTIAL" in handover["CONFIDENTIAL.txt"]
     assert os.name == "nt" or job.handover.path.stat().st_mode & 0o077 == 0
     assert {*members_of(job.result)} == {

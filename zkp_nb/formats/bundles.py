@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import stat
 import unicodedata
@@ -40,6 +41,10 @@ MAX_READ_BYTES: Final = 16 * 1024 * 1024
 
 _MAX_MANIFEST_BYTES: Final = 1024 * 1024
 _AGE_HEADERS: Final = (b"age-encryption.org/", b"-----BEGIN AGE ENCRYPTED FILE-----")
+_MAX_EXPANSION: Final = 8
+"""How many times its own size a result may unpack to."""
+
+_ZIP_SIGNATURE: Final = re.compile(rb"PK(\x01\x02|\x03\x04|\x05\x06|\x06\x06|\x06\x07|\x07\x08)")
 _MAX_DEPTH: Final = 32
 _UTF8_NAME: Final = 0x800
 _ENTRY_BYTES: Final = 46
@@ -111,13 +116,16 @@ class Bundle:
                 return file.read(limit)
 
     def holds_only_members(self) -> bool:
-        """Whether every byte belongs to a stored member or its headers, so that all programs unpack the same."""
+        """Whether every byte belongs to a member or its headers, so that all programs unpack the same."""
         stream, offset, directory = self._archive.fp, 0, _END_BYTES
         assert stream
+        if sum(member.file_size for member in self._members) > _MAX_EXPANSION * self._size:
+            return False
         for member in self._members:
             is_stored = member.compress_type == ZIP_STORED and member.compress_size == member.file_size
+            is_deflated = member.compress_type == ZIP_DEFLATED and self.manifest.version > 1
             if (
-                not is_stored
+                not (is_stored or (is_deflated and _may_be_deflated(member.filename, member.compress_size)))
                 or member.extra
                 or member.flag_bits & ~_UTF8_NAME
                 or member.header_offset != offset
@@ -127,7 +135,9 @@ class Bundle:
             stream.seek(offset)
             if stream.read(len(header)) != header:
                 return False
-            offset += len(header) + member.file_size
+            if is_deflated and not _is_one_stream(stream.read(member.compress_size), member.file_size):
+                return False
+            offset += len(header) + member.compress_size
             directory += _ENTRY_BYTES + len(member.filename.encode())
         return offset + directory == self._size
 
@@ -214,7 +224,7 @@ def bundle_path(path: str | os.PathLike[str], kind: Kind) -> Path:
 def write_bundle(
     path: Path, kind: Kind, members: Mapping[str, Path | bytes], tables: Sequence[str] = ()
 ) -> None:
-    """Writes an archive atomically, without compression or file times. Only its owner can read a handover."""
+    """Writes an archive atomically, without file times. Only its owner can read a handover."""
     manifest = Manifest(kind=kind, version=2 if BASES in members else 1, tables=tuple(tables)).canonical()
     partial = path.with_name(f".{os.urandom(8).hex()}.tmp")
     try:
@@ -231,6 +241,8 @@ def write_bundle(
                     shutil.copyfileobj(source, file)
         with ZipFile(partial) as written:  # Its recipient will make the same checks.
             Bundle(written, partial.stat().st_size, str(path))
+        if kind == "result" and partial.stat().st_size <= MAX_READ_BYTES:
+            partial.write_bytes(with_history(partial, None))  # which compresses it
         partial.replace(path)
     except (OSError, BadZipFile) as error:
         raise BundleError(f"{path} cannot be written.", why=f"{error}.") from None
@@ -241,16 +253,46 @@ def write_bundle(
 
 def with_history(result: AnyBundle, history: bytes | None) -> bytes:
     """A result with this history of its ledger in place of its own, or with none."""
+    with open_bundle(result, "result") as bundle:
+        names = [name for name in bundle.names if name not in (MANIFEST, HISTORY)]
+        members = {name: bundle.read(name, MAX_READ_BYTES) for name in names}
+    if history is not None:
+        members[HISTORY] = history
+    compressed = _packed_result(members, compresses=True)
+    with suppress(BundleError), open_bundle(compressed) as bundle:
+        if bundle.holds_only_members():
+            return compressed
+    return _packed_result(members, compresses=False)
+
+
+def _packed_result(members: Mapping[str, bytes], *, compresses: bool) -> bytes:
     packed = BytesIO()
-    manifest = Manifest(kind="result", version=1 if history is None else 2)
-    with open_bundle(result, "result") as bundle, ZipFile(packed, "w") as archive:
-        archive.writestr(ZipInfo(MANIFEST), manifest.canonical())
-        for name in bundle.names:
-            if name not in (MANIFEST, HISTORY):
-                archive.writestr(ZipInfo(name), bundle.read(name, MAX_READ_BYTES))
-        if history is not None:
-            archive.writestr(ZipInfo(HISTORY), history)
+    with ZipFile(packed, "w") as archive:
+        archive.writestr(ZipInfo(MANIFEST), Manifest(kind="result", version=2).canonical())
+        for name, content in members.items():
+            is_deflated = compresses and _may_be_deflated(name, len(content))
+            archive.writestr(ZipInfo(name), content, ZIP_DEFLATED if is_deflated else ZIP_STORED)
     return packed.getvalue()
+
+
+def _may_be_deflated(name: str, size: int) -> bool:
+    """The files that people open stay as they are."""
+    return (name == METHOD or name.endswith(".zkp")) and size <= MAX_READ_BYTES
+
+
+def _is_one_stream(data: bytes, size: int) -> bool:
+    """Whether it inflates to exactly that size, and holds nothing that a program could take for another member."""
+    inflater = zlib.decompressobj(-zlib.MAX_WBITS)
+    try:
+        inflated = inflater.decompress(data, min(size, MAX_READ_BYTES) + 1)
+    except zlib.error:
+        return False
+    return (
+        len(inflated) == size
+        and inflater.eof
+        and not inflater.unused_data
+        and not _ZIP_SIGNATURE.search(data)
+    )
 
 
 def name_fault(names: Iterable[str]) -> str:

@@ -25,9 +25,11 @@ from zkp_nb.methods.output_rules import check_rule
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.srs import check_grid, current_srs, table_depth, usable_rows
 from zkp_nb.table.padding import bucket_of, pad
+from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.standard.recognition import recognise
 
 
+@sharing_work()
 def check_sources(
     method: Method, frames: Mapping[str, object], earlier: Mapping[str, object], pads: bool = False
 ) -> list[str]:

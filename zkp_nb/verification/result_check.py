@@ -29,6 +29,7 @@ from zkp_nb.formats.methods.files import with_default_files
 from zkp_nb.formats.methods.ids import AGREED, is_mistyped, with_check_digits
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import is_apple_double
+from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import Audit, AuditPolicy, Finding, audit
 from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.policy import AnyPolicy
@@ -51,6 +52,7 @@ _ENCLOSED: Final = Finding(
 )
 
 
+@sharing_work()
 def check_result(
     result: AnyBundle | Sequence[str | os.PathLike[str]],
     method: AnyMethod | None = None,

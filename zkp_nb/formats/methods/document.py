@@ -48,6 +48,7 @@ from zkp_nb.formats.plan.sharing import check_extent, from_shared, from_tree, to
 from zkp_nb.formats.published import output_name as output_name
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning, save
+from zkp_nb.util.shared_work import shared_by
 from zkp_nb.util.text import printable
 
 SUFFIX: Final = ".method"
@@ -458,6 +459,7 @@ class Method(Document):
             raise BundleError(f"{bundle.name} cannot be used.", why=str(error)) from None
 
     @classmethod
+    @shared_by(lambda cls, data, source: (cls, bytes(data)))
     def from_bytes(cls, data: bytes, source: str) -> Method:
         """As `read`, for the content of a method file. `source` names it in errors."""
         fields = _parse_fields(data, source)

@@ -105,7 +105,7 @@ class Register:
     def file_result(self, content: bytes, subject: str) -> str:
         """Checks and files a result, and returns the reference of its agreement."""
         with _refusing(), open_bundle(content, "result") as bundle:
-            # This also refuses compression, before anything is unpacked.
+            # This also limits how far it expands, before anything is unpacked.
             if HISTORY in bundle.names or not bundle.holds_only_members():
                 raise RegisterError("A result is filed as `zkp prove` packed it, and without a history.")
             method = Method.in_bundle(bundle)

@@ -7,6 +7,7 @@ equivalence of plans is attempted, so the check has no case that a prover could 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping
+from functools import cached_property
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -211,10 +212,16 @@ class MethodCheck:
 
     def _rows_of(self, table: Table) -> Rows:
         """Its published values. The check of files reports if there are none."""
+        return self._published_rows.get(table.id, ())
+
+    @cached_property
+    def _published_rows(self) -> dict[str, Rows]:
+        rows: dict[str, Rows] = {}
         for file in (receipt.file for receipt in self._trace.receipts):
-            if file and file.published and table.id in output_ids(file.entry):
-                return file.published.rows
-        return ()
+            if file and file.published:
+                for table in output_ids(file.entry):
+                    rows.setdefault(table, file.published.rows)
+        return rows
 
     def _is_refinement(
         self, statement: PlanStatement, actual: Plan, agreed: Plan, sources: Mapping[str, Table]

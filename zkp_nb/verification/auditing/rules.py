@@ -21,6 +21,7 @@ from zkp_nb.formats.embedded import is_html
 from zkp_nb.formats.methods.document import AnyMethod
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.srs import known_key
+from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing.claims import check_claim
 from zkp_nb.verification.auditing.conclusions import Risk, setup_advice, shuffle_seeds
 from zkp_nb.verification.auditing.custody import check_custody
@@ -63,6 +64,7 @@ _SHOWN: Final = 4
 """The maximum number of names that a finding lists."""
 
 
+@sharing_work()
 def audit(
     receipts: AnyReceipt | Iterable[AnyReceipt] | Mapping[str, AnyReceipt],
     policy: AnyPolicy | None = None,

@@ -6,7 +6,7 @@ no circuit, row count or nullability, so no choice of the prover can change what
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
 from typing import NamedTuple, TypeAlias, cast
@@ -58,7 +58,17 @@ class _Typed(NamedTuple):
     args: Sequence[_Typed] = ()
 
 
-@shared_by(lambda plan, tables: (plan, *(tables[table].id for table in op.tables_of(plan))))
+def _plan_and_types(plan: Plan, tables: Mapping[str, DatasetRecord]) -> Hashable:
+    """All that `resolve` reads. The tables of a self-check differ in their rows, and seldom in their types."""
+    return plan, repr(
+        [
+            [(column.name, column.type) for column in tables[table].data_columns]
+            for table in op.tables_of(plan)
+        ]
+    )
+
+
+@shared_by(_plan_and_types)
 def resolve(plan: Plan, tables: Mapping[str, DatasetRecord]) -> Plan:
     """The plan with its conversions written out. Resolving that again changes nothing."""
     resolved = _Resolver(_input_types(plan, tables)).resolve(plan)[0]
