@@ -15,6 +15,7 @@ BARS = [
     ("plt.bar(counts.index, counts.values, width=0.5, color=['red'])", 1),
     ("_, axes = plt.subplots()\naxes.bar(['all', 'old'], [len(df), (df.age > 30).sum()])", 1),
     ("sns.countplot(df, x='desk', hue='sex', order=['sport', 'city'])", 0),
+    ("sns.countplot(x=df.desk.where(df.age > 24), order=['sport', 'city'], stat='percent')", 0),
     ("sns.histplot(df.desk)", 0),
     ("sns.barplot(data=df, x='desk', y='pay', estimator='median', errorbar=None)", 0),
     ("sns.catplot(data=df, x='age', y='pay', kind='bar', errorbar=None)", 0),
@@ -24,16 +25,32 @@ BARS = [
 ]
 
 
+def draw(code, table):
+    matplotlib.use("agg")
+    with warnings.catch_warnings(action="ignore"):
+        exec(IMPORTS + code, {"df": table})  # noqa: S102
+    axes = pyplot.gca()
+    pyplot.close("all")
+    return axes
+
+
 @pytest.mark.parametrize(("code", "column"), BARS)
 def test_the_table_has_the_heights_of_the_bars(tmp_path, code, column):
     real = staff(211, seed=2)
     ((_, rows),) = published_for(make(tmp_path, IMPORTS + code).method, real).values()
-    matplotlib.use("agg")
-    with warnings.catch_warnings(action="ignore"):
-        exec(IMPORTS + code, {"df": real})  # noqa: S102
-    heights = [bar.get_height() for bar in pyplot.gca().patches if bar.get_height()]
-    pyplot.close("all")
+    heights = [bar.get_height() for bar in draw(code, real).patches if bar.get_height()]
     assert sorted(float(row[column]) for row in rows) == pytest.approx(sorted(heights))
+
+
+@pytest.mark.parametrize(
+    "code", ["sns.boxplot(df, x='sex', y='pay')", "df.boxplot('pay', by='sex')", "df.pay.plot.box()"]
+)
+def test_the_table_has_the_lines_of_the_boxes(tmp_path, code):
+    real = staff(211, seed=2)
+    ((_, rows),) = published_for(make(tmp_path, IMPORTS + code).method, real).values()
+    drawn = {float(level) for line in draw(code, real).lines for level in line.get_ydata()}
+    assert rows
+    assert {float(value) for row in rows for value in row[:3]} <= drawn
 
 
 def test_a_plot_publishes_only_the_columns_that_it_draws(tmp_path):

@@ -12,6 +12,7 @@ from typing import Final, TypeAlias, cast
 
 import numpy as np
 import pandas as pd
+from pandas.api.typing import SeriesGroupBy
 
 from zkp_nb.formats.plan.expressions import Unsupported
 
@@ -81,6 +82,9 @@ def _pandas_table(plot: Plot) -> Data | None:
     if table is None:
         raise Unsupported("A plot of this value is not supported.", todo="Plot a frame or a series.")
     is_histogram = plot.text_option("kind", plot.name) == "hist" and "by" not in plot.options
+    is_box = plot.text_option("kind", plot.name) in ("box", "boxplot")
+    if table.ndim == 1 and is_box and "by" not in plot.options:
+        return _quartiles(table.to_frame("value"))
     if table.ndim == 1:
         return (
             _histogram(replace(plot, name="hist", args=[table], owner=None))
@@ -94,6 +98,9 @@ def _pandas_table(plot: Plot) -> Data | None:
     drawn = _labels(frame, options.get("y", options.get("column")))
     if not drawn:
         drawn = [label for label in frame.columns if label not in keys and _is_numeric(frame[label])]
+    groups = _labels(frame, options.get("by"))
+    if is_box and (len(drawn) == 1 or not groups) and (plot.name == "boxplot" or not plot.args):
+        return _quartiles(frame.groupby(groups, observed=True)[drawn[0]] if groups else frame[drawn])
     if is_histogram and len(drawn) == 1 and len(plot.args) < 2 and not keys:
         options = {name: value for name, value in plot.options.items() if name != "y"}
         return _histogram(Plot("hist", [frame[drawn[0]]], options, plot.as_data))
@@ -174,10 +181,16 @@ def _counts(plot: Plot) -> Data | None:
     frame, roles = _variables(plot, ("x",))
     if frame is None or not roles:
         return frame
-    if plot.text_option("stat", "count") != "count":
+    counts = _count(_listed_categories(plot, frame, roles, "x" if "x" in roles else "y"), [*roles.values()])
+    stat = plot.text_option("stat", "count")
+    if stat == "count":
+        return counts
+    if plot.name != "countplot":
         plot.refuse_options("stat")
-    frame = _listed_categories(plot, frame, roles, "x" if "x" in roles else "y")
-    return _count(frame, [*roles.values()])
+    plot.refuse_options("row", "col")
+    # seaborn divides by all rows, also those that it does not draw.
+    fractions = counts["count"] / frame.shape[0]
+    return (fractions * 100 if stat == "percent" else fractions).to_frame(stat)
 
 
 def _histogram(plot: Plot) -> Data | None:
@@ -235,15 +248,19 @@ def _statistics(plot: Plot) -> Data | None:
     keys = [*dict.fromkeys(name for role, name in roles.items() if role != measured)]
     name = roles[measured]
     values = frame.groupby(keys, observed=True)[name] if keys else frame[[name]]
-    if plot.name == "boxplot":
-        table = values.quantile(0.25).to_frame("lower quartile")
-        return table.assign(**{"median": values.median(), "upper quartile": values.quantile(0.75)})
+    if plot.name in ("boxplot", "violinplot"):
+        return _quartiles(values) if plot.text_option("inner", "box").startswith(("box", "quart")) else frame
     if not keys:
         return frame
     estimator = _ESTIMATORS.get(plot.text_option("estimator", "mean"))
     if estimator is None:
         raise Unsupported("This `estimator` of a plot is not supported.", todo="Compute its table first.")
     return cast(pd.DataFrame, getattr(values, estimator)().to_frame(f"{estimator} of {name}"))
+
+
+def _quartiles(values: pd.DataFrame | SeriesGroupBy[float, str]) -> Data:
+    table = values.quantile(0.25).to_frame("lower quartile")
+    return table.assign(**{"median": values.median(), "upper quartile": values.quantile(0.75)})
 
 
 def _by_kind(plot: Plot) -> Data | None:
@@ -253,14 +270,14 @@ def _by_kind(plot: Plot) -> Data | None:
 
 _DRAW_THEIR_INPUT: Final = (
     *("plot", "bar", "barh", "pie", "scatter", "line", "area", "step", "stem", "errorbar", "box", "violin"),
-    *("scatterplot", "stripplot", "swarmplot", "violinplot", "boxenplot", "kdeplot", "distplot", "ecdfplot"),
+    *("scatterplot", "stripplot", "swarmplot", "boxenplot", "kdeplot", "distplot", "ecdfplot"),
     *("regplot", "lmplot", "jointplot", "pairplot", "Bar", "Pie", "Scatter", "Box", "Heatmap"),
 )
 _TABLES: Final[dict[str, Callable[[Plot], Data | None]]] = {
     **dict.fromkeys(_DRAW_THEIR_INPUT, _given_table),
     **dict.fromkeys(("heatmap", "imshow", "matshow", "Chart", "ggplot"), _matrix),
     **dict.fromkeys(("hist", "histplot", "displot", "histogram", "Histogram"), _histogram),
-    **dict.fromkeys(("barplot", "pointplot", "lineplot", "boxplot"), _statistics),
+    **dict.fromkeys(("barplot", "pointplot", "lineplot", "boxplot", "violinplot"), _statistics),
     **dict.fromkeys(("catplot", "relplot"), _by_kind),
     "countplot": _counts,
 }
