@@ -18,6 +18,7 @@ from zkp_nb.cli import run
 from zkp_nb.verification.openings import Opening
 
 
+@pytest.mark.quick
 def test_the_agreement_or_its_id_confirms_the_result(job):
     with party("union"):
         assert zkp.check_result(job.result, job.agreement).status == "confirmed"
@@ -32,6 +33,7 @@ def test_the_agreement_or_its_id_confirms_the_result(job):
     assert srs.chosen() is None
 
 
+@pytest.mark.quick
 def test_the_check_needs_no_data_library(job):
     code = "from zkp_nb.cli import run\nassert run(sys.argv[1:]) == 0"
     files = files_imported_by(
@@ -49,6 +51,7 @@ def test_proving_needs_no_notebook_session(job):
     assert zkp.check_result("again.result", job.agreement.id).ok
 
 
+@pytest.mark.quick
 def test_nothing_in_a_file_confirms_its_setup(job, capsys):
     """To a reader who did not contribute, this could be an analyst's setup under the name of the union."""
     for method in (job.agreement, job.agreement.method.id, None):
@@ -84,6 +87,7 @@ def test_approving_a_proposal_takes_its_setup_from_its_author(job):
         )
 
 
+@pytest.mark.quick
 def test_only_the_handover_holds_secrets(job):
     handover, result = members_of(job.handover), b"".join(members_of(job.result).values())
     assert b"CONFIDENTIAL" in handover["CONFIDENTIAL.txt"]
@@ -100,6 +104,7 @@ def test_only_the_handover_holds_secrets(job):
         zkp.check_result(job.handover, job.agreement)
 
 
+@pytest.mark.quick
 def test_edited_files_fail(job):
     repack(job.result, {"files/total.csv": b"sex,pay\nF,4900\nM,4900\n"})
     assert zkp.check_result(job.result, job.agreement.id).status == "failed"
@@ -127,6 +132,7 @@ def test_a_report_or_a_folder_is_checked_by_the_id(job, tmp_path):
         zkp.check_result(tmp_path / "sent/files", job.agreement.id)
 
 
+@pytest.mark.quick
 def test_a_slip_belongs_to_the_result(job):
     slip = zkp.make_slips(job.handover.files[0], by="name", only=["Bo"]).files["Bo"]
     checked = zkp.check_slip(slip, custodian=job.key, receipts=job.result)
@@ -187,6 +193,7 @@ def test_padding_counts_towards_the_size_of_the_setup(job):
         zkp.make_handover(pd.DataFrame({"sex": "F", "pay": range(8200)}), agreement, outputs_only=True)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     ("command", "message"),
     [
@@ -205,6 +212,7 @@ def test_a_mistake_is_explained(job, capsys, command, message):
     assert message in capsys.readouterr().err
 
 
+@pytest.mark.quick
 def test_a_result_holds_nothing_unchecked(job):
     honest = job.result.path.read_bytes()
 
