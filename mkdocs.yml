@@ -122,6 +122,7 @@ nav:
       - specification/statements.md
       - specification/plans.md
       - specification/methods.md
+      - specification/shown-results.md
       - specification/output-rules.md
       - specification/custody.md
       - specification/register.md

@@ -57,7 +57,7 @@ def check_sources(
             raise MethodError(
                 f"The data do not meet a condition of the method for {fence(name)}, so nothing is signed.",
                 why=error.describe(template),
-                todo=_condition_advice(method),
+                todo=_condition_advice(method, name),
             ) from None
         except StatementError as error:
             raise MethodError(
@@ -69,7 +69,13 @@ def check_sources(
     return [*dict.fromkeys(notes)]
 
 
-def _condition_advice(method: Method) -> str:
+def _condition_advice(method: Method, output: str) -> str:
+    results = method.notebook.results() if method.notebook else ()
+    if options := [f"--without {result.name}" for result in results if output in result.outputs]:
+        return (
+            "Correct the data, or ask for a new agreement: "
+            f"from dummy data that have this case too, or with {' '.join(options)}."
+        )
     if (standard := recognise(method)) is None:
         return "Correct the data, or agree on a method that handles this case."
     settings = " ".join(f"{name}: {value}." for name, value, _ in standard.rows())

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import json
 import os
 import re
 from collections.abc import Iterable, Iterator, Sequence
@@ -18,6 +19,9 @@ from zkp_nb.notebook.shell import variables
 
 _PACKAGE: Final = "zkp_nb"
 _HEADER: Final = "# Written by zkp_nb from a notebook's cells. It is replaced unless you remove this line.\n"
+_NOTEBOOK_HEADER: Final = (
+    '{"metadata": {"written_by": "zkp_nb"}, "nbformat": 4, "nbformat_minor": 4, "cells": '
+)
 _BEGIN: Final = re.compile(r"^%zkp_begin\b", re.MULTILINE)
 _MAGIC: Final = re.compile(r"^([ \t]*(?:[\w, ]+=[ \t]*)?)%zkp.*", re.MULTILINE)
 _WRITER: Final = re.compile(r"to_(csv|excel|parquet|feather|json|html|markdown|latex)|(write|sink)_\w+")
@@ -31,25 +35,52 @@ def notebook_title() -> str:
     return path.stem if path.suffix == ".ipynb" else "notebook"
 
 
-def write_cells(stem: str) -> Path:
+def write_cells(stem: str, *, is_shown: bool | None = False) -> Path:
     """Writes the script into the working directory, where a method's line numbers can be looked up.
+
+    Args:
+        is_shown: what the cells show will be outputs, so they are written as a notebook.
+            With None, that depends on whether they write no table.
 
     Raises:
         MethodError: the analysis cannot be separated from a magic or a zkp call, or the file is the user's.
     """
     remover = _CallRemover(name for name, value in variables().items() if _is_of_package(value))
-    modules = [remover.visit(module) for module in _parse(cells_so_far())]
+    parsed = [*_parse(cells_so_far())]
+    modules = [remover.visit(module) for module, _ in parsed]
     blocks = [ast.unparse(module) for module in modules if module.body]
     path = Path(f"{stem}_cells.py")
+    header = _HEADER
+    text = header + "\n\n".join(blocks) + "\n"
+    if is_shown or (is_shown is None and not (_WRITER.search(text) or "dump" in text)):
+        path = path.with_suffix(".ipynb")
+        header = _NOTEBOOK_HEADER
+        text = (
+            header
+            + json.dumps([_stored_cell(module, code) for module, code in parsed if module.body], indent=1)
+            + "}\n"
+        )
     try:
-        if path.exists() and not path.read_text("utf-8", "replace").startswith(_HEADER):
+        if path.exists() and not path.read_text("utf-8", "replace").startswith(header):
             raise MethodError(f"{path} exists already.", todo="Move it, or give the method another name.")
-        path.write_text(_HEADER + "\n\n".join(blocks) + "\n", "utf-8")
+        path.write_text(text, "utf-8")
     except OSError as error:
         raise MethodError(
             f"{path} cannot be written.", why=f"{error.strerror}.", todo="Work in another folder."
         ) from None
     return path
+
+
+def _stored_cell(module: ast.Module, typed: str) -> dict[str, object]:
+    """The statements that are left of a cell. They must not show a value that the typed cell did not."""
+    last = module.body[-1]
+    own_line, *later_lines = typed.encode().split(b"\n")[(last.end_lineno or 1) - 1 :]
+    rest = [own_line[last.end_col_offset :], *later_lines]
+    is_hidden = isinstance(last, ast.Expr) and any(line.partition(b"#")[0].strip() for line in rest)
+    source = ast.unparse(module) + (";" if is_hidden else "")
+    if typed.startswith("%%capture"):
+        source = f"%%capture\n{source}"
+    return {"cell_type": "code", "source": source, "metadata": {}, "outputs": [], "execution_count": None}
 
 
 def _is_of_package(value: object) -> bool:
@@ -58,8 +89,8 @@ def _is_of_package(value: object) -> bool:
     return module.partition(".")[0] == _PACKAGE
 
 
-def _parse(cells: Sequence[Cell]) -> Iterator[ast.Module]:
-    """The statements that finished, from the last cell with `%zkp_begin` on."""
+def _parse(cells: Sequence[Cell]) -> Iterator[tuple[ast.Module, str]]:
+    """The statements that finished, each time with the code of their cell, from the last cell with `%zkp_begin` on."""
     cells = [cell for cell in cells if cell.stop != 0]
     first = max((number for number, cell in enumerate(cells) if _BEGIN.search(cell.code)), default=0)
     for cell in cells[first:]:
@@ -77,9 +108,8 @@ def _parse(cells: Sequence[Cell]) -> Iterator[ast.Module]:
             body = ast.parse("\n".join(lines)).body
         except SyntaxError:
             raise MethodError("A cell is not plain Python.", todo=f"Rewrite it. {_START_AGAIN}") from None
-        yield ast.Module(
-            [node for node in body if (node.end_lineno or 0) < stop and not isinstance(node, ast.Pass)], []
-        )
+        finished = [node for node in body if (node.end_lineno or 0) < stop and not isinstance(node, ast.Pass)]
+        yield ast.Module(finished, []), code
 
 
 class _CallRemover(ast.NodeTransformer):

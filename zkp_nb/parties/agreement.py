@@ -95,9 +95,11 @@ def agree(
         >>> zkp.agree("total.py", by="Union", custodians=key, period="2027", out="next", check=False).id
         'agreed-...'
     """
+    showing = ShownOptions.of(shown, with_code, with_rows, without)
     if script is None:
         name = name or notebook_title()
-        script, out = write_cells(file_stem(name)), out or file_stem(name)
+        script = write_cells(file_stem(name), is_shown=showing.is_on or (False if variables else None))
+        out = out or file_stem(name)
     path = script.file_stem if isinstance(script, Method) else os.fspath(script)
     is_bundle = not isinstance(script, Method) and bundle_kind(script) is not None
     target = bundle_path(out or output_name(path), "agreement")
@@ -107,7 +109,6 @@ def agree(
             todo="Name another file with --out, or replace it with --force (force=True).",
         )
     notes: Sequence[str] = ()
-    showing = ShownOptions.of(shown, with_code, with_rows, without)
     proposal = None
     dummies: Tables = {}
     if isinstance(script, Method) or is_bundle or path.endswith(SUFFIX):

@@ -38,10 +38,10 @@ def make_method(
         >>> method.save("total.method").name
         'total.method'
     """
+    showing = ShownOptions.of(shown, with_code, with_rows, without)
     if script is None:
         name = name or notebook_title()
-        script = write_cells(file_stem(name))
-    showing = ShownOptions.of(shown, with_code, with_rows, without)
+        script = write_cells(file_stem(name), is_shown=showing.is_on or (False if variables else None))
     method, notes, _ = making.make_method(
         script_at(script, arguments, variables, public, showing), name, publish, renames, parse_custodians(custodians),
         check=check, progress=progress, rule=rule,

@@ -7,7 +7,7 @@ import hashlib
 import json
 import os
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from os import PathLike
 from pathlib import Path
@@ -96,11 +96,23 @@ class MethodSource(Frozen):
         columns: the `type_family` each column that is read. The table may have further columns.
         signed_by: the keys of its custodians, one of whom must have signed it.
         reading: how the script reads it. Queries and methods of version 1 have none.
+        header: the names of all its columns in their order, if the script may depend on them.
     """
 
     columns: Mapping[str, str]
     signed_by: tuple[str, ...] = ()
     reading: SourceReading | None = Field(default=None, exclude_if=lambda reading: reading is None)
+    header: tuple[str, ...] = Field(default=(), exclude_if=lambda header: not header)
+
+    def header_difference(self, names: Sequence[str]) -> str:
+        """How the columns of a table differ from `header`, as the end of a sentence. Empty if they may."""
+        if not self.header or tuple(names) == self.header:
+            return ""
+        if extra := {*names} - {*self.header}:
+            return f"has the further column {min(extra)!r}"
+        if missing := {*self.header} - {*names}:
+            return f"lacks the column {min(missing)!r}"
+        return "has its columns in another order"
 
     def accepts_reading(self, label: str) -> bool:
         """Whether a table can be this source, given the `reading` of its record."""
@@ -215,6 +227,8 @@ class Method(Document):
                 raise MethodError(f"A method of version {self.version} has no field `{field}`.")
         if self.ledger and not (self.named_in_handovers and self.setup):
             raise MethodError("Only an agreement can name a ledger.", todo="Use `zkp agree`.")
+        if self.version < 3 and any(source.header for source in self.sources.values()):
+            raise MethodError(f"A source of a method of version {self.version} has no header.")
         templates = self.outputs.values()
         if self.version > 1:
             # Many outputs, each within the limits, would still take too long to print.

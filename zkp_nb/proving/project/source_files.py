@@ -162,6 +162,12 @@ def _read_source(file: DataFile, method: Method, name: str) -> ReadTable:
             else "Correct the file, or make the method again with a script and dummy data that fit it. "
             "The script's reader can state a separator, missing values and types.",
         )
+    if difference := source.header_difference([*kinds]):
+        raise MethodError(
+            f"{file.name} {difference}, unlike the dummy data of the method.",
+            why="What the analysis shows can depend on all columns and on their order.",
+            todo="Correct the file, or make the method again with dummy data that have its columns.",
+        )
     return table
 
 

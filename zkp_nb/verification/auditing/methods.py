@@ -132,6 +132,9 @@ class MethodCheck:
             )
             yield Finding("method", False, detail)
         kinds = {column.name: column.type["kind"] for column in table.record.columns}
+        names = [*kinds][:-1] if table.record.is_padded else [*kinds]
+        if difference := source.header_difference(names):
+            yield Finding("method", False, f"The source {fence(name)} {difference}, unlike the agreed one.")
         for column, family in source.unmet_columns(kinds):
             detail = f"The source {fence(name)} has no column {quoted(column)} of the type {family}."
             yield Finding("method", False, detail)

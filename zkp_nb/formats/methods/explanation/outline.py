@@ -77,6 +77,10 @@ def sections_of(method: Method, *, as_steps: bool = False) -> Iterator[Section]:
             f"{identifier(column)} ({identifier(family)})" for column, family in source.columns.items()
         )
         lines = [source.reading.sentence()] if source.reading else []
+        if source.header:
+            lines.append(
+                f"It must have exactly these columns, in this order: {', '.join(map(identifier, source.header))}"
+            )
         if source.signed_by:
             lines.append(f"It must be signed by {' or '.join(source.signed_by)}")
         yield _section(f"Source {identifier(name)}: {columns or 'only its rows are counted'}", lines)
