@@ -32,7 +32,8 @@ def test_a_namespace_is_private_until_it_is_opened(tmp_path, monkeypatch):
                 for path in paths
             }
 
-        assert statuses() == statuses("unknown") == statuses(headers=bearer(TOKEN)) == {401}
+        assert statuses() == statuses("unknown") == statuses(auth=("", TOKEN)) == {401}
+        assert statuses(headers=bearer(TOKEN)) == statuses("unknown", headers=bearer(TOKEN)) == {403}
         assert statuses(auth=("", team)) == {200}
         assert server.anyone.get("/api/v1/register", auth=("", team)).status_code == 401
         assert run(["namespaces", "open", "pay"]) == 0

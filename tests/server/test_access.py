@@ -55,6 +55,12 @@ ROLE_OF: tuple[tuple[str, str, tuple[str, ...]], ...] = (
     ("HEAD", f"/api/v1/jobs/{'0' * 36}/uploads/0", ("prover",)),
     ("PATCH", f"/api/v1/jobs/{'0' * 36}/uploads/0", ("prover",)),
     ("GET", f"/api/v1/jobs/{'0' * 36}/events", ("prover",)),
+    ("GET", "/api/v1/register", ("reader", "submitter", "admin")),
+    ("PUT", "/api/v1/register", ("admin",)),
+    ("POST", "/api/v1/register/agreements", ("submitter",)),
+    ("POST", "/api/v1/register/handovers", ("submitter",)),
+    ("POST", "/api/v1/register/results", ("submitter",)),
+    ("GET", f"/register/{'0' * 40}/history", ("reader",)),
     ("GET", "/api/v1/keys", ("admin",)),
     ("POST", "/api/v1/keys", ("admin",)),
     ("DELETE", f"/api/v1/keys/{'0' * 16}", ("admin",)),
@@ -97,7 +103,8 @@ async def test_without_a_token_nothing_is_told(app: FastAPI) -> None:
                 assert answer.status_code == 401
             else:
                 problem(answer, "unauthenticated", 401)
-            assert answer.headers["www-authenticate"].startswith("Bearer")
+            scheme = "Basic" if path.startswith("/register/") else "Bearer"
+            assert answer.headers["www-authenticate"].startswith(scheme)
 
 
 def unsigned() -> str:

@@ -45,7 +45,15 @@ def node(tmp_path: Path) -> FastAPI:
 
 # Whether a body is accepted that fits its schema depends on its meaning: an entry names datasets of the log, a job
 # a statement of the catalogue, a key's label is printable. So there, and only there, one check is left out.
-MEANING_COUNTS = {"submitEntry", "submitBatch", "createJob", "createKey"}
+MEANING_COUNTS = {
+    "submitEntry",
+    "submitBatch",
+    "createJob",
+    "createKey",
+    "fileAgreement",
+    "fileHandovers",
+    "fileResult",
+}
 
 
 @pytest.mark.slow("server")
@@ -118,7 +126,7 @@ def test_the_document_is_openapi_3_1(node: FastAPI) -> None:
     for path, item in document["paths"].items():
         for operation in item.values():
             if not path.startswith(("/health", "/problems")):
-                optional = [{}] if path == "/api/cluster/status" else []
+                optional = [{}] if path in ("/api/cluster/status", "/register/{reference}/history") else []
                 assert operation["security"] == [{"bearer": []}, *optional], path
             for status, answer in operation["responses"].items():
                 if not status.startswith("2"):

@@ -143,6 +143,7 @@ async def file_result(request: Request, caller: Submitter, challenge: Challenge 
     "/register/{reference}/history",
     response_model=History,
     responses=responses(404),
+    openapi_extra={"security": [{}]},
     operation_id="getHistory",
 )
 async def get_history(

@@ -35,6 +35,7 @@ async def readable_register(request: Request, _: Credentials = None) -> Register
     """The register that a request is for. Raises `Problem` if its caller may not read it."""
     node = node_of(request)
     header = request.headers.get("authorization")
+    refusal = None
     if header is not None:
         try:
             caller = await _allow_reader(_with_bearer(request, header), None)
@@ -43,6 +44,9 @@ async def readable_register(request: Request, _: Credentials = None) -> Register
             # An expired token, or one for another namespace, must not hide what anyone may read.
             if problem.slug not in ("unauthenticated", "forbidden"):
                 raise
+            # A browser asks for another password only after the challenge below.
+            if not header.lower().startswith("basic "):
+                refusal = problem
     else:
         await count_anonymous(request)
     name = request.scope["state"].get("namespace") or node.namespaces.home.name
@@ -51,7 +55,7 @@ async def readable_register(request: Request, _: Credentials = None) -> Register
         register = Register(node, namespace)
         if await node.work(register.is_public):
             return register
-    raise Problem(
+    raise refusal or Problem(
         "unauthenticated",
         "This register is private, and needs a token with the role reader."
         " In a browser, enter the token as the password, with any user name.",
