@@ -24,7 +24,7 @@ def as_data(value: object) -> Data | None:
     """The frame or series of pandas for any table, array or list. None for another value."""
     if isinstance(value, (*_SEQUENCES, list, tuple, range, KeysView, ValuesView)):
         items = value if isinstance(value, _SEQUENCES) else [*value]
-        return pd.DataFrame(items) if np.ndim(items) == 2 else pd.Series(items)
+        return pd.DataFrame(items) if np.asarray(items).ndim == 2 else pd.Series(items)
     return _as_pandas(value)
 
 

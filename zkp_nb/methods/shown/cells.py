@@ -13,7 +13,7 @@ from zkp_nb.methods.script import Script, read_source
 
 def notebook_of(script: Script, results: Sequence[CompiledResult]) -> Notebook:
     """The Markdown and code cells of a script, each code cell with its results."""
-    cells = []
+    cells: list[NotebookCell] = []
     sources = _cell_sources(script)
     code_cells = sum(kind == "code" for kind, _ in sources)
     number = 0

@@ -6,7 +6,7 @@ table is that aggregate. Only the columns and categories that are drawn belong t
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, TypeAlias, cast
 
@@ -84,7 +84,7 @@ def _pandas_table(plot: Plot) -> Data | None:
     is_histogram = plot.text_option("kind", plot.name) == "hist" and "by" not in plot.options
     is_box = plot.text_option("kind", plot.name) in ("box", "boxplot")
     if table.ndim == 1 and is_box and "by" not in plot.options:
-        return _quartiles(table.to_frame("value"))
+        return _quartiles(_as_series(table).to_frame("value"))
     if table.ndim == 1:
         return (
             _histogram(replace(plot, name="hist", args=[table], owner=None))
@@ -105,6 +105,14 @@ def _pandas_table(plot: Plot) -> Data | None:
         options = {name: value for name, value in plot.options.items() if name != "y"}
         return _histogram(Plot("hist", [frame[drawn[0]]], options, plot.as_data))
     return frame.set_index(keys, drop=False)[drawn] if keys else frame[drawn]
+
+
+def _as_series(data: Data) -> pd.Series[float]:
+    if data.ndim != 1:
+        raise Unsupported(
+            "A plot is given a frame in the place of one column.", todo="Draw each column by itself."
+        )
+    return cast("pd.Series[float]", data)
 
 
 def _labels(frame: pd.DataFrame, chosen: object) -> list[str]:
@@ -130,7 +138,11 @@ def _variables(plot: Plot, positional: Sequence[str]) -> tuple[pd.DataFrame | No
     if len([arg for arg in args if not isinstance(arg, str | int | float)]) > len(positional):
         raise Unsupported("One call draws several series.", todo="Draw each in a call of its own.")
     options = {**dict(zip(positional, args, strict=False)), **plot.options}
-    frame = None if source is None else cast(pd.DataFrame, source.to_frame() if source.ndim == 1 else source)
+    frame = (
+        None
+        if source is None
+        else cast(pd.DataFrame, _as_series(source).to_frame() if source.ndim == 1 else source)
+    )
     roles: dict[str, str] = {}
     columns: dict[str, Data] = {}
     for role in _ROLES:
@@ -144,7 +156,7 @@ def _variables(plot: Plot, positional: Sequence[str]) -> tuple[pd.DataFrame | No
     if not columns:
         return frame, roles
     first_name, *other_names = columns
-    drawn = cast(pd.DataFrame, columns[first_name].to_frame(first_name))
+    drawn = _as_series(columns[first_name]).to_frame(first_name)
     for name in other_names:
         drawn[name] = columns[name].to_numpy()
     return drawn.reset_index(drop=True), roles
@@ -189,7 +201,7 @@ def _counts(plot: Plot) -> Data | None:
         plot.refuse_options("stat")
     plot.refuse_options("row", "col")
     # seaborn divides by all rows, also those that it does not draw.
-    fractions = counts["count"] / frame.shape[0]
+    fractions = cast(pd.DataFrame, counts)["count"] / frame.shape[0]
     return (fractions * 100 if stat == "percent" else fractions).to_frame(stat)
 
 
@@ -258,7 +270,7 @@ def _statistics(plot: Plot) -> Data | None:
     return cast(pd.DataFrame, getattr(values, estimator)().to_frame(f"{estimator} of {name}"))
 
 
-def _quartiles(values: pd.DataFrame | SeriesGroupBy[float, str]) -> Data:
+def _quartiles(values: pd.DataFrame | SeriesGroupBy[float, tuple[Hashable, ...]]) -> Data:
     table = values.quantile(0.25).to_frame("lower quartile")
     return table.assign(**{"median": values.median(), "upper quartile": values.quantile(0.75)})
 

@@ -210,7 +210,9 @@ def _aggregate(operator: op.Aggregate, relation: _Relation, identifiers: Identif
         and any(map(relation.holds_cells, keys))
         and (relation.is_picked or identifiers.identifies(operator))
     ):
-        names = frozenset(column.name for column in (*operator.keys, *operator.measures))
+        names = frozenset(key.name for key in operator.keys).union(
+            measure.name for measure in operator.measures
+        )
         return _Relation(has_rows=True, is_picked=relation.is_picked, cells=names)
     cells = frozenset(measure.name for measure in operator.measures if _passes_cell(measure, relation))
     if not relation.has_rows:

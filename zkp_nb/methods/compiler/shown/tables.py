@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final
+from typing import Final, cast
 
 import numpy as np
 import pandas as pd
@@ -99,7 +99,7 @@ def tabulate(value: object, choices: Mapping[str, object] | None = None) -> Tabu
     settings = {**DEFAULTS, **LOG.get().settings, **_settings_for(value, table), **(choices or {})}
     if _container_of(value) is set:
         table = table.sort_values()
-    frame: DataFrame = table.to_frame() if table.ndim == 1 else table
+    frame = cast(DataFrame, table.to_frame() if table.ndim == 1 else table)
     has_index = bool(settings.get("index", True))
     max_columns = _count_of(settings["max_columns"])
     edge_columns = max(max_columns // 2, 1) if max_columns and len(frame.cols) > max_columns else None
