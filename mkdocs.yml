@@ -65,9 +65,11 @@ nav:
       - tutorials/08-a-failover.md
       - tutorials/09-from-data-to-audit.md
       - tutorials/10-a-pay-gap.md
+      - tutorials/11-a-confirmed-notebook.md
   - Publishing a number:
       - Statistics: statistics.md
       - Methods: methods.md
+      - Confirmed notebooks: confirmed-notebooks.md
       - Standard methods: standard-methods.md
       - Published values: publishing.md
       - Output rules: output-rules.md

@@ -1,6 +1,6 @@
 """Makes the pictures in docs/images: JupyterLab, a session's graph and card, and a report, light and dark.
 
-    .venv/bin/python docs/screenshots.py [notebook] [cards]
+    .venv/bin/python docs/screenshots.py [notebook] [confirmed] [cards]
 
 Needs Chromium. The frames are made and proven for it; nothing is drawn by hand.
 """
@@ -104,6 +104,16 @@ def take_notebook(browser: Browser) -> None:
         save_both_themes(view, IMAGES / "notebook")
 
 
+def take_confirmed(browser: Browser) -> None:
+    """Opens the confirmed notebook of `zkp demo` in JupyterLab, which does not trust it."""
+    from zkp_nb.cli.demo import run_demo
+
+    assert run_demo(Path("demo")) == 0
+    with open_in_lab(browser, Path("demo/confirmed.ipynb"), width=1100, height=1130) as view:
+        view.locator(".zkp-figure").first.wait_for()
+        save_both_themes(view, IMAGES / "confirmed")
+
+
 def take_cards(browser: Browser) -> None:
     """Takes the graph, the card and the report."""
     graph, receipt, report = session()
@@ -128,7 +138,7 @@ def take_cards(browser: Browser) -> None:
         view.screenshot(path=IMAGES / f"report-{theme}.png", clip=clip, full_page=True)
 
 
-PICTURES = {"notebook": take_notebook, "cards": take_cards}
+PICTURES = {"notebook": take_notebook, "confirmed": take_confirmed, "cards": take_cards}
 
 
 def main(names: list[str]) -> None:

@@ -7,8 +7,8 @@ import shutil
 import tempfile
 from typing import Any
 
-collect_ignore = ["08-a-failover.ipynb"]
-"""It starts a whole cluster, so the slow job `cluster` runs it, by name."""
+collect_ignore = ["08-a-failover.ipynb", "zkp-tutorial"]
+"""The first starts a whole cluster, so the slow job `cluster` runs it, by name. The second holds a tutorial's files."""
 
 _made: list[str] = []
 

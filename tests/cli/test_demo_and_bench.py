@@ -14,7 +14,7 @@ from zkp_nb.circuits.statement import kinds
 from zkp_nb.cli import run
 from zkp_nb.cli.benchmark.cases import CASES
 from zkp_nb.cli.benchmark.measure import COMMIT_ONLY, Line, TimingProver, measure_in
-from zkp_nb.cli.demo import run_demo
+from zkp_nb.cli.demo import load_flights, run_demo
 from zkp_nb.notebook.code.claimtext import claim_names
 from zkp_nb.proving.project import Project
 from zkp_nb.verification.verdict import verify
@@ -22,18 +22,19 @@ from zkp_nb.verification.verdict import verify
 pytestmark = pytest.mark.slow("workflows")
 
 
-@pytest.mark.standard
 def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert run_demo(tmp_path, rows=2000) == 0
     out = " ".join(capsys.readouterr().out.split())
-    assert "Both verifiers accepted every receipt and refused every forgery." in out
-    for forgery in ("row", "result", "proof", "receipt"):
-        assert re.search(f"tampered {forgery}: [^:]+ refused by", out), forgery
-    assert "NOT REFUSED" not in out
+    delays = load_flights()["dep_delay"][:2000].dropna()
+    assert f"Of «{len(delays):,}» flights, «{(delays > 15).mean():.1%}» left late." in out
+    assert re.search("Refused, .* The published values are not those of", out)
+    cells = json.loads((tmp_path / "confirmed.ipynb").read_bytes())["cells"]
+    statuses = [output["metadata"]["zkp"]["status"] for cell in cells for output in cell.get("outputs", ())]
+    assert statuses == ["withheld", "confirmed", "confirmed", "confirmed"]
     receipts = sorted(tmp_path.glob("[!.]*.zkp"))
-    assert len(receipts) >= 6
+    assert len(receipts) == 3
     assert run(["verify", *map(str, receipts)]) == 0
     assert [verify(each).assumptions for each in receipts] == [()] * len(receipts)
 

@@ -51,6 +51,16 @@ GUIDES = {
     ),
     "catalogue": Guide("adults.zkp.verify().exact", LOANS),
     "command-line": Guide("'119.5' in str(zkp.trace('.'))", LOANS),
+    "confirmed-notebooks": Guide(
+        "'60.0%' in Path('confirmed.ipynb').read_text()",
+        OWN_CACHE
+        + KEY
+        + """
+shutil.copy(ROOT / "zkp_nb/cli/punctuality.ipynb", ".")
+flights = {"carrier": "UA", "origin": ["EWR", "JFK"] * 300, "dep_delay": [0, 5, 20, 30, 40] * 120}
+pd.DataFrame(flights).to_csv("departures.csv", index=False)
+""",
+    ),
     "custodians": Guide(
         "len(list(Path('slips').glob('*.slip'))) == 60",
         OWN_CACHE

@@ -12,9 +12,11 @@ import pytest
 import zkp_nb as zkp
 from tests.notebook.conftest import notebook as notebook
 from tests.parties.conftest import PAYROLL, party, repack
+from tests.test_audit_boundary import files_imported_by, inside_package
 from zkp_nb import cli
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart, ValuePart
 from zkp_nb.notebook.page.checking import Confirmations, check_files
+from zkp_nb.notebook.page.runtime import INCLUDED
 from zkp_nb.notebook.views.author_text import markdown_view
 from zkp_nb.notebook.views.markup import to_html
 from zkp_nb.notebook.views.parties import result_bundle
@@ -166,6 +168,13 @@ def test_nothing_is_marked_as_confirmed_unless_the_check_confirms(audit, status,
     with pytest.raises(zkp.ZkpError, match="not confirmed"):
         zkp.write_confirmed_notebook(zkp.check_result("pay.result"), "out.ipynb")
     assert not Path("out.ipynb").exists()
+
+
+def test_a_verifier_writes_it_without_data_libraries(audit):
+    code = "import zkp_nb\nzkp_nb.write_confirmed_notebook(zkp_nb.check_result(*sys.argv[1:]))"
+    files = files_imported_by(code, "pay.result", audit.method.agreement_id)
+    assert [name for name in map(inside_package, files) if not name.startswith(INCLUDED)] == []
+    assert "4,100" in Path("confirmed.ipynb").read_text()
 
 
 def test_only_a_confirmed_notebook_is_replaced(audit, written):

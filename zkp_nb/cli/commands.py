@@ -27,11 +27,11 @@ from zkp_nb.cli.verify import page, trace, verify
 
 
 @click.command()
-@click.option("--out", type=data_file, help="Keep the receipts and the ledger in this folder.")
+@click.option("--out", type=data_file, help="Keep its files and receipts in this folder, not in zkp-demo.")
 def demo(out: Path | None) -> int:
-    """Run an end-to-end demo on 336,776 flights.
+    """Confirm an ordinary notebook on real flights.
 
-    It commits tables, proves and verifies statements, and shows that four forgeries are refused.
+    It agrees, hands over, proves and checks, shows that a forgery is refused, and writes the confirmed notebook.
     """
     from zkp_nb.cli.demo import run_demo
 

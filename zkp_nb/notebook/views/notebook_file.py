@@ -30,7 +30,7 @@ _JsonObject: TypeAlias = dict[str, object]
 
 _SUFFIX: Final = ".ipynb"
 _NO_CODE: Final = "# The code is not part of the agreement."
-_CODE_LABEL: Final = "%%not_run  Code of the author, not checked"
+_CODE_LABEL: Final = "%%not_run  # Author's code, not checked"
 """IPython runs nothing in a cell whose magic it does not know. So Shift+Enter cannot run a stranger's code."""
 
 _CHECK_IT_YOURSELF: Final = (
@@ -41,7 +41,7 @@ _CHECK_IT_YOURSELF: Final = (
 # Jupyter strips style sheets from an untrusted notebook, but keeps simple inline styles. These suit light and dark.
 _BADGE: Final = "color: #fff; font-weight: 600; padding: 1px 8px; border-radius: 10px; background-color: "
 _STYLES: Final = {
-    "zkp-figure": "color: inherit; font-weight: 700; background-color: rgba(45, 164, 78, 0.25)",
+    "zkp-figure": "color: #0a3018; font-weight: 700; background-color: #b4ecc2",
     "zkp-is-confirmed": _BADGE + "#1a7f37",
     "zkp-is-withheld": _BADGE + "#59636e",
     "zkp-is-unconfirmed": _BADGE + "#9a6700",

@@ -12,6 +12,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.explanation.conventions import convention_sentences
 from zkp_nb.formats.methods.explanation.outline import explain_outputs
 from zkp_nb.formats.methods.explanation.sentences import Sentence
+from zkp_nb.formats.methods.explanation.shown_results import result_line
 from zkp_nb.notebook.views.author_text import NO_MATH, code_view, markdown_view
 from zkp_nb.notebook.views.markup import Content, Element, element, folded
 from zkp_nb.notebook.views.method import sentence_view
@@ -42,6 +43,8 @@ class NotebookView:
         self._verdict = verdict
         self._explanations = explain_outputs(method)
         self._steps = method.steps
+        results = method.notebook.results() if method.notebook else ()
+        self._sentences = {result.name: result for result in results if result.values}
         self._defined: set[str] = set()
 
     def whole(self, shown: ShownNotebook) -> Element:
@@ -93,7 +96,9 @@ class NotebookView:
                 class_="zkp-quiet",
             ),
             map(_paragraph_view, paragraphs),
-            folded("Definition", map(self._definition, passage.outputs)) if passage.outputs else None,
+            folded("Definition", map(self._placement, passage.names), map(self._definition, passage.outputs))
+            if passage.outputs
+            else None,
             class_=f"zkp-shown zkp-shown-{status} {NO_MATH}",
         )
 
@@ -104,6 +109,11 @@ class NotebookView:
             problem_view(shown.problem) if shown.problem else None,
             [*map(self.passage, shown.passages)],
         ]
+
+    def _placement(self, name: str) -> Content:
+        """Says once which value stands where in a sentence, since its author could put them in any order."""
+        result = self._sentences.pop(name, None)
+        return element("p", sentence_view(result_line(result))) if result else None
 
     def _definition(self, output: str) -> Content:
         name = element("code", safe_line(output))

@@ -321,7 +321,12 @@ class Audit:
             yield f"• {'method':<9}  {fence(self.method.name)}: {headline}"
             yield from (_INDENT + line for line in settings)
         shown = set[str]()
+        routine = {*filter(_is_routine, self.findings)} if self._shown else set()
+        if routine:
+            yield f"✓ {'results':<9}  {count_of(len(routine), 'check')} of their steps and files passed. --json lists them."
         for finding in self.findings:
+            if finding in routine:
+                continue
             yield str(finding)
             steps = [step for step in finding.steps if not finding.ok or step not in shown]
             shown.update(steps[:_MOST_STEPS])
@@ -375,6 +380,11 @@ class Audit:
                 for table in self.trace.tables
             ],
         }
+
+
+def _is_routine(finding: Finding) -> bool:
+    """Whether it is a passed check of a kind that each output has. Those of a notebook would bury its figures."""
+    return finding.ok and not finding.waived and finding.rule in ("lineage", "method", "file")
 
 
 def _bullet_lines(sentences: Sequence[str], noun: str) -> Iterator[str]:

@@ -25,7 +25,7 @@ def notebook_sections(notebook: Notebook, *, with_sources: bool) -> Iterator[tup
     sections = {
         "The author's text, which every reader gets:": [*_source_lines(notebook, with_sources)],
         "Shown results. Text in quotes is the author's, and is not proven:": [
-            _result_line(result) for result in results if result.parts or result.outputs
+            result_line(result) for result in results if result.parts or result.outputs
         ],
         "Withheld results, which readers do not get:": [
             _reason_line(result) for result in results if result.status == "withheld"
@@ -48,7 +48,8 @@ def _source_lines(notebook: Notebook, with_sources: bool) -> Iterator[str]:
         yield f"{included}. To read that text, run: zkp method show --steps FILE"
 
 
-def _result_line(result: ShownResult) -> str:
+def result_line(result: ShownResult) -> str:
+    """The fixed text of a result, with the names of its values and tables in their places."""
     parts = [_part_words(part, result) for part in result.parts if part != "\n"] or ["an empty line"]
     file = f" to {_quote(result.file)}" if result.file else ""
     loop = ", once for each iteration of its loop" if result.loops else ""
