@@ -52,6 +52,16 @@ def test_proving_needs_no_notebook_session(job):
 
 
 @pytest.mark.quick
+def test_a_pandas_job_is_handed_over_and_proven_without_other_data_libraries(job):
+    code = """import sys
+from zkp_nb.cli import run
+assert run("handover payroll.csv --method total.agreement --correction other -q".split()) == 0
+assert run("prove payroll.handover -q".split()) == 0
+sys.exit(" ".join({"polars", "duckdb", "sqlglot"} & {*sys.modules}) or 0)"""
+    done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+
+
 def test_nothing_in_a_file_confirms_its_setup(job, capsys):
     """To a reader who did not contribute, this could be an analyst's setup under the name of the union."""
     for method in (job.agreement, job.agreement.method.id, None):

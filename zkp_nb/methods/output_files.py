@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
@@ -44,3 +45,9 @@ def write_output_file(path: Path, file: OutputFile, published: Published, *, exa
             todo="Check the folder, and close the file if it is open.",
         ) from None
     return True
+
+
+def rehearse_writing(file: OutputFile, values: Published) -> None:
+    """Raises `ZkpError` unless the file can hold these values and pass an audit."""
+    with TemporaryDirectory() as scratch:
+        write_output_file(Path(scratch, file.name), file, values)

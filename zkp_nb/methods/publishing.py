@@ -20,8 +20,7 @@ from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.ledger import Ledger
-from zkp_nb.methods.checking.rehearsal import rehearse_writing
-from zkp_nb.methods.output_files import write_output_file
+from zkp_nb.methods.output_files import rehearse_writing, write_output_file
 from zkp_nb.methods.published import check_published_file, published_rows
 from zkp_nb.methods.results import compute_output
 from zkp_nb.progress import Progress

@@ -9,7 +9,6 @@ from contextlib import contextmanager
 from pathlib import Path
 from urllib.parse import quote
 
-import polars as pl
 import pyarrow as pa
 
 from zkp_nb.errors import TableError
@@ -26,6 +25,8 @@ def file_of(table: object, name: str | None, folder: Path) -> str | os.PathLike[
     """The table if it is a file. A frame is saved as Parquet in the folder."""
     if isinstance(table, str | os.PathLike):
         return table
+    import polars as pl  # The handover of a file does without it.
+
     # Somebody else chose the name of the source.
     frame, path = as_frame(table), folder / f"{quote(name or 'table', safe=' ')}.parquet"
     folder.mkdir(parents=True, exist_ok=True)

@@ -4,12 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.output_rules import guarded_output
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.overlaps import Overlap
@@ -29,7 +26,7 @@ from zkp_nb.methods.checking.evaluation import (
 from zkp_nb.methods.checking.report import DUMMY, CheckReport, Difference, condition_cause
 from zkp_nb.methods.checking.variants import select_columns
 from zkp_nb.methods.compilation import Compilation
-from zkp_nb.methods.output_files import files_of, write_output_file
+from zkp_nb.methods.output_files import files_of, rehearse_writing
 from zkp_nb.methods.output_rules import check_together
 from zkp_nb.methods.published import published_rows
 from zkp_nb.proving.bound_table import uncommitted
@@ -38,7 +35,6 @@ from zkp_nb.proving.project.outputs import fit_plan
 from zkp_nb.proving.statements.plans.settings import strict_plans, withholding_choices
 from zkp_nb.proving.statements.plans.strict_types import with_strict_types
 from zkp_nb.table import from_frame
-from zkp_nb.verification.output_files.grid import Published
 
 
 def dummy_tables(method: Method, compilation: Compilation, renames: Mapping[str, str]) -> Tables:
@@ -80,12 +76,6 @@ def _rehearse_files(method: Method, tables: Tables, guards: Sequence[Plan]) -> I
                 yield Difference(name, DUMMY, condition_cause(error.describe(method.outputs[name])))
             except ZkpError as error:
                 yield Difference(name, DUMMY, f"it cannot be published. {error}")
-
-
-def rehearse_writing(file: OutputFile, values: Published) -> None:
-    """Raises `ZkpError` unless the file can hold these values and pass an audit."""
-    with TemporaryDirectory() as scratch:
-        write_output_file(Path(scratch, file.name), file, values)
 
 
 def _rehearse_output(

@@ -11,13 +11,13 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 import pandas as pd
-import polars as pl
 import pyarrow as pa
 
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.table import from_frame
+from zkp_nb.table.exports import is_of
 from zkp_nb.table.index import index_columns
 from zkp_nb.table.recorded.columns import committable_part, names_in
 from zkp_nb.table.recorded.libraries import Frame, concatenate, frame_in, read_source
@@ -95,8 +95,8 @@ def replay(call: ReadCall, result: object, replacements: Mapping[ReadCall, Frame
         return {sheet: replay(call.of_sheet(sheet), member, replacements) for sheet, member in result.items()}
     if (frame := _replacement(call, replacements)) is None:
         return result
-    if isinstance(frame, pl.DataFrame):
-        return frame.lazy() if isinstance(result, pl.LazyFrame) else frame
+    if not isinstance(frame, pd.DataFrame):
+        return frame.lazy() if is_of(result, "polars", "LazyFrame") else frame
     if isinstance(result, tuple):
         return frame, *result[1:]
     return pa.Table.from_pandas(frame) if isinstance(result, pa.Table) else frame

@@ -8,19 +8,22 @@ from collections.abc import Collection, Sequence
 from contextlib import closing, suppress
 from pathlib import Path
 from pkgutil import resolve_name
-from typing import Any, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias, cast
 
 import pandas as pd
-import polars as pl
 import pyarrow as pa
 
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import TableError, ZkpError
 from zkp_nb.formats.methods.reading import SourceReading
+from zkp_nb.table.exports import is_of
 from zkp_nb.table.recorded.options import library_arguments
 from zkp_nb.table.sources.patterns import is_pattern, matching_files
 
-Frame: TypeAlias = pd.DataFrame | pl.DataFrame
+if TYPE_CHECKING:  # A pandas job does not import polars.
+    import polars as pl
+
+Frame: TypeAlias = "pd.DataFrame | pl.DataFrame"
 
 
 def read_source(reading: SourceReading, path: Path, needed: Collection[str] = ()) -> Frame:
@@ -51,7 +54,9 @@ def read_source(reading: SourceReading, path: Path, needed: Collection[str] = ()
 def concatenate(frames: Sequence[Any]) -> Frame:
     """The rows of some frames of one library."""
     whole: Frame = frames[0]
-    if len(frames) > 1 and isinstance(whole, pl.DataFrame):
+    if len(frames) > 1 and is_of(whole, "polars", "DataFrame"):
+        import polars as pl
+
         whole = pl.concat(frames, how="diagonal_relaxed")
     elif len(frames) > 1:
         whole = pd.concat(frames, ignore_index=True)
@@ -60,15 +65,18 @@ def concatenate(frames: Sequence[Any]) -> Frame:
 
 def frame_in(result: object) -> Frame | None:
     """The frame that a reader gave, in whatever form."""
-    if isinstance(result, pl.LazyFrame):
-        return _collect(result)
+    if is_of(result, "polars", "LazyFrame"):
+        return _collect(cast("pl.LazyFrame", result))
     result = result[0] if isinstance(result, tuple) else result
     result = result.to_pandas() if isinstance(result, pa.Table) else result
-    return result if isinstance(result, pd.DataFrame | pl.DataFrame) else None
+    is_frame = isinstance(result, pd.DataFrame) or is_of(result, "polars", "DataFrame")
+    return cast("Frame", result) if is_frame else None
 
 
 def _collect(scan: pl.LazyFrame) -> pl.DataFrame:
     """A scan may fail only in columns that the script never collects. Those are left out."""
+    import polars as pl
+
     with suppress(pl.exceptions.ComputeError):
         return scan.collect()
     columns = []

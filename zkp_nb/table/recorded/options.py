@@ -9,7 +9,6 @@ from typing import Any, Final
 
 import numpy as np
 import pandas as pd
-import polars as pl
 from pandas._libs.parsers import STR_NA_VALUES  # type: ignore[import-not-found]
 
 from zkp_nb.errors import MethodError
@@ -101,6 +100,8 @@ def _plain(value: object, has_types: bool = False) -> object:
 
 
 def _plain_type(type_: object) -> object:
+    import polars as pl
+
     match type_:
         case pd.CategoricalDtype() if type_.ordered or type_.categories is not None:
             return "category", _plain(type_.categories), type_.ordered
@@ -124,6 +125,8 @@ def _pandas_type(plain: Any) -> object:
 
 
 def _polars_type(plain: Any) -> object:
+    import polars as pl
+
     name, *parameters = plain if isinstance(plain, tuple) else (plain,)
     if name in _PYTHON_TYPES:
         return _PYTHON_TYPES[name]
