@@ -32,6 +32,7 @@ from zkp_nb.circuits.plans.floats.leeway import FloatTerms, cast_notes, leeway_o
 from zkp_nb.circuits.plans.freedoms import margin_freedoms, meaning_freedoms, shuffle_notes, tie_freedoms
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.quantizing import find_quantize_calls, settings_of
+from zkp_nb.circuits.plans.split_balances import split_balance
 from zkp_nb.circuits.plans.terms import Wire
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
@@ -115,6 +116,7 @@ class PlanStatement(Lowered):
         published_order: the output ascends strictly by that many sort keys. The proofs rely on this and do not show it,
             so the statement holds only with the output's values; from version 4 on.
         scans: the circuits for many rows that it uses; from version 4 on.
+        splits_balances: wide balances are split to fit `max_proof`; from version 4 on.
     """
 
     kind: ClassVar[str] = "plan"
@@ -137,6 +139,7 @@ class PlanStatement(Lowered):
     strict: bool = Field(default=False, exclude_if=lambda strict: not strict)
     published_order: int = Field(default=0, ge=0, exclude_if=lambda keys: not keys)
     scans: Scans = Field(default="all", exclude_if=lambda scans: scans == "all")
+    splits_balances: bool = Field(default=False, exclude_if=lambda splits: not splits)
 
     @field_validator("plan", mode="before")
     @classmethod
@@ -165,6 +168,8 @@ class PlanStatement(Lowered):
             raise StatementError(
                 "A statement of kind 'plan' names the wrong number of datasets, or a wrong width."
             )
+        if self.splits_balances and (self.version < 4 or self.max_proof == MAX_LARGE_PROOF):
+            raise StatementError("Only a plan of version 4 with a `max_proof` splits its balances.")
         if self.strict and (
             self.version < 4 or (self.floats and self.floats.floating) or self._quantized_digits("nearest")
         ):
@@ -176,6 +181,8 @@ class PlanStatement(Lowered):
 
     @property
     def format_version(self) -> FormatVersion:
+        if self.splits_balances:
+            return 8
         if self.version > 2:
             return 7 if self.version > 3 else 6
         return 5 if self.version > 1 else 4 if self.floats and self.floats.compact else 1
@@ -335,7 +342,13 @@ class PlanStatement(Lowered):
         tables = {each.extent.rows: each.dataset for each in named} | witnesses
 
         if self.version > 1:
-            return sized_tasks(circuit, witnesses, tables, is_capped=self.max_proof < MAX_LARGE_PROOF)
+            return sized_tasks(
+                circuit,
+                witnesses,
+                tables,
+                is_capped=self.max_proof < MAX_LARGE_PROOF,
+                split_for=self.max_proof if self.splits_balances else None,
+            )
         from zkp_nb.legacy.plans.version_1 import packed_tasks
 
         return packed_tasks(circuit, witnesses, tables, self.narrow)
@@ -389,9 +402,14 @@ def _circuit_of(source: StatementSource) -> Circuit:
 
 
 def sized_tasks(
-    circuit: Circuit, witnesses: Mapping[int, str], tables: Mapping[int, str], *, is_capped: bool
+    circuit: Circuit,
+    witnesses: Mapping[int, str],
+    tables: Mapping[int, str],
+    *,
+    is_capped: bool,
+    split_for: int | None = None,
 ) -> list[Task]:
-    """The constraints of version 2, the largest size class first."""
+    """The constraints of version 2, the largest size class first. `split_for` is a proof size to split them for."""
 
     def task(constraint: Constraint, plain: frozenset[Wire], builder: Builder) -> None:
         wires = {*wires_of(constraint)}
@@ -407,7 +425,9 @@ def sized_tasks(
         constraints = [*group]
         # A capped proof may have no room for all the columns of one sum.
         plain = frozenset[Wire]() if is_capped else plain_wires(constraints)
-        tasks += [SizedTask(rows[constraint], partial(task, constraint, plain)) for constraint in constraints]
+        for constraint in constraints:
+            parts = split_balance(constraint, split_for) if split_for else [constraint]
+            tasks += [SizedTask(rows[constraint], partial(task, part, plain)) for part in parts]
     return tasks
 
 

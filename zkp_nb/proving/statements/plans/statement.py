@@ -25,6 +25,7 @@ from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
 from zkp_nb.circuits.plans.floats.relative import TIGHT
 from zkp_nb.circuits.plans.lowering import Lowering, has_groups
 from zkp_nb.circuits.plans.ordering import OrderNotShown
+from zkp_nb.circuits.plans.split_balances import split_balance
 from zkp_nb.circuits.plans.statement import PlanStatement, rounded_columns, table_fields
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
@@ -219,6 +220,10 @@ class Evaluation(NamedTuple):
             "withholds_choices": circuit.withholds_choices, "strict": circuit.is_strict,
             "published_order": circuit.published_order, "scans": circuit.scans,
         }  # fmt: skip
+        if circuit.version > 3 and max_proof < MAX_LARGE_PROOF:
+            fields["splits_balances"] = any(
+                len(split_balance(constraint, max_proof)) > 1 for constraint in circuit.constraints
+            )
         return cls(witness_tables_of(circuit), fields)
 
 
