@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
 
 import pandas as pd
-import polars as pl
 
-from zkp_nb.methods.running.written import Frame
+from zkp_nb.table.recorded.libraries import Frame
+
+if TYPE_CHECKING:  # A pandas job does not import polars.
+    import polars as pl
 from zkp_nb.table.index import index_columns, name_text
 
 
@@ -30,9 +33,9 @@ class Variant:
         """Those of a column."""
         if column in self.changed:
             return [*self.changed[column]]
-        if isinstance(self.dummy, pl.DataFrame):
+        if not isinstance(self.dummy, pd.DataFrame):
             cells = self.dummy[column].gather([*self.rows])
-            return (cells.cast(pl.Float64) if cells.dtype.is_decimal() else cells).to_list()
+            return (cells.cast(float) if cells.dtype.is_decimal() else cells).to_list()
         series = self.dummy.iloc[[*self.rows], column_names(self.dummy).index(column)]
         return [
             None if is_null else cell for cell, is_null in zip(series.tolist(), series.isna(), strict=True)
@@ -49,7 +52,7 @@ class Variant:
 
     def frame(self) -> Frame:
         """The frame that the dummy's reader would give for such a file."""
-        if isinstance(self.dummy, pl.DataFrame):
+        if not isinstance(self.dummy, pd.DataFrame):
             dummy = self.dummy
             return dummy[[*self.rows]].with_columns(
                 _polars_column(dummy[name], cells) for name, cells in self.changed.items()
@@ -71,7 +74,7 @@ def column_names(frame: Frame) -> list[str]:
 def select_columns(frame: Frame, names: Sequence[str]) -> Frame:
     """The frame with only those of its columns, and at least one."""
     numbers = [number for number, name in enumerate(column_names(frame)) if name in names] or [0]
-    return frame[:, numbers] if isinstance(frame, pl.DataFrame) else frame.iloc[:, numbers]
+    return frame.iloc[:, numbers] if isinstance(frame, pd.DataFrame) else frame[:, numbers]
 
 
 def _has_fractions(cells: Sequence[object]) -> bool:
@@ -79,6 +82,8 @@ def _has_fractions(cells: Sequence[object]) -> bool:
 
 
 def _polars_column(dummy: pl.Series, cells: Sequence[object]) -> pl.Series:
+    import polars as pl
+
     dtype = pl.Float64() if dummy.dtype.is_integer() and _has_fractions(cells) else dummy.dtype
     return pl.Series(dummy.name, cells, strict=False).cast(dtype, strict=False)
 
