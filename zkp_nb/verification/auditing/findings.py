@@ -323,7 +323,8 @@ class Audit:
         shown = set[str]()
         routine = {*filter(_is_routine, self.findings)} if self._shown else set()
         if routine:
-            yield f"✓ {'results':<9}  {count_of(len(routine), 'check')} of their steps and files passed. --json lists them."
+            checks = count_of(len(routine), "check")
+            yield f"✓ {'results':<9}  {checks} of their steps and files passed. --json lists them."
         for finding in self.findings:
             if finding in routine:
                 continue
