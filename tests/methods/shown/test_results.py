@@ -101,6 +101,19 @@ def test_rows_are_withheld_unless_they_are_named(tmp_path):
     assert b"Person" not in method.to_bytes()
 
 
+def test_aggregates_that_look_like_picked_rows_are_not_withheld(tmp_path):
+    cells = [
+        "df.set_index(pd.to_datetime(df.day)).resample('ME').size()",
+        "df.groupby('desk').sex.apply(lambda own: own.value_counts())",
+        "df[df.sex == df.sex.max()].pay.mean()",
+        "df.iloc[:-1].age.mean()",
+        "df.groupby('name').pay.sum().median()",
+        "df.loc[3, 'pay'] = 5\ndf.pay.mean()",
+    ]
+    dummy = staff().assign(day=pd.date_range("2020-01-01", periods=60, freq="3D"))
+    assert [*statuses(make(tmp_path, *cells, dummy=dummy).method).values()] == ["confirmed"] * len(cells)
+
+
 def test_what_jupyter_hides_is_no_result(tmp_path):
     hidden = ["df.pay.max();  # quiet", "df.pay.min()\nx = 1", "%%capture\nprint(df.pay.sum())"]
     assert statuses(make(tmp_path, *hidden, "len(df)").method) == {"cell_5": "confirmed"}

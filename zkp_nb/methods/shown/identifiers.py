@@ -8,6 +8,7 @@ from zkp_nb.formats.methods.document import type_family
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import Column
+from zkp_nb.formats.plan.ranges import find_ranges
 from zkp_nb.methods.checking.evaluation import Tables, evaluate_plan
 from zkp_nb.proving.planner.rewriting import pruned
 from zkp_nb.table import Table
@@ -35,9 +36,10 @@ class Identifiers:
         Filters are left out: a few selected rows differ in most columns, and may be none of the dummy data.
         """
         groups = _unfiltered(aggregate)
-        return _are_many(self._count(groups), self._count(*op.inputs_of(groups)))
+        return _are_many(self.count_rows(groups), self.count_rows(*op.inputs_of(groups)))
 
-    def _count(self, rows: op.Plan) -> int:
+    def count_rows(self, rows: op.Plan) -> int:
+        """The length of a step on the dummy data."""
         counted = op.Aggregate(input=rows, measures=(op.Measure(name="(count)", function="count"),))
         column = op.Named(name="count", expr=Column(name="(count)"))
         plan = pruned(op.Project(input=counted, columns=(column,)), ["count"], self.schemas)
@@ -62,7 +64,8 @@ def _unfiltered(plan: op.Plan) -> op.Plan:
     """The plan without its filters, and without the conditions, which need hold only on the filtered rows."""
 
     def step(operator: op.Plan, inputs: list[op.Plan]) -> op.Plan:
-        if isinstance(operator, op.Filter):
+        # The filter of a list of numbers makes a calendar, as for `resample`.
+        if isinstance(operator, op.Filter) and not find_ranges(operator):
             return inputs[0]
         return op.with_inputs(op.map_expressions(operator, without_checks), inputs)
 

@@ -8,7 +8,7 @@ proves that no group is small.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
@@ -20,7 +20,7 @@ from zkp_nb.methods.shown.identifiers import Identifiers
 _MAX_DISTINCT_KEYS: Final = 3
 """The distinct combinations of more columns are rows of the data."""
 
-_FEW_ROWS: Final = 100
+_FEW_ROWS: Final = 10
 """A statistic of the first or the top rows of a table counts as cells, unless it covers more than this many."""
 
 
@@ -72,7 +72,9 @@ class _Relation:
             case Call(function="=" | "not_distinct" | "in") as test if _reads([test], self.extremes):
                 return True
             case Call(function="=" | "not_distinct" | "in" | "<" | "<=" | ">" | ">=") as test:
-                return _reads([test], self.places)
+                return _reads([test], self.places) and not _reads([test], self.cells - self.places)
+            case Call(function="case", args=(*_, otherwise)) if self.holds_cells(otherwise):
+                return False  # It only corrects a few values.
             case Call(args=args):
                 return any(map(self.picks, args))
         return False
@@ -91,7 +93,7 @@ def shows_rows(plan: op.Project, identifiers: Identifiers) -> bool:
                     has_rows=True, cells=cells, places=places, names=identifiers.names[operator.table]
                 )
             case op.Filter():
-                return _filter(inputs[0], operator.predicate, identifiers)
+                return _filter(inputs[0], operator, identifiers)
             case op.Sort():
                 return _pick(inputs[0], operator.limit is not None and operator.limit <= _FEW_ROWS)
             case op.Project():
@@ -129,8 +131,8 @@ def _pick(relation: _Relation, picks: bool) -> _Relation:
     return replace(relation, is_picked=True) if picks and relation.has_rows else relation
 
 
-def _filter(relation: _Relation, predicate: Expr, identifiers: Identifiers) -> _Relation:
-    match predicate:
+def _filter(relation: _Relation, operator: op.Filter, identifiers: Identifiers) -> _Relation:
+    match operator.predicate:
         case Call(function="=", args=(Column(name=name), Literal(value="1"))) if name in relation.numbering:
             window = relation.numbering[name]
             keys = tuple(
@@ -139,8 +141,19 @@ def _filter(relation: _Relation, predicate: Expr, identifiers: Identifiers) -> _
             if len(keys) > _MAX_DISTINCT_KEYS or relation.is_picked:
                 return relation
             if not identifiers.identifies(op.Aggregate(input=window.input, keys=keys)):
-                return replace(relation, keys=window.partition)
-    return _pick(relation, relation.picks(predicate))
+                return replace(relation, keys=(*window.partition, *_group_statistics(window, relation)))
+    # `year == year.max()` has the form of a pick, and keeps many rows.
+    may_pick = relation.has_rows and relation.picks(operator.predicate)
+    return _pick(relation, may_pick and identifiers.count_rows(operator) <= _FEW_ROWS)
+
+
+def _group_statistics(window: op.Window, relation: _Relation) -> Iterator[Column]:
+    """Yields the columns with a statistic of the window's groups, or of larger ones."""
+    for operator in op.operators_of(window):
+        if isinstance(operator, op.Window) and {*operator.partition} <= {*window.partition}:
+            for measure in operator.measures:
+                if not (measure.order or _passes_cell(measure, relation)):
+                    yield Column(name=measure.name)
 
 
 def _project(relation: _Relation, columns: Sequence[op.Named]) -> _Relation:
@@ -242,4 +255,5 @@ def _window(operator: op.Window, relation: _Relation) -> _Relation:
             numbering={**relation.numbering, **numbering},
             frequencies=relation.frequencies.union(counts),
         )
-    return replace(relation, cells=relation.cells.union(measure.name for measure in measures))
+    passed = [measure.name for measure in measures if measure.order or _passes_cell(measure, relation)]
+    return replace(relation, cells=relation.cells.union(ranks, passed))

@@ -143,7 +143,7 @@ def _draw(call: Call) -> None:
 
 def _summarize(call: Call) -> None:
     def compute() -> list[Piece]:
-        ignore(call.options, "memory_usage")
+        ignore({name: value for name, value in call.options.items() if value is not True}, "memory_usage")
         return [tabulate(summary_table(call.owner, call.name), {**DEFAULTS, **WHOLE})]
 
     if isinstance(call.owner, Symbolic) and not (isinstance(call.owner, Foreign) and call.owner.is_display):
