@@ -23,7 +23,7 @@ PAGES = [
 ]
 NOT_GUIDES = {
     # Their commands need servers or a download. The job `backups` runs those for a local cluster.
-    *("backups", "ceremony", "cluster", "deployment", "monitoring", "server", "teams"),
+    *("backups", "ceremony", "cluster", "deployment", "monitoring", "register", "server", "teams"),
     # Their commands run benchmarks and tests.
     *("benchmarks", "compatibility", "cryptographic-audit"),
     # tests/notebook/test_huggingface.py runs its example.

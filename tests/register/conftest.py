@@ -72,7 +72,8 @@ def corrected_job(server, tmp_path_factory):
             terms = {"organisation": "Acme Ltd", "period": "2026", "ledger": server.url}
             agreement = zkp.agree("total.py", by="Union", custodians=key, rows=100, check=False, **terms)
         for name, table, reason in ("first", PAYROLL, None), ("second", PAYROLL.assign(pay=3333), REASON):
-            with member_of(server, "custodian"):
+            with member_of(server, "custodian"), pytest.MonkeyPatch.context() as profile:
+                profile.setenv("ZKP_NB_PROVER", "remote")  # It must not upload the table.
                 handover = zkp.make_handover(table, agreement, correction=reason, out=name)
             with member_of(server, "analyst"):
                 zkp.prove_result(handover, out=name)

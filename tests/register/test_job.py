@@ -2,6 +2,7 @@
 
 import json
 import shutil
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -14,6 +15,7 @@ from zkp_nb.cli import run
 from zkp_nb.formats.bundles import with_history
 from zkp_nb.formats.history import History
 from zkp_nb.notebook.views.graph import graph_of
+from zkp_nb.server.register import service
 from zkp_nb.verification.register import fetching
 
 
@@ -79,10 +81,49 @@ def test_a_private_ledger_gets_the_token_only_if_it_is_the_readers_server(job, s
     server.client.put("/api/v1/register", json={"public": False})
     request.addfinalizer(lambda: server.client.put("/api/v1/register", json={"public": True}))
     monkeypatch.setenv("ZKP_NB_TOKEN", TOKEN)
-    assert "The ledger is private" in zkp.check_result("second.result", job.id).summary
-    assert run(["check", "second.result", "--method", job.id, "--online"]) == 1
+    assert "Not confirmed: the ledger is private" in zkp.check_result("first.result", job.id).summary
+    assert run(["check", "second.result", "--method", job.id, "--offline"]) == 0
     monkeypatch.setenv("ZKP_NB_SERVER", server.url)
     assert run(["check", "second.result", "--method", job.id, "--online"]) == 0
+
+
+def test_during_an_outage_the_verdict_is_dated(job, monkeypatch):
+    monkeypatch.setattr(fetching, "fetch_history", lambda *_: (503, b""))
+    assert zkp.check_result("second.result", job.id).summary.startswith("Confirmed as of")
+    assert not zkp.check_result("second.result", job.id, online=True)
+    assert zkp.check_result("second.result").standing.state == "unknown"
+
+
+@pytest.mark.parametrize("now", ["2000-01-01T00:00:00Z", "2999-01-01T00:00:00Z"])
+def test_an_answer_must_be_dated_now(job, server, monkeypatch, now):
+    monkeypatch.setattr("zkp_nb.formats.history.utc_now", lambda: now)
+    assert "Not confirmed: the ledger dates its answer" in zkp.check_result("second.result", job.id).summary
+    with member_of(server, "custodian"), pytest.raises(zkp.ZkpError, match="not now"):
+        zkp.withdraw_handover("total.agreement", "Wrong")
+
+
+def test_a_misdated_history_confirms_nothing(job, server):
+    history = History.parse(members_of("first.result")["history.json"])
+    for time, reason in ("2000-01-01T00:00:00Z", "dated before"), ("2999-01-01T00:00:00Z", "in the future"):
+        forged = history.model_copy(update={"time": time}).signed_by(server.node.store.signer())
+        audit = zkp.check_result(with_history("first.result", forged.canonical()), job.id, online=False)
+        assert reason in audit.failures[0].detail
+
+
+def test_the_custodian_notices_a_dropped_correction(job, server, monkeypatch):
+    entries = service._entries
+    monkeypatch.setattr(service, "_entries", lambda *where: dict([*entries(*where).items()][:3]))
+    with member_of(server, "custodian"), pytest.raises(zkp.ZkpError, match="dropped an entry"):
+        zkp.withdraw_handover("total.agreement", "Wrong")
+
+
+def test_an_approver_learns_that_another_key_filed_first(job, server):
+    Path("union/signing.key").unlink()
+    with member_of(server, "union"):
+        zkp.create_key("successor@example.org")
+        again = zkp.agree("total.agreement", by="Union", custodians=job.key, ledger=server.url)
+    assert again.id == job.id
+    assert "Another key filed this agreement first" in again.notes[-1]
 
 
 def test_a_replayed_answer_is_no_answer(job, monkeypatch):
@@ -161,6 +202,7 @@ def test_the_page_shows_only_the_current_figures_and_the_server_has_no_cell(job,
     assert ">6666<" in page
     assert ">4100<" not in page
     assert job.id not in page
+    assert server.client.get("/api/v1/jobs").json()["jobs"] == []
     assert not any(b"Lovelace" in file.read_bytes() for file in server.folder.glob("*.sqlite*"))
 
 
@@ -169,7 +211,8 @@ def test_the_log_is_listed_without_a_project(job, server, capsys):
         assert run(["log"]) == 0
         assert "filed the agreement" in capsys.readouterr().out
         assert not Path("auditor project").exists()
-        assert graph_of(zkp.Project.open()).nodes
+        with closing(zkp.Project.open()) as project:
+            assert graph_of(project).nodes
 
 
 def test_the_online_check_needs_no_http_library(job):

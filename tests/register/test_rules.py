@@ -1,9 +1,11 @@
 """What a ledger accepts, and what its log shows about its operator."""
 
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 
 import pytest
 
+from tests.register.conftest import running_node
 from tests.register.events import (
     CUSTODIAN,
     IMPOSTOR,
@@ -15,10 +17,11 @@ from tests.register.events import (
 )
 from tests.server.conftest import bearer, token
 from zkp_nb.errors import LedgerError, LedgerInconsistent
+from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.history import History
 from zkp_nb.formats.methods.ids import with_check_digits
 from zkp_nb.formats.methods.ledger import server_of
-from zkp_nb.formats.register import ResultEvent, WithdrawalEvent
+from zkp_nb.formats.register import HandoverEvent, ResultEvent, WithdrawalEvent
 from zkp_nb.server.problems import Problem
 from zkp_nb.verification.register import rules
 from zkp_nb.verification.register.whole_log import WholeLog
@@ -160,6 +163,33 @@ def test_an_omitted_entry_is_detected(server, method, refusal):
         WholeLog(
             server.node.store.key, honest.checkpoint.encode(), [entry.leaf() for entry in earlier.entries]
         )
+
+
+def test_a_postdated_entry_excuses_no_omission(tmp_path, monkeypatch):
+    def set_ledgers_year(year):
+        monkeypatch.setattr("zkp_nb.server.register.service.utc_now", lambda: f"{year}-01-01T00:00:00Z")
+
+    with running_node(tmp_path) as server:
+        set_ledgers_year(2001)
+        method = file_agreement(server.client)
+        set_ledgers_year(2003)
+        stale = server.register.history(method.reference)
+        set_ledgers_year(2004)
+        post_events(server.client, method, handover(method))
+        set_ledgers_year(2002)
+        file_agreement(server.client)
+        with pytest.raises(LedgerInconsistent, match="omits entry 1"):
+            whole_log(server).check_history(stale)
+        set_ledgers_year(2999)
+        file_agreement(server.client)
+        with pytest.raises(LedgerInconsistent, match="in the future"):
+            whole_log(server)
+
+
+def test_a_custodian_cannot_swell_the_history(method, refusal):
+    record = SimpleNamespace(id="0" * 60_000, name="staff")
+    statement = HandoverStatement.sign(CUSTODIAN, record, method.organisation, method.period, method.id)
+    assert "64 lower-case" in refusal(HandoverEvent(statement=statement))
 
 
 def test_an_operator_cannot_add_a_custodian(server):

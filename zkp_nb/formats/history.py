@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Sequence
+from datetime import datetime, timedelta
 from itertools import pairwise
 from typing import Annotated, Final, Literal
 
@@ -11,13 +12,20 @@ from pydantic import Field, ValidationError
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.formats.canonical import canonical_json
-from zkp_nb.formats.documents import Document, first_error_text, sha256_hex
+from zkp_nb.formats.documents import Document, first_error_text, sha256_hex, utc_now
 from zkp_nb.formats.note import Checkpoint, Signer, VerifierKey, decode_base64
 from zkp_nb.formats.receipt import Inclusion
 from zkp_nb.formats.register import Reference, RegisterEntry, RegisterError, Time
 
 MAX_HISTORY_BYTES: Final = 16 * 1024 * 1024
 CHALLENGE: Final = "^([0-9a-f]{32})?$"
+
+_CLOCK_TOLERANCE: Final = timedelta(minutes=5)
+
+
+def is_later(time: str, other: str) -> bool:
+    """Whether a time follows another by more than a slow commit and two different clocks explain."""
+    return datetime.fromisoformat(time) - datetime.fromisoformat(other) > _CLOCK_TOLERANCE
 
 
 class IncludedEntry(Document):
@@ -50,6 +58,14 @@ class History(Document):
         """The entries, the oldest first."""
         return [included.entry for included in self.included]
 
+    def is_dated_now(self) -> bool:
+        """Whether its time agrees with this machine's clock. A false date would excuse an omission."""
+        return not is_later(self.time, utc_now()) and not is_later(utc_now(), self.time)
+
+    def extends(self, earlier: History) -> bool:
+        """Whether it begins with all entries of another history."""
+        return self.entries[: len(earlier.entries)] == earlier.entries
+
     def signed_by(self, signer: Signer) -> History:
         """The history with the ledger's signature."""
         signature = base64.b64encode(signer.private.sign(self._message())).decode()
@@ -80,6 +96,8 @@ class History(Document):
         for included in self.included:
             if included.entry.agreement != self.agreement:
                 raise RegisterError("The history has an entry of another agreement.")
+            if is_later(included.entry.time, self.time):
+                raise RegisterError("The history is dated before one of its entries.")
             included.inclusion.check(included.entry.leaf(), head)
         indices = (included.inclusion.index for included in self.included)
         if any(earlier >= later for earlier, later in pairwise(indices)):

@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from pydantic import ValidationError
 
-from zkp_nb.errors import LedgerError
+from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.formats.history import History
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.ledger import MethodLedger, server_of
@@ -18,6 +18,7 @@ from zkp_nb.formats.register import CustodyEvent, RegisterError
 from zkp_nb.ledger.http import Http, Refused, nonsense, safe_url
 from zkp_nb.ledger.remote import PATIENCE, RemoteLedger
 from zkp_nb.progress import Progress
+from zkp_nb.util.files import data_folder, write_private
 from zkp_nb.verification.register.fetching import is_own_server
 from zkp_nb.verification.register.rules import AgreementState, verified_state
 from zkp_nb.verification.register.whole_log import WholeLog
@@ -55,16 +56,22 @@ class RegisterClient:
         assert method.ledger
         self._method = method
         self._address = safe_url(method.ledger.address)
+        self._kept_path = data_folder() / "histories" / f"{method.reference}.json"
         if not is_typed:
             _require_own_server(self._address)
 
     def state(self) -> AgreementState:
         """The agreement as the ledger has it now."""
         history = self._history(f"/register/{self._method.reference}/history")
-        return verified_state(history, self._method)
+        return AgreementState(history.entries)
 
-    def file_agreement(self, approver: str) -> None:
-        """Files the method, which the key `approver` has signed."""
+    def is_public(self) -> bool:
+        """Whether readers can ask the ledger without a token."""
+        with closing(_connect(self._address)) as http:
+            return http.json(_API).get("public") is True
+
+    def file_agreement(self, approver: str) -> str:
+        """Files the method, which the key `approver` has signed. Returns the key that filed it first."""
         history = self._history(
             f"{_API}/agreements",
             {"approver": approver},
@@ -72,14 +79,13 @@ class RegisterClient:
             content=self._method.to_bytes(),
             headers={"Content-Type": "application/octet-stream"},
         )
-        if not verified_state(history, self._method).entries:
-            raise nonsense()
+        return AgreementState(history.entries).agreement.key
 
     def file_custody(self, events: Sequence[CustodyEvent]) -> None:
         """Files handovers or withdrawals: all of them, or none."""
         body = {"agreement": self._method.reference, "events": [event.model_dump() for event in events]}
         history = self._history(f"{_API}/handovers", method="POST", json=body)
-        filed = [entry.event for entry in verified_state(history, self._method).entries]
+        filed = [entry.event for entry in history.entries]
         if not all(event in filed for event in events):
             raise nonsense()
 
@@ -87,13 +93,15 @@ class RegisterClient:
         """Files a result, and returns the history that it should carry."""
         headers = {"Content-Type": "application/octet-stream"}
         history = self._history(f"{_API}/results", method="POST", content=result, headers=headers)
-        if not verified_state(history, self._method).result:
+        if not AgreementState(history.entries).result:
             raise RegisterError(
                 "The result is no longer current.", todo="Ask each custodian for their latest handover."
             )
         return history
 
     def _history(self, path: str, query: dict[str, str] | None = None, **request: Any) -> History:
+        """Returns the verified answer to a request, and keeps it as evidence of what the ledger acknowledged."""
+        kept = self._kept_history()
         challenge = os.urandom(16).hex()
         try:
             with closing(_connect(self._address)) as http:
@@ -110,7 +118,36 @@ class RegisterClient:
         history = History.parse(answer)
         if history.challenge != challenge:
             raise nonsense()
+        verified_state(history, self._method)
+        if kept and not history.extends(kept):
+            raise LedgerInconsistent(
+                "The ledger has dropped an entry that it acknowledged earlier.",
+                evidence=(kept.canonical(), history.canonical()),
+                todo=f"Keep {self._kept_path}: with `zkp log --audit`, it proves that to others.",
+            )
+        try:
+            write_private(self._kept_path, history.canonical())
+        except OSError as error:
+            raise LedgerError(
+                f"The ledger's answer cannot be kept in {self._kept_path.parent}.",
+                why=f"{error.strerror}.",
+                todo="Set ZKP_NB_DATA to a folder that you can write to.",
+            ) from None
+        if not history.is_dated_now():
+            raise LedgerError(
+                f"The ledger dates its answer {history.time}, which is not now.",
+                todo="Check this machine's clock. If it is right, tell the ledger's operator.",
+            )
         return history
+
+    def _kept_history(self) -> History | None:
+        try:
+            return History.parse(self._kept_path.read_bytes())
+        except FileNotFoundError:
+            return None
+        except (OSError, LedgerError):
+            what = f"The ledger's last answer, {self._kept_path}, cannot be read."
+            raise LedgerError(what, todo="Restore the file, or delete it.") from None
 
 
 def download_log(ledger: RemoteLedger, progress: Progress | None = None) -> WholeLog:

@@ -168,6 +168,6 @@ def agree(
             write_example_page(example, agreed, job, dummies)
         write_bundle(target, "agreement", {METHOD: agreed.to_bytes(), written.file.name: written.file})
     if named_ledger:
-        file_agreement(agreed, target)
+        notes = [*notes, *file_agreement(agreed, target)]
     capacity = source_capacity(method, dummies, written.rows) if dummies else written.rows
     return Agreement(target, agreed.agreement_id, agreed, capacity, (*notes, *written.notes))

@@ -101,7 +101,7 @@ def make_handover(
         filed = filed_state(method)
         with (
             under_setup(setup, method, progress),
-            closing(Project.open(project)) as opened,
+            closing(_open_project(project, may_upload=not (method.ledger or recipients))) as opened,
             restored_on_failure(opened.folder / "frames" / method.id, scratch / "frames") as frames,
         ):
             signer = StatementSigner(opened.endorser, method, correction, filed.latest if filed else None)
@@ -142,6 +142,14 @@ def make_handover(
     return HandoverFile(
         target, method, tuple(statements), tuple(map(Path, files)), tuple(notes), tuple(map(str, recipients))
     )
+
+
+def _open_project(folder: str | Path | None, *, may_upload: bool) -> Project:
+    """A remote prover sees the rows, which a custodian who files or encrypts a handover does not expect."""
+    server = os.environ.get("ZKP_NB_SERVER")
+    if server and os.environ.get("ZKP_NB_PROVER") == "remote" and not may_upload:
+        return Project.connect(server, os.environ.get("ZKP_NB_TOKEN") or None, folder=folder)
+    return Project.open(folder)
 
 
 def _own_sources(method: Method) -> list[str]:

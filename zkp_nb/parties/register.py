@@ -32,16 +32,26 @@ def file_handovers(method: Method, statements: Sequence[HandoverStatement]) -> N
     _client(method).file_custody([HandoverEvent(statement=statement) for statement in statements])
 
 
-def file_agreement(method: Method, path: Path) -> None:
-    """Files the agreement that the user has just signed and written."""
+def file_agreement(method: Method, path: Path) -> list[str]:
+    """Files the agreement that the user has just signed and written, and returns notes for them."""
+    register = _client(method, is_typed=True)
+    own_key = str(required_signer().key)
+    notes = []
     try:
-        _client(method, is_typed=True).file_agreement(str(required_signer().key))
+        if not register.is_public():
+            notes.append("The register is private, so readers need a token until its administrator opens it.")
+        filer = register.file_agreement(own_key)
     except LedgerError as error:
         raise LedgerError(
             f"{path} is written, but it is not filed.",
             why=str(error),
             todo=f"To file it, run `zkp agree {path}` with the same --by, --custodian and --ledger.",
         ) from None
+    if filer != own_key:
+        notes.append(
+            f"Another key filed this agreement first, so the register names it and not yours: {filer}"
+        )
+    return notes
 
 
 def withdraw_handover(

@@ -165,6 +165,10 @@ def _set_public(config: Path | None, name: str, *, is_public: bool) -> None:
     with closing(open_storage(settings)) as storage:
         if name == settings.server.namespace:
             set_public(storage.written, storage.state, is_public, "command line")
+            if settings.security.public_reads and not is_public:
+                click.echo(
+                    "Warning: [security] public_reads still shows its log entries to anyone.", err=True
+                )
         elif name in storage.directory.names():
             with closing(storage.directory.open(name)) as own:
                 set_public(own.written, own.state, is_public, "command line")

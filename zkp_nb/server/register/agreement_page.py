@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from threading import Lock
 from typing import Final
 from urllib.parse import urlencode
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.register import RegisterEntry, ResultEvent, WithdrawalEvent
+from zkp_nb.formats.register import RegisterEntry, RegisterError, ResultEvent, WithdrawalEvent
 from zkp_nb.notebook.views.cards import quiet, warnings
 from zkp_nb.notebook.views.frontpage import has_more_values, published_values
 from zkp_nb.notebook.views.markup import Content, Element, element, folded, prose, table, to_html
@@ -23,6 +24,7 @@ from zkp_nb.verification.register.rules import AgreementState
 from zkp_nb.verification.register.wording import event_sentence, minute_text
 
 _MAX_RIVALS: Final = 10
+_rendering: Final = Lock()
 _WITHOUT_RESULT: Final[Mapping[Progress, str]] = {
     "agreed": "The data have not all been handed over yet.",
     "handed over": "The data were handed over, and no result from them has been filed yet.",
@@ -70,15 +72,21 @@ class AgreementPage:
         key = f"/register {digest}"
         html = self._cache.get(key)
         if html is None:
-            html = to_html(render()).encode()
-            self._cache.put(key, html)
+            with _rendering:  # The first readers of a new result share one check.
+                html = self._cache.get(key) or to_html(render()).encode()
+                self._cache.put(key, html)
         return html.decode()
 
     def _method(self) -> Method:
         return Method.from_bytes(self._register.stored_file(self._state.agreement.file), "in the register")
 
     def _result(self, result: ResultEvent) -> Content:
-        audit = audit_result(self._register.stored_file(result.file), self._method())
+        try:
+            audit = audit_result(self._register.stored_file(result.file), self._method())
+        except RegisterError:  # A later release may refuse what an earlier one accepted.
+            return warnings(
+                ["The result no longer passes this server's check, so its figures are not shown."]
+            )
         return [
             element("h2", "Result"),
             published_values(audit, is_readers_check=False),
@@ -122,7 +130,9 @@ class AgreementPage:
         rows: list[Sequence[Content]] = []
         for entry in reversed(self._state.entries):
             text: list[Content] = [prose(event_sentence(entry.event))]
-            if entry is self._state.result:
+            if entry.event.kind == "agreement":  # A key's name and short id can be imitated.
+                text += [" The whole key is ", element("code", entry.event.key), "."]
+            elif entry is self._state.result:
                 text.append(" It is the current result.")
             elif isinstance(entry.event, ResultEvent):
                 text += [

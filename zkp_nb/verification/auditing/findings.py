@@ -138,7 +138,7 @@ class Standing:
     """What the ledger of an agreement says about a result.
 
     Attributes:
-        verdict: in words.
+        verdict: in words; "" if the reader must first confirm the agreement.
         history: the ledger's signed statement, if there is one.
         is_online: the ledger signed that history during this check.
         page: the agreement's page in the register; "" until the reader has confirmed the agreement.
@@ -281,7 +281,7 @@ class Audit:
 
     def headline(self, who_has: str = "you have") -> str:
         """The verdict on an audit that has not failed, and whether its data are a correction."""
-        if self.standing and (self.standing.state != "current" or not self.unconfirmed):
+        if self.standing and self.standing.verdict:
             verdict = self.standing.verdict
         else:
             verdict = unconfirmed_sentence(self.unconfirmed, who_has) if self.unconfirmed else "Confirmed."

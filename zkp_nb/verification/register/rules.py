@@ -14,6 +14,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.formats.documents import check_hex32
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.history import History
 from zkp_nb.formats.methods.document import Approval, Method
@@ -30,7 +31,7 @@ from zkp_nb.formats.register import (
 )
 from zkp_nb.verification.auditing.versions import split_version
 
-MAX_HANDOVERS: Final = 50
+MAX_HANDOVERS: Final = 40
 """For each source. Withdrawals are not limited, so that wrong data can always be withdrawn."""
 
 MAX_SOURCES: Final = 24
@@ -122,6 +123,7 @@ class AgreementState:
         source = statement.name if statement.name in agreed.custodians else split_version(statement.name)[0]
         self._check_custodian(source, statement.key)
         statement.check_signature()
+        check_hex32(statement.dataset, "The id of a table")
         terms = (statement.method, statement.organisation, statement.period)
         if terms != (agreed.method, agreed.organisation, agreed.period):
             raise RegisterError("The handover is for another agreement, organisation or period.")

@@ -1,7 +1,7 @@
 """Completes the audit of a result whose agreement names a ledger.
 
 1. The history that came with the result, if any, must be valid.
-2. If everything else is confirmed, the ledger is asked. Its answer must be valid, and extend that history.
+2. If everything else is confirmed, the ledger is asked. Its answer must be valid, dated now, and extend that history.
 3. In the newer of the two, the current result must have this result's handovers and values.
 """
 
@@ -15,8 +15,8 @@ from typing import Final, TypeAlias
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.formats.canonical import canonical_json
-from zkp_nb.formats.documents import sha256_hex
-from zkp_nb.formats.history import History
+from zkp_nb.formats.documents import sha256_hex, utc_now
+from zkp_nb.formats.history import History, is_later
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.note import VerifierKey
 from zkp_nb.formats.register import HandoverEvent, RegisterError, WithdrawalEvent
@@ -28,7 +28,11 @@ from zkp_nb.verification.register.wording import minute_text
 Fetch: TypeAlias = Callable[[str, str, str], tuple[int, bytes]]
 """A function like `fetching.fetch_history`."""
 
-_PRIVATE: Final = (401, 403)
+_CHECK_CLOCK: Final = "Check this device's clock. If it is right, tell the ledger's operator."
+
+
+class _PrivateLedger(LedgerError):
+    """The ledger answers only those with a token."""
 
 
 def values_digest(audit: Audit) -> str:
@@ -72,6 +76,16 @@ def with_standing(
     if online is not False and audit.status == "confirmed":
         try:
             answer = _ask(method, fetch)
+        except _PrivateLedger:
+            # Unlike an outage, this lasts. A fallback would confirm a corrected result for ever.
+            verdict = (
+                "Not confirmed: the ledger is private, and does not tell you whether the result is current."
+            )
+            next_step = (
+                "Ask its operator for a token, and set ZKP_NB_SERVER and ZKP_NB_TOKEN. "
+                "Or use `zkp check --offline`, which cannot show a later correction."
+            )
+            return _not_confirmed(audit, Standing("unknown", verdict, history), next_step)
         except LedgerError as error:
             why_offline = str(error)
         else:
@@ -82,6 +96,9 @@ def with_standing(
     if history is None or state is None:
         verdict = f"Not confirmed: the result carries no history from its ledger. {why_offline}"
         return _not_confirmed(audit, Standing("unknown", verdict), f"Get the result from {_page(audit)}")
+    if is_later(history.time, utc_now()):
+        verdict = "Not confirmed: the history in the result is dated in the future."
+        return _not_confirmed(audit, Standing("unknown", verdict, history), _CHECK_CLOCK)
     return _judge(audit, history, state, why_offline)
 
 
@@ -96,8 +113,8 @@ def _ask(method: Method, fetch: Fetch | None) -> History:
         fetch = fetch_history
     challenge = os.urandom(16).hex()
     status, body = fetch(method.ledger.address, method.reference, challenge)
-    if status in _PRIVATE:
-        raise LedgerError("The ledger is private.", todo="To ask it, set ZKP_NB_SERVER and ZKP_NB_TOKEN.")
+    if status in (401, 403):
+        raise _PrivateLedger("The ledger is private.")
     if status != 200:
         raise LedgerError(f"The ledger answers with the HTTP status {status}.")
     try:
@@ -113,11 +130,14 @@ def _ask(method: Method, fetch: Fetch | None) -> History:
 def _judge_answer(audit: Audit, method: Method, answer: History, carried: History | None) -> Audit:
     try:
         state = verified_state(answer, method)
-        if carried and answer.entries[: len(carried.entries)] != carried.entries:
+        if carried and not answer.extends(carried):
             raise RegisterError("It lacks entries that the same ledger signed in the result's history.")
     except ZkpError as error:
         detail = f"The ledger signed a false history. {error.what} The JSON output has it as evidence."
         return _with(audit, Finding("ledger", False, detail), Standing("unknown", detail, answer, True))
+    if not answer.is_dated_now():
+        verdict = f"Not confirmed: the ledger dates its answer {minute_text(answer.time)}, which is not now."
+        return _not_confirmed(audit, Standing("unknown", verdict, answer), _CHECK_CLOCK)
     return _judge(audit, answer, state, "")
 
 
@@ -126,6 +146,8 @@ def _judge(audit: Audit, history: History, state: AgreementState, why_offline: s
     is_online = not why_offline
     when = minute_text(history.time)
     if state.has_result(handovers, values_digest(audit)):
+        if audit.status != "confirmed":  # The sender may have chosen the ledger's key.
+            return replace(audit, standing=Standing("unknown", "", history))
         verdict = "Confirmed."
         if not is_online:
             verdict = f"Confirmed as of {when}; a later correction would not show. {why_offline}"

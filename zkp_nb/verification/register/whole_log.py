@@ -5,11 +5,11 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 from collections.abc import Iterable
-from datetime import datetime, timedelta
 from typing import Final
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
-from zkp_nb.formats.history import History
+from zkp_nb.formats.documents import utc_now
+from zkp_nb.formats.history import History, is_later
 from zkp_nb.formats.leaves import parse_leaf
 from zkp_nb.formats.log_export import merkle_root
 from zkp_nb.formats.merkle import leaf_hash
@@ -18,9 +18,6 @@ from zkp_nb.formats.records import UnreadableEntry
 from zkp_nb.formats.register import RegisterEntry
 from zkp_nb.verification.register.rules import AgreementState
 from zkp_nb.verification.register.wording import event_sentence
-
-CLOCK_TOLERANCE: Final = timedelta(minutes=5)
-"""It covers the time that a commit takes, and the difference between the clocks of two nodes."""
 
 _EVIDENCE: Final = "Keep the history and the log: the ledger signed both, so they prove its fault."
 
@@ -40,13 +37,17 @@ class WholeLog:
         self._checkpoint = checkpoint
         self._hashes: list[bytes] = []
         self.agreements: dict[str, dict[int, RegisterEntry]] = defaultdict(dict)
+        self._times: dict[int, str] = {}
         for index, leaf in enumerate(leaves):
             self._hashes.append(leaf_hash(leaf))
             if entry := _register_entry(leaf):
                 self.agreements[entry.agreement][index] = entry
+                self._times[index] = entry.time
         head = Checkpoint.open(checkpoint, key)
         if (head.size, head.root) != (self.size, merkle_root(self._hashes)):
             raise LedgerInconsistent("The entries of the log are not those of its checkpoint.")
+        if self._times and is_later(max(self._times.values()), utc_now()):
+            raise LedgerInconsistent("An entry of the log is dated in the future.", todo="Check your clock.")
         for reference, entries in self.agreements.items():
             try:
                 AgreementState(entries.values())
@@ -67,11 +68,11 @@ class WholeLog:
             what = "The history is from a version of the log that the ledger no longer shows."
             raise LedgerInconsistent(what, evidence=evidence, todo=_EVIDENCE)
         listed = {included.inclusion.index for included in history.included}
-        signed_at = datetime.fromisoformat(history.time)
+        # An operator could sign an old checkpoint with a new time. All up to the last older entry existed by then.
+        older = (index + 1 for index, time in self._times.items() if is_later(history.time, time))
+        existing = max(head.size, max(older, default=0))
         for index, entry in self.agreements.get(history.agreement, {}).items():
-            # An operator could also hide an entry by signing an old checkpoint with a new time.
-            is_older = signed_at - datetime.fromisoformat(entry.time) > CLOCK_TOLERANCE
-            if index not in listed and (index < head.size or is_older):
+            if index not in listed and index < existing:
                 what = f"The history omits entry {index:,} of the log."
                 raise LedgerInconsistent(
                     what, why=event_sentence(entry.event), evidence=evidence, todo=_EVIDENCE
