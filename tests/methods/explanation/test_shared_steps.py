@@ -60,3 +60,8 @@ def test_a_label_belongs_to_its_own_table(method):
     assert names["longest"] - {"", "df"} == {"men", "paid_men", "longest"}
     assert names["out"] - {"", "df", "out"} == {"women", "paid_women"}
     assert "[by_team] groups [paid_men]" in str(method)
+
+
+def test_a_formatted_number_reads_as_one_phrase(job):  # noqa: F811
+    text = str(job.make("out = f'{df.pay.mean():,.2f}'").method)
+    assert "the mean of `pay` in `staff`, rounded to 2 decimals, as text with ',' between thousands" in text

@@ -36,7 +36,7 @@ class Node(FailFastModel):
     def __eq__(self, other: object) -> bool:
         if type(self) is not type(other):
             return NotImplemented
-        return self is other or _digest_of(self) == _digest_of(cast(Node, other))
+        return self is other or _digest_of(self) == _digest_of(other)
 
     def __hash__(self) -> int:
         try:

@@ -32,6 +32,8 @@ def convention_sentences(explanations: Collection[Explanation]) -> Iterator[str]
         yield "A division by 0 gives a missing value or no result at all; the exact steps say which."
     if "round_even" in functions:
         yield "Rounding takes halves to the even digit (2.5 to 2, 3.5 to 4), unless stated."
+    if "signed_text" in functions:
+        yield "A rounded number as text shows all those decimals, and keeps its minus sign if it rounds to 0."
     if any(isinstance(term, t.Statistic | t.Limited) and term.order for term in terms) or any(
         block.order for explanation in explanations for block in explanation.translation.blocks
     ):

@@ -155,6 +155,11 @@ def call_phrase(formula: t.Apply, phrase_of: Callable[[t.Term], Phrase]) -> Phra
                 f"{old:SUM} as {new:SUM}" for old, new in zip(args[1:-1:2], args[2::2], strict=True)
             )
             return Phrase(f"{args[0]:ATOM} with {pairs}, and anything else as {args[-1]:SUM}", Binding.CLAUSE)
+        case "signed_text", (_, separator):
+            thousands = (
+                "" if separator is t.Constant("string", "") else f" with {args[1]:ATOM} between thousands"
+            )
+            return Phrase(f"{args[0]:CLAUSE}, as text{thousands}", Binding.CLAUSE)
         case "round" | "round_even", (_, digits):
             units: dict[t.Value, str] = {t.ZERO: "a whole number", t.ONE: "1 decimal"}
             units |= {t.Constant("number", f"-{power}"): f"a multiple of {10**power}" for power in (1, 2, 3)}

@@ -40,6 +40,14 @@ def apply(function: str, *args: t.Value) -> t.Value:
             return replace(count, function="none" if function == "=" else "any")
         case ">", (t.Apply("case", (t.Statistic("any") as exists, t.ONE, t.ZERO)), t.ZERO):
             return exists
+        case "concat", (
+            t.Apply(
+                "case", (t.Apply("<", (number, t.ZERO)), t.Constant("string", "-"), t.Constant("string", ""))
+            ),
+            t.Apply("format_number", (digits, places, separator)),
+        ) if digits is t.Apply("round_even", (t.Apply("abs", (number,)), places)):
+            # Python's `.2f`, under which a negative number that rounds to 0 keeps its sign.
+            return t.Apply("signed_text", (t.Apply("round_even", (number, places)), separator))
         case "in", (value, t.Constant() as option) if option is not t.NULL:
             return t.Apply("=", (value, option))
         case "case", (*branches, default) if branches and not len(branches) % 2:
