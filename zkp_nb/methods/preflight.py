@@ -119,7 +119,9 @@ def _check_setup(rows: int) -> None:
         raise SetupError(
             f"On these data, the method needs a setup for {rows:,} rows, so nothing is signed.",
             why=error.what,
-            todo=f"Ask for a new agreement from `zkp agree --rows {rows}`. Without an agreement, both parties must "
+            todo=f"Ask for a new agreement from `zkp agree --rows N`, made with dummy data that resemble yours. N is "
+            f"the size of your largest table, or up to {rows} if that was agreed already. "
+            f"Without an agreement, both parties must "
             f"run `zkp setup public --rows {rows}`, or use a ceremony of that size.",
         ) from None
 

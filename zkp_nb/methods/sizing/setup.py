@@ -18,6 +18,9 @@ from zkp_nb.util.shared_work import shared_by
 MAX_DEFAULT_SETUP: Final = 1 << 18
 """Unless the user states the rows of the real tables, a setup grows no further. It then takes about 20 MB."""
 
+_NEARLY_DEFAULT: Final = MAX_SMALL_ROWS * 11 // 10
+"""The next size of setup costs several times more, so by default an agreement rather holds a few rows less."""
+
 
 class SetupSize(NamedTuple):
     """The rows of the setup to make, and the lines that its maker should read."""
@@ -51,7 +54,7 @@ def setup_size(method: Method, dummies: Tables, rows: int | None) -> SetupSize:
         if name not in needs
     ]
     name = max(needs, key=needs.__getitem__, default="")
-    if not name or needs[name] <= max(wanted, MAX_SMALL_ROWS):
+    if not name or needs[name] <= (max(rows, MAX_SMALL_ROWS) if rows else _NEARLY_DEFAULT):
         return SetupSize(wanted, notes)
     notes.append(
         f"Note: For sources of {wanted:,} rows, the proof of {fence(name)} needs a setup for about "
