@@ -44,4 +44,5 @@ def test_published_values_give_the_same_bytes(name):
 
 
 def test_every_format_has_a_file():
-    assert {json.loads(pin["layout"])["format"] for pin in PINS["files"].values()} == {*get_args(Format)}
+    formats = {*get_args(Format)} - {"text"}  # Only a method of version 3 can have a text file.
+    assert {json.loads(pin["layout"])["format"] for pin in PINS["files"].values()} == formats

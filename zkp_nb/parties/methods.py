@@ -73,7 +73,7 @@ def script_at(
         Path.cwd(),
         tuple(arguments),
         variables=tuple(names),
-        public=tuple(map(os.fspath, files)),
+        public=tuple(os.fspath(file) for file in files),
         shown=shown or ShownOptions(),
     )
 

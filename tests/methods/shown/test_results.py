@@ -5,10 +5,12 @@ import io
 
 import pandas as pd
 import pytest
+from pydantic import ValidationError
 
 from tests.methods.shown.notebooks import cell_texts, make, published_for, staff, statuses, write_notebook
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.notebook import ValuePart
 from zkp_nb.methods.checking import check_method, search
 from zkp_nb.methods.checking.evaluation import ConditionFailed
 from zkp_nb.methods.making import compilation_of, make_method
@@ -42,6 +44,9 @@ ROWS = [
     "df[df.pay > 10**6].groupby('name').size()",
     "df.name.unique()",
     "df.name.max()",
+    "df.name.str.upper().max()",
+    "df[df.name == 'Ada'].pay.sum()",
+    "df[df.pay >= df.pay.max()].age.mean()",
     "df.name.value_counts().head(3)",
     "df.drop_duplicates('desk')",
     "df.drop_duplicates('desk').pay.iloc[1]",
@@ -119,6 +124,31 @@ def test_what_jupyter_hides_is_no_result(tmp_path):
     assert statuses(make(tmp_path, *hidden, "len(df)").method) == {"cell_5": "confirmed"}
 
 
+def test_what_a_style_or_a_later_call_may_hide_is_not_confirmed(tmp_path):
+    cells = [
+        "t = df.groupby('desk').pay.agg(['count'])\nt.style.map(lambda n: 'visibility: hidden' if n < 9 else '')",
+        "t.style.highlight_between(right=9, props='color: white')",
+        "import altair\naltair.Chart(t).transform_filter('datum.count > 9')",
+        "from IPython.display import HTML, clear_output\nHTML(f'<!-- {df.pay.max()} -->')",
+        "print(t)\nclear_output()",
+    ]
+    assert [*statuses(make(tmp_path, *cells, "len(df)").method).values()] == [
+        *["unconfirmed"] * 5,
+        "confirmed",
+    ]
+
+
+@pytest.mark.parametrize("spec", ["<05", "^05", "->3", ".>3", "0<5", "9>4"])
+def test_no_format_makes_a_number_look_like_another(spec):
+    with pytest.raises(ValidationError):
+        ValuePart(column="value", spec=spec)
+
+
+def test_a_tiny_number_shows_how_far_it_was_rounded(tmp_path):
+    (text,) = cell_texts(make(tmp_path, "df[['age']].max() / 10**9").method, REAL)
+    assert text.split() == ["age", "0.000000"]
+
+
 def test_a_skipped_group_leaves_no_gap_in_the_iterations(tmp_path):
     code = "for desk, own in df.groupby('desk'):\n    if len(own) < 100:\n        print(desk)"
     ((_, rows),) = published_for(make(tmp_path, code).method, REAL).values()
@@ -146,7 +176,7 @@ def test_a_later_assert_is_a_condition(tmp_path):
 
 
 def test_the_method_has_the_markdown_and_the_code_only_on_request(tmp_path):
-    cells = ["# Our study", "token = 'hunter2'\nlen(df)"]
+    cells = ["# Our study <!-- hunter2 -->", "token = 'hunter2'\nlen(df)"]
     plain = make(tmp_path, *cells).method.to_bytes()
     assert b"Our study" in plain
     assert b"hunter2" not in plain

@@ -20,8 +20,8 @@ MAX_PARTS: Final = 1_000
 MAX_TEXT: Final = 200_000
 MAX_LOOP_DEPTH: Final = 4
 
-FORMAT_SPEC: Final = r"^([^0-9\n]?[<>^]|0>)?[-+ ]?0?([1-9][0-9]?)?[,_]?(\.1?[0-9][f%]|[dfs%])?$"
-"""The formats of Python whose rounding a plan can state. Padding cannot add digits to a number."""
+FORMAT_SPEC: Final = r"^( ?[<>^][-+ ]?|[-+ ]?0?)([1-9][0-9]?)?[,_]?(\.1?[0-9][f%]|[dfs%])?$"
+"""The formats whose rounding a plan can state. Only spaces and leading zeros pad, so no number looks like another."""
 
 ROW_COUNT: Final = "(rows)"
 """The column that holds the full length of a table which may be shortened."""
@@ -31,7 +31,7 @@ Status: TypeAlias = Literal["confirmed", "withheld", "unconfirmed", "constant"]
 TableStyle: TypeAlias = Literal["frame", "series", "markdown", "list", "dict"]
 _Name: TypeAlias = Annotated[str, Field(max_length=300)]
 _Text: TypeAlias = Annotated[str, Field(max_length=MAX_TEXT)]
-_Unit: TypeAlias = Annotated[str, Field(pattern=r"^[ $£€¥%A-Za-z]{0,8}$")]
+_Unit: TypeAlias = Annotated[str, Field(pattern=r"^[ $£€¥%]{0,3}$")]
 _Spec: TypeAlias = Annotated[str, Field(pattern=FORMAT_SPEC)]
 
 

@@ -52,7 +52,7 @@ def read_parts(result: ShownResult, expected: Mapping[str, Cell], real: RealShow
 
 def _value_pattern(part: ValuePart, value: Cell) -> str:
     is_padded = bool(re.search(r"(?<![.0-9])[0-9]|^ ", part.spec))
-    padding = f"[ {re.escape(part.spec[0]) if part.spec[1:2] in (*'<>^',) else ''}]*" if is_padded else ""
+    padding = " *" if is_padded else ""
     percent = "%" if part.spec.endswith("%") else ""
     if value is None or type(value) in (int, float):
         return f"{padding}(?:{_DIGITS}|{_NULL}){percent}{padding}"

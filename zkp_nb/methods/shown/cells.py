@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+import re
+from collections.abc import Mapping, Sequence
+from typing import Final
 
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.notebook import MAX_CELLS, MAX_TEXT, Notebook, NotebookCell
 from zkp_nb.methods.compilation import CompiledResult
 from zkp_nb.methods.script import Script, read_source
+
+_INVISIBLE: Final = re.compile(r"(?s)<!--.*?(-->|\Z)|data:[\w/+.-]{1,80};base64,[\w+/=]+")
+"""Comments, which Jupyter does not show, and embedded images, which the confirmed notebook does not."""
 
 
 def notebook_of(script: Script, results: Sequence[CompiledResult]) -> Notebook:
@@ -22,7 +27,7 @@ def notebook_of(script: Script, results: Sequence[CompiledResult]) -> Notebook:
         if len(text) > MAX_TEXT or len(cells) == MAX_CELLS:
             raise MethodError(
                 f"A method holds at most {MAX_CELLS:,} cells, each of at most {MAX_TEXT:,} characters.",
-                todo="Remove images that are embedded in the text, or split the notebook.",
+                todo="Split the notebook, or its longest cell.",
             )
         if kind == "markdown":
             cells.append(NotebookCell(kind="markdown", source=text))
@@ -44,6 +49,31 @@ def _cell_sources(script: Script) -> list[tuple[str, str]]:
         return [("code", "")]
     if path.suffix != ".ipynb":
         return [("code", read_source(path, script.folder).code)]
-    cells = json.loads(path.read_bytes())["cells"]
-    kept = [cell for cell in cells if cell["cell_type"] in ("markdown", "code")]
-    return [(cell["cell_type"], "".join(cell.get("source", ""))) for cell in kept]
+    sources = []
+    for cell in json.loads(path.read_bytes())["cells"]:
+        text = "" if _tags_of(cell) & {"remove-cell", "remove-input"} else "".join(cell.get("source", ""))
+        if cell["cell_type"] == "code":
+            sources.append(("code", text))
+        elif cell["cell_type"] == "markdown" and text:
+            sources.append(("markdown", _INVISIBLE.sub("", text)))
+    return sources
+
+
+def removed_cells(script: Script) -> set[int]:
+    """The numbers of the code cells whose tags keep their outputs out of a published page."""
+    if script.is_module or not script.path.endswith(".ipynb"):
+        return set()
+    cells = json.loads((script.folder / script.path).read_bytes())["cells"]
+    code_cells = (cell for cell in cells if cell["cell_type"] == "code")
+    return {
+        number
+        for number, cell in enumerate(code_cells, 1)
+        if _tags_of(cell) & {"remove-cell", "remove-output"}
+    }
+
+
+def _tags_of(cell: Mapping[str, object]) -> set[str]:
+    match cell:
+        case {"metadata": {"tags": list() as tags}}:
+            return {str(tag).replace("_", "-") for tag in tags}
+    return set()

@@ -163,6 +163,7 @@ def _variables(plot: Plot, positional: Sequence[str]) -> tuple[pd.DataFrame | No
 
 
 def _given_table(plot: Plot) -> Data | None:
+    plot.refuse_options("vars", "x_vars", "y_vars")
     positional = {"bar": ("x", "height"), "barh": ("y", "width"), "pie": ("x", "explode", "labels")}
     frame, roles = _variables(plot, positional.get(plot.name, ("x", "y")))
     if plot.name == "pie" and frame is not None and [*roles] == ["names"]:
@@ -275,6 +276,12 @@ def _quartiles(values: pd.DataFrame | SeriesGroupBy[float, tuple[Hashable, ...]]
     return table.assign(**{"median": values.median(), "upper quartile": values.quantile(0.75)})
 
 
+def _refuse_grammar(_: Plot) -> Data:
+    raise Unsupported(
+        "Later calls choose the rows and columns that this chart draws.", todo="Display its table too."
+    )
+
+
 def _by_kind(plot: Plot) -> Data | None:
     name = plot.text_option("kind", "scatter") + "plot"
     return _TABLES.get(name, _given_table)(replace(plot, name=name))
@@ -287,7 +294,8 @@ _DRAW_THEIR_INPUT: Final = (
 )
 _TABLES: Final[dict[str, Callable[[Plot], Data | None]]] = {
     **dict.fromkeys(_DRAW_THEIR_INPUT, _given_table),
-    **dict.fromkeys(("heatmap", "imshow", "matshow", "Chart", "ggplot"), _matrix),
+    **dict.fromkeys(("heatmap", "imshow", "matshow"), _matrix),
+    **dict.fromkeys(("Chart", "ggplot"), _refuse_grammar),
     **dict.fromkeys(("hist", "histplot", "displot", "histogram", "Histogram"), _histogram),
     **dict.fromkeys(("barplot", "pointplot", "lineplot", "boxplot", "violinplot"), _statistics),
     **dict.fromkeys(("catplot", "relplot"), _by_kind),

@@ -109,7 +109,7 @@ class ShownMaker:
         counts = Counter(compiled.result.status for compiled in self.selection.results)
         yield (
             f"{count_of(counts['confirmed'], 'shown result')} will be confirmed, {counts['withheld']} withheld "
-            f"and {counts['unconfirmed']} not confirmed."
+            f"and {counts['unconfirmed']} not confirmed. All Markdown and all fixed text that is shown become public."
         )
         if compared := sorted(outcomes[Outcome.SAME] for outcomes in report.outcomes.values()):
             yield (

@@ -15,6 +15,7 @@ from typing import Final
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, columns_of, substitute
+from zkp_nb.formats.plan.functions import FUNCTIONS, UNKNOWN
 from zkp_nb.methods.shown.identifiers import Identifiers
 
 _MAX_DISTINCT_KEYS: Final = 3
@@ -56,6 +57,17 @@ class _Relation:
         """Whether an expression reads cells other than through `keys`."""
         return _reads([substitute(expr, dict.fromkeys(self.keys, NULL))], self.cells)
 
+    def holds_names(self, expr: Expr) -> bool:
+        """Whether an expression is one of `names`, or a string that is made from one."""
+        match without_checks(expr):
+            case Column(name=name):
+                return name in self.names
+            case Call(function=function, args=args) if (
+                function in ("case", "coalesce") or FUNCTIONS.get(function, UNKNOWN).result == "text"
+            ):
+                return any(map(self.holds_names, args))
+        return False
+
     def picks(self, expr: Expr) -> bool:
         """Whether an expression singles out a few rows."""
         match without_checks(expr):
@@ -69,7 +81,11 @@ class _Relation:
                 float(bound) > _FEW_ROWS
             ):
                 return False
-            case Call(function="=" | "not_distinct" | "in") as test if _reads([test], self.extremes):
+            case Call(function="=" | "not_distinct" | "in" | "<=" | ">=") as test if _reads(
+                [test], self.extremes
+            ):
+                return True
+            case Call(function="=" | "in", args=(Column(name=name), *_)) if name in self.names:
                 return True
             case Call(function="=" | "not_distinct" | "in" | "<" | "<=" | ">" | ">=") as test:
                 return _reads([test], self.places) and not _reads([test], self.cells - self.places)
@@ -164,7 +180,7 @@ def _project(relation: _Relation, columns: Sequence[op.Named]) -> _Relation:
     return replace(
         relation,
         cells=frozenset(column.name for column in columns if relation.holds_cells(column.expr)),
-        names=frozenset(column.name for column in copies if _reads([column.expr], relation.names)),
+        names=frozenset(column.name for column in columns if relation.holds_names(column.expr)),
         places=readers(relation.places) - readers(relation.cells - relation.places),
         extremes=frozenset(column.name for column in copies if _reads([column.expr], relation.extremes)),
         picked=frozenset(
@@ -199,7 +215,7 @@ def _combine(parts: Sequence[_Relation]) -> _Relation:
 def _passes_cell(measure: op.Measure, relation: _Relation) -> bool:
     if measure.function == "count" or measure.arg is None or not relation.holds_cells(measure.arg):
         return False
-    if isinstance(measure.arg, Column) and measure.arg.name in relation.names:
+    if relation.holds_names(measure.arg):
         return True
     is_mode = _reads([key.expr for key in measure.order[:1]], relation.frequencies)
     takes_one = measure.function in ("first", "last", "lag") and not is_mode

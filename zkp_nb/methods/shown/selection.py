@@ -28,6 +28,7 @@ from zkp_nb.methods.choosing import joined_files
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, CompiledResult, ShownSite
 from zkp_nb.methods.compiler.layouts import relative_path
 from zkp_nb.methods.script import Script
+from zkp_nb.methods.shown.cells import removed_cells
 from zkp_nb.methods.shown.identifiers import Identifiers
 from zkp_nb.methods.shown.names import next_name
 from zkp_nb.methods.shown.rows import shows_rows
@@ -68,6 +69,7 @@ class ShownSelection:
             )
         self._tables = bind_frames({name: source.frame for name, source in compilation.sources.items()})
         self._identifiers = Identifiers(self._tables)
+        self._removed_cells = removed_cells(script)
         for name in self._results:
             self._screen(name)
         self._share_outputs()
@@ -131,7 +133,8 @@ class ShownSelection:
         compiled = self._results[name]
         outputs = [self._outputs[path] for path in compiled.outputs]
         problems = [*compiled.problems, *(problem for output in outputs for problem in output.problems)]
-        if name in self._script.shown.without:
+        is_removed = compiled.site.statement.cell in self._removed_cells and not compiled.result.file
+        if name in self._script.shown.without or is_removed:
             self._leave_out(name, "unconfirmed", "It was left out when the method was made.")
         elif problems:
             cause = _ERROR_MESSAGE.sub(".", problems[0].cause)

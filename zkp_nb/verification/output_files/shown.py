@@ -14,6 +14,8 @@ from zkp_nb.verification.output_files.shown_tables import ShownTable, format_val
 _MAX_SIZE: Final = 20_000_000
 """Characters and cells. A stranger's method could repeat a long text for each of many rows."""
 
+_MAX_BLOCKS: Final = 200_000
+
 Iteration: TypeAlias = tuple[int, ...]
 
 
@@ -56,6 +58,13 @@ def showings_of(
     layouts = {table.output: table for file in files for table in file.tables}
     names = {name for result in results for name in result.outputs}
     grids = {name: Grid(layouts.get(name, FileTable(output=name)), published, "pandas") for name in names}
+    if (
+        sum(len(grids[result.values].rows) * (len(result.parts) + 1) for result in results if result.values)
+        > _MAX_BLOCKS
+    ):
+        raise TableError(
+            "The results of a cell or a file are shown too many times.", todo="Show a table instead."
+        )
     iterations = [_iterations_of(result, grids) for result in results]
     size = 0
     for place, row in order_turns(results, iterations):
@@ -67,7 +76,7 @@ def showings_of(
                 blocks.append(table := shown_table(part, grid, iterations[place][row]))
                 size += len(grid.rows) + len(table.text)
             elif isinstance(part, ValuePart):
-                grid = grids[result.outputs[0]]
+                grid = grids[result.values or ""]
                 value = grid.rows[row][_column_number(grid, part.column)]
                 blocks.append(figure := Figure(format_value(value, part.spec, is_quoted=part.is_quoted)))
                 size += len(figure.text) + 1

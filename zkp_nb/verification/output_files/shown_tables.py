@@ -136,6 +136,8 @@ def _column_texts(cells: Sequence[Cell], part: TablePart, name: str | None) -> l
     chosen = None if name is None else part.formats.get(name, part.float_format if fractions else None)
     # pandas gives all floats of a column the same number of decimals.
     decimals = max((len(f"{number:f}".partition(".")[2].rstrip("0")) for number in fractions), default=0)
+    if part.decimals and 0 in fractions:  # It may be a tiny number, so it shows how far it was rounded.
+        decimals = max(decimals, part.decimals)
     spec = f".{max(decimals, 1)}f" if fractions and part.decimals is not None and name is not None else ""
 
     def spell(cell: Cell) -> str:

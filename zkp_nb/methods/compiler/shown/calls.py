@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import os
+import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import PurePath
 from typing import Final, NamedTuple, cast
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.symbolic import Symbolic, ignore
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.containers import entries_of
@@ -23,6 +26,7 @@ from zkp_nb.methods.shown.charts import Data, Plot, chart_table, is_chart
 from zkp_nb.methods.shown.containers import joined
 from zkp_nb.methods.shown.summaries import summary_table
 
+_HIDING_MARKUP: Final = re.compile(r"<!--|<script|<style|<[^>]*(style=|hidden)", re.IGNORECASE)
 PLOT_METHODS: Final = ("plot", "hist", "boxplot", "plot_survival_function")
 
 
@@ -92,7 +96,14 @@ def display_value(value: object) -> None:
         log.show("value", pieces_of(value, is_quoted=True))
 
 
+def _clear(_: Call) -> None:
+    log = LOG.get()
+    log.cleared_cells.add(log.statement.cell)
+
+
 def _display(call: Call) -> None:
+    if call.name == "pprint" and (call.args[1:] or call.options.keys() & {"depth", "stream"}):
+        return
     for value in call.args[:1] if call.name == "pprint" else call.args:
         display_value(value)
 
@@ -106,6 +117,8 @@ def _print(call: Call) -> None:
 
 def _write(file: object, pieces: Sequence[Piece]) -> None:
     log = LOG.get()
+    if isinstance(file, OpenFile) and (file.path.suffix == ".log" or str(file.path) == os.devnull):
+        return
     if isinstance(file, OpenFile):
         log.remember(file, None)
         encoding = (file.encoding or "utf-8") if file.mode.strip("t") in ("w", "x") else None
@@ -166,10 +179,24 @@ def _table_text(call: Call) -> None:
 
 
 def _convert(call: Call) -> None:
-    """`str(value)` and its like. `Markdown` and `HTML` are shown as their source text."""
+    """`str(value)` and its like."""
     if call.args:
         spec = call.args[1] if call.name == "format" and call.args[1:] else ""
         note_text(call.result, partial(field_pieces, call.args[0], "r" if call.name == "repr" else "", spec))
+
+
+def _markup(call: Call) -> None:
+    """`Markdown` and `HTML` are shown as their source text, unless a browser may hide a part of that."""
+
+    def compute() -> list[Piece]:
+        pieces = pieces_of(call.args[0])
+        if any(isinstance(piece, str) and _HIDING_MARKUP.search(piece) for piece in pieces):
+            raise Unsupported(
+                "Its markup may hide some of its text.", todo="Remove comments, scripts and styles."
+            )
+        return pieces
+
+    note_text(call.result, compute)
 
 
 def _format(call: Call) -> None:
@@ -191,9 +218,11 @@ def _same_text(call: Call) -> None:
 
 _FUNCTIONS: Final[dict[str, Callable[[Call], None]]] = {
     "print": _print,
+    "clear_output": _clear,
     "tabulate": _table_text,
     **dict.fromkeys(("display", "pprint"), _display),
-    **dict.fromkeys(("str", "repr", "format", "Markdown", "HTML"), _convert),
+    **dict.fromkeys(("str", "repr", "format"), _convert),
+    **dict.fromkeys(("Markdown", "HTML"), _markup),
 }
 METHODS: Final[dict[str, Callable[[Call], None]]] = {
     "format": _format,

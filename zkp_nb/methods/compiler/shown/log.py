@@ -80,6 +80,7 @@ class Log:
     statement: Location = field(default_factory=lambda: Location("", 0))
     is_hidden: bool = False
     uncounted: dict[ShownSite, Shown] = field(default_factory=dict)
+    cleared_cells: set[int] = field(default_factory=set)
     settings: dict[str, object] = field(default_factory=dict)
     meanings: dict[int, tuple[object, object]] = field(default_factory=dict)
     encodings: dict[Path, dict[int, str | None]] = field(default_factory=dict)

@@ -27,7 +27,12 @@ def draft_shown() -> tuple[list[CompiledResult], dict[Path, Draft]]:
     table_files = {session.layouts[path].file for path, draft in drafts.items() if draft.plan}
     results = []
     for compiled in log.results:
-        if compiled.file is None:
+        if compiled.file is None and compiled.site.statement.cell in log.cleared_cells:
+            problem = Problem(
+                compiled.site.location, "Its cell calls `clear_output`.", "Show it in another cell."
+            )
+            results.append(replace(compiled, problems=(problem,)))
+        elif compiled.file is None:
             results.append(compiled)
         elif compiled.file not in table_files:
             first, *others = log.encodings[compiled.file].values()

@@ -12,8 +12,10 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.symbolic import ignore
 from zkp_nb.methods.compiler.shown.log import Tabulated
 from zkp_nb.methods.compiler.shown.tables import DEFAULTS, WHOLE, tabulate
+from zkp_nb.methods.compiler.values import is_constant
 
-_COSMETIC: Final = re.compile(r"(background|text)_gradient|bar|highlight_\w+|set_\w+|apply|applymap|map")
+_COSMETIC: Final = re.compile(r"(background|text)_gradient|bar|highlight_\w+|set_\w+")
+_MAY_HIDE: Final = re.compile(r"props|display|visibility|opacity|transparent|content|font-size.{0,5}\b0")
 _LAYOUT_OPTIONS: Final = "headers tablefmt numalign stralign justify col_space border classes escape"
 
 
@@ -39,7 +41,7 @@ class Styled:
                 )
             elif name == "hide" and not args and options in ({}, {"axis": "index"}, {"axis": 0}):
                 choices["index"] = False
-            elif not _COSMETIC.fullmatch(name):
+            elif not _COSMETIC.fullmatch(name) or _may_hide(name, args, options):
                 raise Unsupported(f"`style.{name}` is not supported.", todo="Select from the frame itself.")
         return tabulate(self.frame, choices)
 
@@ -57,7 +59,16 @@ class Styled:
                 formats[label] = own
             elif col.kind == "float":
                 formats[label] = f"{{:.{options.get('precision', 6)}f}}"
+            else:
+                formats[label] = "{}"
         return formats
+
+
+def _may_hide(name: str, args: Sequence[object], options: Mapping[str, object]) -> bool:
+    """Whether a call has CSS that could suppress cells, such as those of small groups."""
+    if name == "set_caption":
+        return False
+    return not is_constant([args, options]) or bool(_MAY_HIDE.search(repr([args, options])))
 
 
 def table_text(writer: str, table: object, options: Mapping[str, object]) -> Tabulated:
