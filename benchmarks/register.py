@@ -64,7 +64,7 @@ def serve(folder: str) -> Iterator[FastAPI]:
 
 
 def fill(app: FastAPI, size: int) -> dict[str, str]:
-    """Files that many agreements, and returns the addresses to measure. Each list has a full page at both sizes."""
+    """Files that many agreements, and returns the addresses to measure. Each lists as many rows at both sizes."""
     agreement = zkp.agree(
         "total.py",
         by="Union",
