@@ -169,7 +169,11 @@ def __getattr__(name: str) -> Any:
 
 
 def __dir__() -> list[str]:
-    return sorted({*globals(), *_HOMES, *_claim_names()})
+    """Our functions and classes, without subpackages and without what this module imports from others."""
+    ours = (
+        name for name, value in [*globals().items()] if getattr(value, "__module__", "").startswith(__name__)
+    )
+    return sorted({*__all__, *_HOMES, *_claim_names(), *ours})
 
 
 def _claim_names() -> list[str]:

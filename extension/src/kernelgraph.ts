@@ -22,6 +22,7 @@ export class KernelGraph implements IDisposable {
   private _counts: Counts = {};
   private _graph: IGraph | null = null;
   private _trouble = '';
+  private _server = '';
   private _wanted = false;
   private readonly _changed = new Signal<this, void>(this);
   private _disposed = false;
@@ -54,6 +55,11 @@ export class KernelGraph implements IDisposable {
   /** Why there is no picture; empty where it has come or is on its way. */
   get trouble(): string {
     return this._trouble;
+  }
+
+  /** The address of the server whose ledger the kernel uses; empty for a local ledger. */
+  get server(): string {
+    return this._comm === null ? '' : this._server;
   }
 
   /** Says whether anybody looks: the kernel draws only then. */
@@ -126,6 +132,7 @@ export class KernelGraph implements IDisposable {
     this._counts = data.counts ?? this._counts;
     this._graph = data.graph ?? this._graph;
     this._trouble = data.trouble ?? '';
+    this._server = typeof content.data.server === 'string' ? content.data.server : '';
     this._changed.emit();
   }
 

@@ -14,7 +14,7 @@ const LIST_ABOVE = 12;
 /** Shows the graph of whatever notebook is in front. */
 export class GraphPanel extends Widget {
   private _looked: KernelGraph | null = null;
-  private _drawn: { of: KernelGraph; shown: ReturnType<typeof showGraph> } | null = null;
+  private _drawn: { of: KernelGraph; server: string; shown: ReturnType<typeof showGraph> } | null = null;
 
   constructor(private readonly _graphs: Graphs) {
     super();
@@ -65,7 +65,7 @@ export class GraphPanel extends Widget {
       now.wanted = true;
     }
     const graph = now?.graph ?? null;
-    if (now !== null && graph !== null && this._drawn?.of === now) {
+    if (now !== null && graph !== null && this._drawn?.of === now && this._drawn.server === now.server) {
       this._drawn.shown.update(graph);
       return;
     }
@@ -77,9 +77,13 @@ export class GraphPanel extends Widget {
       return;
     }
     add(this.node, 'p', this._graphs.title, 'zkp-quiet');
+    if (now.server !== '') {
+      add(this.node, 'p', `Logged on ${now.server}`, 'zkp-quiet');
+    }
     const saveReceipt = (entry: number) => now.saveReceipt(entry);
     this._drawn = {
       of: now,
+      server: now.server,
       shown: showGraph(add(this.node, 'div'), graph, { saveReceipt, listAbove: LIST_ABOVE })
     };
     this._enter();

@@ -39,6 +39,8 @@ export class StatusItem extends Widget {
 
   private _show(): void {
     const counts = this._graphs.current?.counts ?? null;
-    this._button.textContent = counts === null ? '' : countWords(counts);
+    const server = this._graphs.current?.server ?? '';
+    const ledger = server === '' ? '' : ` · ${server}`;
+    this._button.textContent = counts === null ? '' : countWords(counts) + ledger;
   }
 }

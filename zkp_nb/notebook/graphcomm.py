@@ -4,7 +4,7 @@ The kernel pushes an update at each change, so the graph also grows during a lon
 asserted and pending frames, and the graph itself while the panel is shown. A page that loads later finds the
 comm by its target name. Outside a kernel this costs nothing.
 
-    kernel to page: {"counts": {state: number}}, while it is shown with "graph" (`graph_json`) or the
+    kernel to page: {"counts": {state: number}, "server": url}, while it is shown with "graph" (`graph_json`) or the
                     "trouble" with it; {"receipt": entry} with the bytes of the `.zkp` file
     page to kernel: {"show": bool}, {"receipt": entry}
 """
@@ -37,6 +37,7 @@ class GraphComm:
         self._shown: bool | None = None
         self._tracker: Tracker | None = None
         self._size = 0
+        self._server = ""
         comm.on_msg(self._asked)
 
     def look(self, *_: Any) -> None:
@@ -48,7 +49,8 @@ class GraphComm:
         # A server that is away, or a folder that is gone, is told of by the user's own verbs.
         with suppress(ZkpError, OSError):
             size = session.log_size()
-            if size != self._size:
+            if size != self._size or session.server_url() != self._server:
+                self._server = session.server_url()
                 self._size = size
                 self.tell()
 
@@ -69,6 +71,7 @@ class GraphComm:
         empty = self._tracker is None and not session.log_size()
         graph = Graph(()) if empty else session.graph().read()
         state: dict[str, Any] = {"counts": Counter(node.state for node in graph.nodes)}
+        state["server"] = session.server_url()
         if self._shown or (self._shown is None and len(graph.nodes) <= MAX_UNASKED):
             try:
                 state["graph"] = graph_json(graph, down=True)

@@ -22,7 +22,7 @@ from IPython.core.magic import Magics, cell_magic, line_magic, magics_class, no_
 from IPython.core.magic_arguments import argument, magic_arguments
 from IPython.display import display
 
-from zkp_nb.errors import StatementError, ZkpError
+from zkp_nb.errors import ProvingInterrupted, StatementError, ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.accessors import ZkpAccessor
 from zkp_nb.notebook.code.claimtext import read_claim, read_scales, read_widths, split_words, unquoted
@@ -68,6 +68,9 @@ class ZkpMagics(Magics):
             for name, magic in magics.items():
                 print(f"{kinds[f'zkp_{name}']}zkp_{name}".ljust(13), _summary(magic))
             print("\n%zkp prove shows the options of one. In Python, use df.zkp.commit() and df.zkp.prove().")
+            print(
+                'df.zkp.publish("table.csv") writes a table for a reader, with a receipt that proves its values.'
+            )
             return None
         if word not in magics:
             raise ZkpError(
@@ -289,8 +292,14 @@ class ZkpMagics(Magics):
             case "off":
                 tracking.stop()
             case "wait":
-                with progress_bar() as progress:
-                    tracking.wait(progress)
+                try:
+                    tracking.scan_running_cell()
+                    with progress_bar() as progress:
+                        tracking.wait(progress)
+                except KeyboardInterrupt:
+                    raise ProvingInterrupted(
+                        "The wait was stopped, but the proofs go on.", todo="%zkp_track off cancels them."
+                    ) from None
         return self._shown(tracking.status())
 
     @no_var_expand

@@ -57,8 +57,14 @@ def begin() -> None:
 def end() -> list[Read]:
     """Stops, and gives what was read; nothing if that was too much to hold."""
     global _reads
-    found, _reads = _reads or [], None
-    return found if len(found) <= MAX_READS else []
+    collected = so_far()
+    _reads = None
+    return collected
+
+
+def so_far() -> list[Read]:
+    """What the running cell has read until now; nothing if that is too much to hold."""
+    return [*_reads] if _reads and len(_reads) <= MAX_READS else []
 
 
 def watching(site: str) -> Any:

@@ -234,6 +234,12 @@ def close() -> None:
             _projects.popitem()[1].close()
 
 
+def server_url() -> str:
+    """The address of the server whose ledger this session uses, or "". It opens no project."""
+    opened = _projects.get(project_folder())
+    return getattr(opened.ledger, "url", "") if opened else ""
+
+
 def log_size() -> int:
     """The number of entries in the ledger of this session's project; 0 if there is no project."""
     folder = project_folder()
@@ -362,7 +368,9 @@ def _committed_variables(frames: Sequence[object]) -> Iterator[tuple[VariableAt,
 def _proven_by_tracking(frame: object) -> Receipt | None:
     """The receipt that tracking proved for a frame, if any. For a part of a split it is the strongest one."""
     version = "" if tracking is None or not tracking.on else tracking.version_of(frame)
-    return None if isinstance(version, str) or version.state != "proven" else version.receipt
+    if isinstance(version, str) or version.state != "proven" or id(frame) not in version.explained:
+        return None
+    return version.receipt
 
 
 def commit_beginnings(

@@ -176,6 +176,30 @@ class Tracker:
         """
         self._worker.wait(progress)
 
+    def scan_running_cell(self) -> None:
+        """Queues the frames that the running cell has made so far. Otherwise they are found when it ends."""
+        if not (self.on and self.logs_steps and cells()):
+            return
+        digests = self._digests()
+        files = {f"read {number}": read for number, read in enumerate(reads.so_far(), 1)}
+        made = read_cell(
+            with_tables(cells())[-1],
+            globals_of=partial(globals_read, self._shell.user_ns),
+            touched=self._touched(digests),
+            failed_at=session.at_this_moment("").line,
+            reads={name: read.line for name, read in files.items()},
+        )
+        # The scan at the end of the cell reads all of its code, so it must start from the same state as this one.
+        values = dict(self._values)
+        seen = dict(self._seen)
+        origins = len(self.origins)
+        try:
+            self._look(made, digests, files)
+        finally:
+            self._values = values
+            self._seen = seen
+            del self.origins[origins:]
+
     def wait_for(self, frames: Collection[object], progress: Progress | None = None) -> None:
         """Waits for the steps that lead to some frames, even deferred ones. A new frame may come from any variable."""
         unfinished = [version for version in self.versions() if version.state in ("pending", "deferred")]
@@ -430,6 +454,8 @@ class Tracker:
                 digest, Version(name if session.is_written_name(name) else "data", digest)
             )
             self._worker.put(self._job(look, version, name, frame, sources, made))
+        elif not self._is_same(name, frame) and _is_same_step(name, made, sources, version):
+            version.explained[id(frame)] = frame
         self._seen[name] = weakref.ref(frame)
         # Code that reads a Series or an empty frame is proven from the frames behind it.
         passes_on = (is_labelled_series(frame) and bool(sources)) or not len(frame)
@@ -489,6 +515,9 @@ class Tracker:
             table=self._tables.get(version.digest),
             is_displayed=last is not None,
         )
+        version.constants = job.written.values
+        version.explained.clear()
+        version.explained[id(frame)] = frame
         if not sources:
             return job
         files = [
@@ -568,6 +597,16 @@ def _says_more(made: Made | None, sources: Collection[Version], version: Version
     ):
         return False
     return made.code != version.code and version not in reachable(sources, lambda source: source.parents)
+
+
+def _is_same_step(name: str, made: Made | None, sources: Collection[Version], version: Version) -> bool:
+    """Whether a new frame with a version's content is a copy of it, or came from running its code again."""
+    if made is None or not sources or version in reachable(sources, lambda source: source.parents):
+        return True
+    if made.code != version.code or {*sources} != {*version.parents}:
+        return False
+    parents = [variable for parent in sources for variable in parent.variables]
+    return session.written_for(name, parents).values == version.constants
 
 
 def _failed_line(result: Any, user_ns: Mapping[str, Any]) -> int | None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Literal
+from weakref import WeakValueDictionary
 
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import is_pandas
@@ -31,6 +32,8 @@ class Version:
         variables: those that got this content.
         frame: a copy of it, until it is committed.
         optional: no variable's frame has it, so it is logged only if it is proven exactly.
+        constants: the literals of its code.
+        explained: by their `id`, the frames that its receipt is about. Other code can give equal rows by chance.
     """
 
     name: str
@@ -44,6 +47,8 @@ class Version:
     variables: tuple[VariableAt, ...] = field(default=(), repr=False)
     frame: Any = field(default=None, repr=False)
     optional: bool = False
+    constants: frozenset[object] = field(default=frozenset(), repr=False)
+    explained: WeakValueDictionary[int, object] = field(default_factory=WeakValueDictionary, repr=False)
 
 
 def is_followed(value: object) -> bool:

@@ -18,7 +18,7 @@ from functools import cache
 from importlib.resources import files
 from typing import TYPE_CHECKING, Any, Final
 
-from zkp_nb.formats.records import AssertedEntry, DatasetEntry
+from zkp_nb.formats.records import AssertedEntry, DatasetEntry, ProofEntry
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.notebook.views.markup import Content, Element, element, folded, minified, prose, table, to_html
 from zkp_nb.notebook.views.published import receipt_summary
@@ -122,7 +122,13 @@ def caveats(entry: AnyEntry, origin: str) -> list[str]:
         words = why_no_proof(entry.reason)
     elif isinstance(entry, DatasetEntry):
         words = ["The table is fixed. Nothing is said about its content or its origin."]
-    return [*words, f"Setup {origin_words(origin)}."] if origin else words
+    if origin:
+        words = [*words, f"Setup {origin_words(origin)}."]
+    if origin == "dev" and isinstance(entry, ProofEntry):
+        words.append(
+            "To convince a reader, run `zkp setup public`, prove it again, and send the saved receipt."
+        )
+    return words
 
 
 def dataset_bundle(dataset: Dataset) -> Bundle:

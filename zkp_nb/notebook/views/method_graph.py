@@ -20,7 +20,7 @@ _SIZE: Final = 124, 46
 _GAP: Final = 26
 _MAX_STEPS: Final = 150
 _FITTING_WIDTH: Final = 1100
-"""A picture of up to this many pixels is scaled to its card, and a wider one scrolls."""
+"""A picture of up to this many pixels is scaled to its card. A wider one runs downwards if that is narrower."""
 
 
 class Step(NamedTuple):
@@ -86,28 +86,37 @@ def method_graph(method: Method) -> Content:
         layout = laid_out(len(steps), edges, _SIZE, _GAP)
     except ImportError:
         return None
+    size: tuple[int, int] = _SIZE
+    is_down = False
+    if layout.width > _FITTING_WIDTH:
+        # A layout runs along x, so one that runs downwards has x and y exchanged.
+        turned = laid_out(len(steps), edges, _SIZE[::-1], _GAP)
+        if turned.height < layout.width:
+            layout = turned
+            size = _SIZE[::-1]
+            is_down = True
+    place = ("{1} {0}" if is_down else "{0} {1}").format
+    width, height = (layout.height, layout.width) if is_down else (layout.width, layout.height)
     arrows = "".join(
-        arrow(layout.corners[source], layout.corners[target], route, _SIZE)
+        arrow(layout.corners[source], layout.corners[target], route, size, place)
         for (source, target), route in zip(edges, layout.routes, strict=True)
     )
-    boxes = "".join(_box(step, *corner) for step, corner in zip(steps, layout.corners, strict=True))
-    svg = svg_document(layout.width, layout.height, f'<g class="zkp-edge zkp-step">{arrows}</g>{boxes}')
+    boxes = "".join(_box(step, place(*corner)) for step, corner in zip(steps, layout.corners, strict=True))
+    svg = svg_document(width, height, f'<g class="zkp-edge zkp-step">{arrows}</g>{boxes}')
     image = element(
         "img",
         alt=f"The steps as a graph: {', '.join(step.title for step in steps)}",
         src=f"data:image/svg+xml;base64,{base64.b64encode(svg.encode()).decode()}",
     )
-    return element(
-        "div", image, class_="zkp-wide" + " zkp-fitted" * (layout.width <= _FITTING_WIDTH), tabindex="0"
-    )
+    return element("div", image, class_="zkp-wide" + " zkp-fitted" * (width <= _FITTING_WIDTH), tabindex="0")
 
 
-def _box(step: Step, x: int, y: int) -> str:
+def _box(step: Step, corner: str) -> str:
     title, detail = (
         escape(truncate(printable(text), room)) for text, room in ((step.title, 13), (step.detail, 17))
     )
     return (
-        f'<g class="zkp-{"committed" if step.is_table else "step"}" transform="translate({x} {y})">'
+        f'<g class="zkp-{"committed" if step.is_table else "step"}" transform="translate({corner})">'
         f'<rect class="zkp-box" width="{_SIZE[0]}" height="{_SIZE[1]}" rx="{0 if step.is_table else 8}"/>'
         f'<text class="zkp-name" x="10" y="{20 if detail else 28}">{title}</text>'
         f'<text class="zkp-foot" x="10" y="36">{detail}</text></g>'

@@ -499,6 +499,11 @@ class CommittedTables:
         self._vault.put_opening(record.id, seed, content.digest, record.name)
         return Known(record, seed)
 
+    def share_name(self, name: str, frame: object, content: Content) -> None:
+        """Lets other content have the name of a frame without a new version, since it stands for that very frame."""
+        if name in self._named and self._named[name] == from_frame(frame).digest:
+            self._named[name] = content.digest
+
     def _unused_name(self, name: str | None, digest: bytes) -> str:
         """The name, or its next version if other content has that name in this session, so that names are
         unambiguous. Other sessions are ignored, so a notebook gives the same names on every run. Unnamed frames are

@@ -100,6 +100,7 @@ class OutputStep:
         self._values: dict[op.Project, list[Literal]] = {}
         self._contents: dict[tuple[str, ...], Content] = {}
         self._is_own_result = False
+        self._given_frame = frame
         self._is_strict = bool(method and method.version > 1)
         self._strict_plan: op.Plan | None = None
         """Fixes the types of the output."""
@@ -206,6 +207,8 @@ class OutputStep:
             planned = self._fit_with_rule(planned, rule)
         self._refuse_leaking_choices(planned)  # The checks of a rule have choices too.
         workspace, parents = self._workspace, [table.dataset_id for table in planned.tables.values()]
+        if self._strict_plan:  # Its exact values may differ from the frame's in float rounding.
+            workspace.tables.share_name(self._name, self._given_frame, self._output_content(planned.tables))
         record = workspace.commit_with_step(
             self._output_content(planned.tables), self._name, None, self._progress
         )

@@ -208,6 +208,8 @@ class Project:
         return cls(project_folder(folder), prover, ledger)
 
     def __repr__(self) -> str:
+        if server := getattr(self.ledger, "url", ""):
+            return f"Project(server={server!r}, folder={str(self.folder)!r})"
         return f"Project({str(self.folder)!r})"
 
     @property
