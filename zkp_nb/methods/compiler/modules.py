@@ -98,7 +98,9 @@ class Module(Library):
             return display(path)
         if _ENVIRONMENT.fullmatch(path):
             return from_environment(path, self._real(name))
-        has_stand_ins = self.name in FRONT_ENDS or has_equivalents(self.name)
+        # `substitutes` imports helpers from this package. The stand-in for zkp_nb would load the SQL parser for them.
+        is_own = path.startswith(f"{__package__}.")
+        has_stand_ins = not is_own and (self.name in FRONT_ENDS or has_equivalents(self.name))
         if has_stand_ins and not find_spec(library := path.partition(".")[0]):
             # Arguments are bound by the real signatures. Without them, one could be misread.
             reason = session.reason(f"`{library}` is not installed.", "Install it with pip.")
