@@ -92,3 +92,10 @@ def test_a_range_of_labels_selects_estimates_beside_an_absorbed_factor(job):
         df['square'] = df.hours**2
         out = smf.ols('pay ~ hours + C(team) + square', df).fit().params['hours':'square'].round(3)
     """)
+
+
+@pytest.mark.parametrize(
+    "pivot", ["df.groupby('sex').team.value_counts().unstack()", "pd.crosstab(df.sex, df.team, margins=True)"]
+)
+def test_a_transposed_pivot_takes_other_categories(job, pivot):
+    job.assert_same(f"out = {pivot}.T.loc[['a']]")

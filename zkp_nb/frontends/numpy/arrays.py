@@ -64,6 +64,11 @@ class Array(_Positional, Series):
 
     dimensions: ClassVar[float] = 0.9
 
+    def sort(self) -> None:
+        if vars(self).get("distinct_of") is not self.col:
+            raise Unsupported("`sort` may change the column behind this array.", todo="Use `np.sort`.")
+        self.become(self.sort_values())
+
 
 class Matrix(_Positional, DataFrame):
     """Two dimensions."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from itertools import product
 from typing import Any, Final
 
@@ -145,7 +146,7 @@ def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
     groups = GroupBy(
         self, self, [it for at, it in enumerate(self.levels) if at not in moved], drops_nulls=False
     )
-    return _pivoted(
+    wide = _pivoted(
         groups,
         self.rows,
         [self.levels[at] for at in moved],
@@ -153,6 +154,20 @@ def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
         fill_value,
         outer=isinstance(self, DataFrame),
     )
+    is_plain = not any(col.is_unsorted or isinstance(name, int) for name, col in self.levels)
+    if self.ndim == 1 and len(self.levels) == 2 and is_plain:
+        _note_transpose(wide, partial(unstack, self.but(), 1 - moved[0], fill_value))
+    return wide
+
+
+def _note_transpose(wide: Table, pivot_other_way: Callable[[], Table]) -> None:
+    """A method that turned the columns of a pivot into rows would have to list the categories of its dummy data."""
+    if c.is_general():
+        vars(wide)["other_way"] = _state_of(wide), pivot_other_way
+
+
+def _state_of(table: Table) -> tuple[object, ...]:
+    return table.rows, (*table.cols,), (*table.levels,), (*table.columns,), (*table.columns.names,)
 
 
 @method(DataFrame)
@@ -291,6 +306,9 @@ def crosstab(
         data, "value", keys[0], keys[1], aggfunc or "size", fill, margins, dropna, margins_name, dropna
     )
     if normalize is False:
+        if values is None and len(keys[0]) == len(keys[1]) == 1:
+            options = "size", fill, margins, dropna, margins_name, dropna
+            _note_transpose(found, partial(pivot_table, data, "value", keys[1], keys[0], *options))
         if values is None and dropna and not margins and len(keys[0]) == len(keys[1]) == 1:
             pair = [side[0].col for side in keys]
             counted = base.kept(c.logic("and", map(c.not_null, pair))).rows
@@ -411,6 +429,9 @@ def _row_labels(table: Table) -> list[Any]:
 def transpose(self: Table) -> Any:
     if isinstance(self, Series):
         return self.but()
+    state, pivot_other_way = vars(self).get("other_way", (None, None))
+    if state and type(self) is DataFrame and state == _state_of(self):
+        return pivot_other_way()
     if grid := grid_of(self):
         return of_cells(self.columns, grid[0], list(zip(*grid[1], strict=True)))
     if len(self.levels) > 1:

@@ -10,7 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
-from functools import cache, cached_property
+from functools import cached_property
 from typing import TypeAlias
 
 import numpy as np
@@ -31,7 +31,7 @@ from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.methods.checking.cells import Cell, cells_by_row
 from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
 from zkp_nb.proving.project.string_types import with_default_encodings
-from zkp_nb.proving.statements.plans.distinct import distinct_values
+from zkp_nb.proving.statements.plans.distinct import distinct_values, empty_output
 from zkp_nb.table import Table, from_frame
 
 Tables: TypeAlias = Mapping[str, BoundTable]
@@ -152,12 +152,6 @@ def _categories(rule: CategoryRule, tables: Tables) -> list[str]:
     return values
 
 
-@cache
-def _empty_output() -> BoundTable:
-    """The lowering lets the output guide it among ties. This one has no row to do so."""
-    return uncommitted(from_frame(pd.DataFrame({"none": np.zeros(0, np.int64)})), "no output")
-
-
 def _read_witness(
     plan: op.Project, tables: Tables, width: int, hides_groups: bool, runs_deferred: bool
 ) -> Result:
@@ -174,7 +168,7 @@ def _read_witness(
     )
     circuit.is_strict, circuit.hides_groups = True, hides_groups
     lowering = Lowering(
-        circuit, op.Project(input=plan.input, columns=numbered), sources, _empty_output().source
+        circuit, op.Project(input=plan.input, columns=numbered), sources, empty_output().source
     )
     relation = lowering.relation_for(columns)
 

@@ -301,7 +301,12 @@ def may_raise(unknown: Unknown) -> None:
     session = current()
     session.fallible.add(session.location())
     for handler in [*handlers()]:
-        leave_if(session.unknown_guard(unknown, is_failure=True), Jump(handler, unknown))
+        raises = session.unknown_guard(unknown, is_failure=True)
+        if any(join.cleanup for join in session.stack[session.stack.index(handler) :]):
+            leave_if(raises, Jump(handler, unknown))
+        else:  # No code runs on the way, so no state needs to be restored.
+            handler.parked.append(Parked(both(session.path, raises), snapshot(unknown), unknown))
+            session.path = both(session.path, negate(raises))
         if issubclass(Exception, handler.catches):
             break
 

@@ -6,6 +6,7 @@ from collections import deque
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from functools import partial
+from operator import is_
 from types import BuiltinMethodType, CellType, FunctionType, MethodType
 from typing import Final, NamedTuple
 
@@ -143,14 +144,27 @@ class Snapshot:
     def changes(self) -> Iterator[tuple[Value, Value]]:
         """The objects that have changed since, with their former contents."""
         for target, contents in self.objects.values():
+            if contents is None or _is_untouched(target, contents):
+                continue
             is_reordered = isinstance(target, dict) and [*contents] != [*dict.keys(target)]
-            if is_reordered or (contents is not None and not has_same_contents(contents, read(target))):
+            if is_reordered or not has_same_contents(contents, read(target)):
                 yield target, contents
 
     def restore(self) -> None:
         """Undoes all changes."""
         for target, contents in self.changes():
             write(target, contents)
+
+
+def _is_untouched(target: Value, contents: Value) -> bool:
+    """A quick test that copies nothing. Most objects pass it, and each branch tests all objects several times."""
+    if type(contents) is StandInState:
+        return type(target) is contents.cls and _is_untouched(vars(target), contents.fields)
+    if type(target) not in (dict, list) or len(target) != len(contents):
+        return False
+    if type(target) is dict and not all(map(is_, target.values(), contents.values())):
+        return False
+    return all(map(is_, target, contents))
 
 
 def _references(target: Value, contents: Value) -> Iterable[Value]:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from decimal import Decimal
+from functools import cache
 
 import numpy as np
+import pyarrow as pa
 
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
 from zkp_nb.circuits.plans.lowering import Lowering
@@ -16,9 +18,16 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.formats.methods.template import MAX_CATEGORIES
 from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported
 from zkp_nb.formats.plan.operators import Project
-from zkp_nb.proving.bound_table import BoundTable, records_of
+from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
+from zkp_nb.table import from_frame
 
 _ADVICE = "Use a group-by, which gives a row for each value, or convert the values to strings."
+
+
+@cache
+def empty_output() -> BoundTable:
+    """The lowering lets the output guide it among ties, and in counting groups. This one has no row to do so."""
+    return uncommitted(from_frame(pa.table({"none": np.zeros(0, np.int64)})), "no output")
 
 
 def _lower(plan: Project, tables: Mapping[str, BoundTable]) -> Relation:
@@ -28,7 +37,7 @@ def _lower(plan: Project, tables: Mapping[str, BoundTable]) -> Relation:
     columns = [Column(name=column.name) for column in plan.columns]
     circuit = Circuit(WIDTHS[-1], tables=data, version=LATEST)
     circuit.is_strict = True
-    return Lowering(circuit, plan, sources, next(iter(sources.values()))).relation_for(columns)
+    return Lowering(circuit, plan, sources, empty_output().source).relation_for(columns)
 
 
 def integer_rows(plan: Project, tables: Mapping[str, BoundTable]) -> list[tuple[int, ...]]:
