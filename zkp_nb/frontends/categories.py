@@ -29,6 +29,7 @@ class Spread(NamedTuple):
         values: those in the data, ascending.
         labels: those that the translation got, between the placeholders.
         is_ordered: the real columns are in the order of the labels.
+        has_empty_category: the code lists a category, such as a bin, that the data lack.
     """
 
     name: str
@@ -37,6 +38,7 @@ class Spread(NamedTuple):
     labels: Sequence[object]
     drop_first: bool
     is_ordered: bool = True
+    has_empty_category: bool = False
 
     @property
     def named(self) -> list[Literal]:
@@ -64,9 +66,20 @@ class Spreads:
         self.all: list[Spread] = []
 
     def labels(
-        self, rows: Rows, expr: Expr, *, floats: bool, drop_first: bool = False, is_ordered: bool = True
+        self,
+        rows: Rows,
+        expr: Expr,
+        *,
+        floats: bool,
+        drop_first: bool = False,
+        is_ordered: bool = True,
+        listed: int = 0,
     ) -> list[object]:
-        """The labels of the columns that an expression spreads into. With `floats`, numbers are of that type."""
+        """The labels of the columns that an expression spreads into. With `floats`, numbers are of that type.
+
+        Args:
+            listed: how many categories the code has given it.
+        """
         key = rows.members, expr, drop_first
         number = self._numbers.get(key, len(self.all))
         is_written = self._is_written if self._only is None or number in self._only else None
@@ -77,7 +90,9 @@ class Spreads:
             labels = [_label(value, floats) for value in values[drop_first:]]
             labels = [*filter(is_written, labels)] if is_written else labels
             name = expr.name.partition("#")[0] if isinstance(expr, Column) else "category"
-            self.all.append(Spread(name, plan, values, labels, drop_first))
+            self.all.append(
+                Spread(name, plan, values, labels, drop_first, has_empty_category=len(values) < listed)
+            )
             self._numbers[key] = number
         if not is_ordered:
             self.all[number] = self.all[number]._replace(is_ordered=False)

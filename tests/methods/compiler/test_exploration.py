@@ -7,8 +7,11 @@ import pandas as pd
 import pytest
 
 from tests.methods.compiler.conftest import DUMMY
+from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare
 from zkp_nb.methods.checking.evaluation import evaluate
+from zkp_nb.methods.making import make_method
+from zkp_nb.methods.script import Script, ShownOptions
 
 MEANS = "means = df[['pay', 'hours']].mean()\n"
 
@@ -99,3 +102,23 @@ def test_a_range_of_labels_selects_estimates_beside_an_absorbed_factor(job):
 )
 def test_a_transposed_pivot_takes_other_categories(job, pivot):
     job.assert_same(f"out = {pivot}.T.loc[['a']]")
+
+
+@pytest.mark.parametrize(
+    "use", ["select_dtypes('number').shape[1] + len(df)", "describe()", "sum(numeric_only=True)"]
+)
+def test_a_column_of_an_unknown_type_is_not_left_out(job, use):
+    with pytest.raises(MethodError, match="other_library"):
+        job.make(f"import other_library\ndf['new'] = other_library.values()\nout = df.{use}")
+
+
+@pytest.mark.parametrize(("first_team", "confirmed"), [("a", 2), ("rare", 1)])
+def test_a_shown_result_lists_categories_only_if_none_is_rare(job, first_team, confirmed):
+    table = survey(30)
+    table.loc[0, "team"] = first_team
+    table.to_csv("staff.csv", index=False)
+    Path("job.py").write_text(
+        "import pandas as pd\ndf = pd.read_csv('staff.csv')\nprint(len(df))\nprint(pd.get_dummies(df.team).shape)"
+    )
+    made = make_method(Script("job.py", job.folder, shown=ShownOptions(True)), check=False)
+    assert len(made.method.outputs) == confirmed

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import math
 from functools import partial
 from statistics import NormalDist
+from typing import Final
 
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.frontends.equivalents.calls import Data
+from zkp_nb.frontends.equivalents.calls import Data, raise_if
 from zkp_nb.frontends.equivalents.registry import replaces
 from zkp_nb.frontends.equivalents.tools import check_option, divide, np, plan_function, scalar
+
+_MAX_NUMERATOR: Final = 16
+"""The largest first degrees of freedom of an F distribution, if the data decide them."""
 
 
 def critical_value(alpha: float) -> float:
@@ -96,24 +101,37 @@ def _chi2_cdf(x: Data, df: Data) -> Data:
     return 1 - chi2_sf(x, df)
 
 
-def f_sf(statistic: Data, numerator: int, denominator: Data) -> Data:
-    """The tail of the F distribution, whose first degrees of freedom are constant.
+def f_sf(statistic: Data, numerator: Data, denominator: Data) -> Data:
+    """The tail of the F distribution, for whole degrees of freedom.
 
     It is the incomplete beta function I(x; a, b), with b = numerator / 2. Each step from b to b + 1 adds
     x^a (1 - x)^b / (b B(a, b)). The series starts at b = 1, or with Student's distribution at b = 1/2.
     """
-    a = denominator / 2
     scaled = numerator * statistic
-    x = divide(denominator, denominator + scaled)
-    if numerator % 2:
-        tail = 2 * _t_sf(np.sqrt(scaled), denominator)
-        # The step from a to a + 1 has the same beta function, which plans cannot compute otherwise.
-        following = 2 * _t_sf(np.sqrt(divide(scaled * (denominator + 2), denominator)), denominator + 2)
-        step = (tail - following) * denominator
-    else:
-        tail = np.exp(a * np.log(x))
-        step = tail * a * (1 - x)
-    for twice_b in range(2 - numerator % 2, numerator, 2):
-        tail = tail + step
-        step = divide(step * (1 - x) * (denominator + twice_b), twice_b + 2)
+    ratio = divide(scaled, denominator)
+    log_x = -np.log1p(ratio)
+    log_rest = np.log(ratio) + log_x
+    log_power = denominator * log_x / 2
+    is_odd = numerator % 2 == 1
+    tail = (2 * _t_sf(np.sqrt(scaled), denominator)).where(is_odd, np.exp(log_power))
+    odd_factor = _log_gamma_ratio(denominator) + round(math.log(2 / math.sqrt(math.pi)), 15)
+    log_factor = odd_factor.where(is_odd, np.log(denominator / 2))
+    most = numerator if isinstance(numerator, int) else _MAX_NUMERATOR
+    raise_if(numerator > most, None)
+    # Sums of logarithms have far tighter error bounds than products.
+    for count in range(1, (most + 1) // 2):
+        twice_b = 2 * count - numerator % 2
+        step = np.exp(log_power + log_factor + twice_b * log_rest / 2)
+        tail = tail + step.where(twice_b < numerator, 0)
+        log_factor = log_factor + np.log(divide(denominator + twice_b, twice_b + 2))
     return tail
+
+
+def _log_gamma_ratio(twice_a: Data) -> Data:
+    """ln Γ(a + 1/2) - ln Γ(a), within 1e-10: Stirling's series at a + 6, and six steps of the recurrence."""
+    shifted = twice_a + 12
+    inverse = np.exp(np.log(divide(2, shifted)))
+    series = (
+        np.log(shifted / 2) / 2 - inverse / 8 + inverse**3 / 192 - inverse**5 / 640 + inverse**7 * 17 / 14336
+    )
+    return series + sum(np.log(divide(twice_a + step, twice_a + step + 1)) for step in range(0, 12, 2))

@@ -9,7 +9,7 @@ from zkp_nb.frontends.equivalents.calls import Data, raise_if
 from zkp_nb.frontends.equivalents.distributions import chi2_sf, f_sf
 from zkp_nb.frontends.equivalents.registry import replaces
 from zkp_nb.frontends.equivalents.samples import as_samples
-from zkp_nb.frontends.equivalents.tools import check_option, divide
+from zkp_nb.frontends.equivalents.tools import check_option, divide, np
 from zkp_nb.frontends.numpy.significance import Outcome, pearsonr
 
 _statistic: Final = replaces("scipy.stats")
@@ -65,3 +65,16 @@ def levene(*samples: Data, center: str = "median", nan_policy: str = "propagate"
     check_option("center", center, "median", "mean")
     groups, is_undefined = as_samples(samples, nan_policy)
     return _analysis_of_variance([abs(group - group.agg(center)) for group in groups], is_undefined)
+
+
+def f_oneway_of_groups(groups: Data) -> Outcome:
+    """`f_oneway` of any number of samples, given a frame with the `size`, `total` and `squares` of each."""
+    count = groups["size"].count()
+    size = groups["size"].sum()
+    raise_if(count < 2, TypeError)
+    excess = groups["total"] * size - groups["total"].sum() * groups["size"]
+    between = divide(excess**2, groups["size"] * size**2).sum(skipna=False)
+    within = divide(groups["squares"] * groups["size"] - groups["total"] ** 2, groups["size"]).sum()
+    raise_if(within <= 0, None)
+    statistic = np.exp(np.log(between) - np.log(within) + np.log(divide(size - count, count - 1)))
+    return Outcome(2, statistic=statistic, pvalue=f_sf(statistic, count - 1, size - count))

@@ -18,6 +18,7 @@ from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Expr, Literal, Opaque, Unsupported, call, walk
 from zkp_nb.formats.plan.functions import FUNCTIONS, UNKNOWN
 from zkp_nb.frontends.categories import is_placeholder
+from zkp_nb.frontends.relations.deferred import Computed, definitions_in
 from zkp_nb.frontends.relations.rows import FALSE, Rows, as_condition, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
 
@@ -185,6 +186,14 @@ def is_known(col: Col) -> bool:
     return not any(isinstance(each, Opaque) for each in walk(col.expr))
 
 
+def unknown_type_reason(col: Col) -> str:
+    """Why a method cannot tell its dtype, as for the result of an unsupported function. Empty if it can."""
+    if not is_general() or col.kind != "object" or col.dtype is not None or col.parts:
+        return ""
+    definitions = (part.expr for part in definitions_in([col.expr]).values() if isinstance(part, Computed))
+    return next((part.reason for part in walk(col.expr, *definitions) if isinstance(part, Opaque)), "")
+
+
 def guarded(function: Callable[..., Col], *args: Any, **options: Any) -> Col:
     """The result of a function on columns, or an opaque column: one unknown column must not void its frame."""
     try:
@@ -242,6 +251,8 @@ def holds_dates(col: Col) -> bool:
 
 def shown_dtype(col: Col) -> Any:
     """The dtype for the user's code, which could take constants from its categories."""
+    if reason := unknown_type_reason(col):
+        raise Unsupported(reason)
     categories(col)
     return dtype_of(col)
 

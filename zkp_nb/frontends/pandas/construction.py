@@ -13,7 +13,7 @@ import numpy as np
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import NULL, Column, Unsupported
-from zkp_nb.frontends.numpy.arrays import Matrix, as_array
+from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array
 from zkp_nb.frontends.numpy.grids import Grid
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
@@ -378,7 +378,7 @@ def series(data: Any = None, index: Any = None, dtype: Any = None, name: Any = N
         data = [*data]
     if isinstance(data, Series):
         found = _indexed(data.as_type(Series).renumbered(data.by_position), index, data.by_position)
-        found = found if name is None else found.called(name)
+        found = found if name is None and type(data) is not Array else found.called(name)
     elif isinstance(index, Table):
         base = index.as_type(Series)
         found = base.holding(c.guarded(base.column_from, data)).called(name)

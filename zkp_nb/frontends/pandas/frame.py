@@ -79,11 +79,19 @@ class DataFrame(Table):
         return pd.Series([c.shown_dtype(each) for each in self.cols], self.columns, object)
 
     def select_dtypes(self, include: Any = None, exclude: Any = None) -> Any:
+        self._require_known_types()
         numbered = self.header().set_axis(range(len(self.cols)), axis=1)
         return self.picked(self.ruler().iloc[:, numbered.select_dtypes(include, exclude).columns.to_numpy()])
 
+    def _require_known_types(self) -> None:
+        for col in self.cols:
+            if reason := c.unknown_type_reason(col):
+                raise Unsupported(reason)
+
     def numeric(self, wanted: bool = True) -> Any:
         """What `numeric_only` leaves."""
+        if wanted:
+            self._require_known_types()
         numbers = [
             it.kind in c.NUMERIC and it.categories is it.domain is None and not c.holds_objects(it)
             for it in self.cols

@@ -49,7 +49,12 @@ def spread_labels(rows: Rows, col: Col, drop_first: bool = False) -> list[Any] |
         raise Unsupported("Periods and bins can become columns here only as strings or with `labels`.")
     return (
         spreads.labels(
-            rows, col.expr, floats=col.kind == "float", drop_first=drop_first, is_ordered=not col.is_unsorted
+            rows,
+            col.expr,
+            floats=col.kind == "float",
+            drop_first=drop_first,
+            is_ordered=not col.is_unsorted,
+            listed=len(col.categories or ()),
         )
         if spreads
         else None

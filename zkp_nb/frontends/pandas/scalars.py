@@ -512,6 +512,9 @@ class Row(Values):
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         if builtin == "getitem" and isinstance(args[0], pd.Index):
             flags = CONTEXT.get().fixed_values(self)
+            if flags is None and c.is_general() and all(col.kind == "bool" for col in self.cols):
+                mask = Row(args[0], self.cols)
+                return mask[mask].index
             return SomeLabels() if flags is None else args[0][flags]
         if args:
             return super().as_argument_of(builtin)

@@ -17,6 +17,10 @@ import numpy as np
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.frontends.equivalents.calls import run as run_equivalent
+from zkp_nb.frontends.equivalents.moments import f_oneway_of_groups
+from zkp_nb.frontends.equivalents.registry import equivalent_of
+from zkp_nb.frontends.pandas.construction import data_frame
 from zkp_nb.frontends.pandas.scalars import Parts, Row, Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table
@@ -109,6 +113,8 @@ def call(function: Value, /, *args: Value, **options: Value) -> Value:
         return call_unknown(function, args, options)
     if function is zip and is_open(args):
         return in_library("`zip`", partial(unzipped, args), given=args)
+    if is_open(args) and not options and function is equivalent_of("scipy.stats.f_oneway"):
+        return _analyse_groups(args)
     if is_open(args) or _UNKNOWN_KEYWORDS in options:
         reason = current().reason("The data decide the number of arguments.", "Pass a list or a dictionary.")
         unknown = Foreign(reason, only_reads=not _is_own(function), aliases=[function])
@@ -139,6 +145,12 @@ def call(function: Value, /, *args: Value, **options: Value) -> Value:
     return flow.distribute(
         call_with, function, *(map(without_none, given) if polars_values.is_polars(function) else given)
     )
+
+
+def _analyse_groups(samples: Sequence[Value]) -> Value:
+    """`f_oneway(*samples)`, with one sample for each group of the data."""
+    records = current().substitutes["sample_moments"]([*samples])
+    return in_library("`f_oneway`", lambda: run_equivalent(f_oneway_of_groups, data_frame(settle(records))))
 
 
 def _is_own(function: Value) -> bool:

@@ -213,6 +213,15 @@ class _Passes:
                 "The script takes the columns of a pivot or transpose one by one, and their order is not known.",
                 todo="Select them by name first.",
             )
+        # One unexpected category would fail the handover, and with it all other shown results.
+        is_shown = any(path in result.outputs for result in self._first.shown)
+        for spread in spreads if is_shown else ():
+            if spread.has_empty_category or self._files.has_rare_value(self._canonical(spread.rows)):
+                raise Unsupported(
+                    f"It needs a fixed list of the categories of `{spread.name}`. "
+                    "One is rare or missing in the dummy data, so the real data probably have others.",
+                    todo="Give each category of the real data at least five dummy rows, or use `groupby`.",
+                )
         return self._first, plan, listing_template(plan, spreads, schemas)
 
     def _ignored_among(self, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:

@@ -6,8 +6,12 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Final
 
-from zkp_nb.errors import TableError
+import numpy as np
+import pandas as pd
+
+from zkp_nb.errors import TableError, ZkpError
 from zkp_nb.formats.methods.document import type_family
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.plan import operators as op
@@ -29,6 +33,8 @@ from zkp_nb.table.recorded.libraries import read_source
 from zkp_nb.table.recorded.names import distinct_tail, format_suffix, source_names
 from zkp_nb.table.recorded.options import option_texts
 from zkp_nb.table.sources.patterns import is_pattern, matching_files
+
+_FOLDS: Final = 4
 
 
 @dataclass(frozen=True, eq=False)
@@ -61,6 +67,7 @@ class DummyFiles:
         self.untouched: dict[int, tuple[object, dict[str, object], str]] = {}
         self._tables: dict[str, _Dummy] = {}
         self._rows: dict[op.Project, list[tuple[Cell, ...]]] = {}
+        self._has_rare_value: dict[op.Project, bool] = {}
         self._values: dict[op.Project, list[Literal]] = {}
 
     @property
@@ -85,6 +92,28 @@ class DummyFiles:
             frames = {name: self._tables[name].frame for name in op.tables_of(plan)}
             self._values[plan] = distinct_values(plan, bind_frames(frames))
         return self._values[plan]
+
+    def has_rare_value(self, plan: op.Project) -> bool:
+        """Whether one of the `distinct_values` is lost when a quarter of the dummy rows is left out.
+
+        A sample in which some value occurs only once has probably missed others.
+        """
+        if plan not in self._has_rare_value:
+            values = self.distinct_values(plan)
+            self._has_rare_value[plan] = any(
+                self._values_without(plan, fold) != values for fold in range(_FOLDS)
+            )
+        return self._has_rare_value[plan]
+
+    def _values_without(self, plan: op.Project, fold: int) -> list[Literal]:
+        frames = {name: self._tables[name].frame for name in sorted(op.tables_of(plan))}
+        name, largest = max(frames.items(), key=lambda item: len(item[1]))
+        # Shuffled, since dummy data are often sorted or periodic.
+        is_kept = np.random.RandomState(0).permutation(len(largest)) % _FOLDS != fold
+        frames[name] = largest[is_kept] if isinstance(largest, pd.DataFrame) else largest.filter(is_kept)
+        with suppress(ZkpError):
+            return distinct_values(plan, bind_frames(frames))
+        return []
 
     def rows_of(self, plan: op.Project) -> list[tuple[Cell, ...]]:
         """The result of a plan on the dummy data."""

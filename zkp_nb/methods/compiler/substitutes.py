@@ -221,6 +221,13 @@ def _groupby_groups(groups: Value) -> Value:
     return {key: rows.index for key, rows in groups}
 
 
+def _sample_moments(samples: Value) -> Value:
+    return [
+        {"size": len(sample), "total": np.array(sample).sum(), "squares": (np.array(sample) ** 2).sum()}
+        for sample in samples
+    ]
+
+
 def _tqdm_trange(*bounds: Value, **_: Value) -> Value:
     return range(*bounds)
 
