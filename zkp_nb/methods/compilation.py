@@ -55,6 +55,7 @@ class CompiledOutput:
         path: as in `OutputFile.table_paths`.
         file: the record of its file, without the other tables in it.
         report: that file, if it may be a by-product: any but CSV, Parquet or Arrow that is written to a constant path.
+        lists_rare_category: it is shown, and requires the dummy data's categories, which are probably incomplete.
     """
 
     path: Path
@@ -63,6 +64,7 @@ class CompiledOutput:
     problems: tuple[Problem, ...] = ()
     file: OutputFile | None = None
     report: Path | None = None
+    lists_rare_category: bool = False
 
 
 class ShownSite(NamedTuple):

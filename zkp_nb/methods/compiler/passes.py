@@ -81,6 +81,7 @@ class _Passes:
         self._libraries = frozenset[str]()
         self._first = self._with_libraries(least_restricted(self._run))
         self._restrictions = self._first.session.restrictions
+        self._with_rare_categories: set[Path] = set()
         self._probes: dict[frozenset[int], _Run] = {}
 
     def compilation(self) -> Compilation:
@@ -197,7 +198,9 @@ class _Passes:
             problem = Problem(draft.location, "The table depends on too many pivots.", "Use a group-by.")
         else:
             annotated = run.session.origins.annotate(template, plan, self._canonical(plan), draft.location)
-            return CompiledOutput(path, draft.location, annotated)
+            return CompiledOutput(
+                path, draft.location, annotated, lists_rare_category=path in self._with_rare_categories
+            )
         return CompiledOutput(path, draft.location, None, (problem,))
 
     def _template(self, path: Path, plan: op.Project) -> tuple[_Run, op.Project, Template]:
@@ -213,15 +216,12 @@ class _Passes:
                 "The script takes the columns of a pivot or transpose one by one, and their order is not known.",
                 todo="Select them by name first.",
             )
-        # One unexpected category would fail the handover, and with it all other shown results.
         is_shown = any(path in result.outputs for result in self._first.shown)
-        for spread in spreads if is_shown else ():
-            if spread.has_empty_category or self._files.has_rare_value(self._canonical(spread.rows)):
-                raise Unsupported(
-                    f"It needs a fixed list of the categories of `{spread.name}`. "
-                    "One is rare or missing in the dummy data, so the real data probably have others.",
-                    todo="Give each category of the real data at least five dummy rows, or use `groupby`.",
-                )
+        if is_shown and any(
+            spread.has_empty_category or self._files.has_rare_value(self._canonical(spread.rows))
+            for spread in spreads
+        ):
+            self._with_rare_categories.add(path)
         return self._first, plan, listing_template(plan, spreads, schemas)
 
     def _ignored_among(self, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:

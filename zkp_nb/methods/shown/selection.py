@@ -38,6 +38,7 @@ _MAX_OUTPUTS: Final = 500
 _MAX_REASON: Final = 600
 _ERROR_MESSAGE: Final = re.compile(r"(?s)(?<=Error): .*")
 """It may quote a path or a literal of the code, and a reason is published."""
+_RARE_CATEGORY: Final = "It needs a fixed list of categories, and one is rare or missing in the dummy data."
 FAILS_ON_DUMMY: Final = "It cannot be proven for the dummy data."
 
 
@@ -144,6 +145,12 @@ class ShownSelection:
             try:
                 if any(map(self._shows_rows, outputs)):
                     self._leave_out(name, "withheld")
+                elif any(output.lists_rare_category for output in outputs):
+                    # One unexpected category would fail the handover, and with it all other results.
+                    self._leave_out(name, "unconfirmed", _RARE_CATEGORY)
+                    self.details[name] = (
+                        f"{_RARE_CATEGORY} Give each category ten dummy rows, or use `groupby`."
+                    )
             except ZkpError as error:
                 self._leave_out(name, "unconfirmed", FAILS_ON_DUMMY)
                 self.details[name] = str(error)
