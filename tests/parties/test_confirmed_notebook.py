@@ -193,6 +193,22 @@ def test_a_cell_that_is_too_long_gives_its_values_at_the_end(audit, monkeypatch)
     assert "4900" in last.outputs[0].data["text/plain"]
 
 
+def test_a_column_that_no_result_shows_comes_at_the_end(audit):
+    only_pay = Notebook(cells=(NotebookCell(kind="code", results=RESULTS[3:4]),))
+    method = audit.method._with_fields(notebook=only_pay)
+    (other,) = shown_cells.fill_notebook(method, audit.trace, audit.method_tables).others
+    assert other.blocks[0].rows == [["F", "4100"], ["M", "4900"]]
+
+
+@pytest.mark.parametrize(
+    "source",
+    [f"[a]: /{'x' * 2000}\n\n{'[a] ' * 500}", f"{'|a' * 200}\n{'|-' * 200}\n" + "b\n" * 200],
+    ids=["references", "short rows"],
+)
+def test_markdown_is_not_amplified(source):
+    assert len(to_html(markdown_view(source))) < 2 * len(source)
+
+
 def test_a_method_without_a_notebook_gives_its_tables(job, capsys):
     assert (
         cli.run(["check", "total.result", "--method", job.agreement.id, "--notebook", "out", "--json"]) == 0

@@ -10,7 +10,15 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.errors import TableError
-from zkp_nb.formats.methods.notebook import Kind, NotebookCell, Status
+from zkp_nb.formats.methods.notebook import (
+    Kind,
+    NotebookCell,
+    ShownResult,
+    Status,
+    TablePart,
+    ValuePart,
+    iteration_column,
+)
 from zkp_nb.verification.output_files.grid import Published
 from zkp_nb.verification.output_files.shown import Block, Showing, showings_of
 from zkp_nb.verification.output_files.shown_tables import ShownTable
@@ -61,7 +69,7 @@ class ShownCell(NamedTuple):
 
 
 class ShownNotebook(NamedTuple):
-    """The cells, and the outputs of the method that none of them shows."""
+    """The cells, and the outputs of the method that none of them shows whole."""
 
     cells: Sequence[ShownCell]
     others: Sequence[Passage]
@@ -96,10 +104,31 @@ def fill_notebook(method: Method, trace: Trace, table_ids: Mapping[str, str]) ->
         for cell, _, problem in cells
         if not problem
         for result in cell.results
-        for name in result.outputs
+        for name in _wholly_shown(result, tables)
     }
     others = [_plain_passage(name, table) for name, table in tables.items() if name not in shown]
     return ShownNotebook(cells, others)
+
+
+def _wholly_shown(result: ShownResult, tables: Mapping[str, PublishedTable]) -> Iterator[str]:
+    """Yields the outputs of which a result shows every row and column. Nothing may be published unseen."""
+    if result.values is None:
+        yield from result.outputs
+        return
+    values = tables[result.values]
+    counters = [*map(iteration_column, range(len(result.loops)))]
+    if not {*counters} <= {*values.columns}:
+        return
+    used = {*counters, *(part.column for part in result.parts if isinstance(part, ValuePart))}
+    unused = [number for number, name in enumerate(values.columns) if name not in used]
+    # Text without a figure has a column of `true`, which only says that the text is shown.
+    if all(row[number] == "true" for row in values.values for number in unused):
+        yield result.values
+    places = [*map(values.columns.index, counters)]
+    iterations = {tuple(row[place] for place in places) for row in values.values}
+    for name in {part.output for part in result.parts if isinstance(part, TablePart)}:
+        if all(row[: len(counters)] in iterations for row in tables[name].values):
+            yield name
 
 
 def _fill_cells(method: Method, published: Published) -> Iterator[ShownCell]:

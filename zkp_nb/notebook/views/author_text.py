@@ -6,6 +6,7 @@ the first number of a list. So the text has no colour, link, picture or script, 
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 from markdown_it import MarkdownIt
@@ -24,16 +25,23 @@ _HEADINGS: Final = {"h1": "h3", "h2": "h4"}
 """The larger headings are those of the page."""
 
 _MAX_DEPTH: Final = 30
+_TEXT_LABEL: Final = "Author's text, not checked"
 
 
-def markdown_view(source: str) -> Element:
-    """Returns a Markdown cell. HTML in it is shown as text."""
-    parser = MarkdownIt("commonmark", {"html": False}).enable(["table", "strikethrough"])
+def markdown_view(source: str, *, as_source: bool = False) -> Element:
+    """Returns a Markdown cell. HTML in it is shown as text, and with `as_source` all of it is."""
+    if as_source:
+        return _frame(_TEXT_LABEL, element("pre", safe_text(source)))
+    # Two features can make a short text huge: a reference repeats its address, and a table fills up its short rows.
+    parser = MarkdownIt("commonmark", {"html": False}).enable("strikethrough").disable("reference")
+    lines = re.split(r"[\r\n]+", source)
+    if len(lines) * max(line.count("|") for line in lines) <= len(source):
+        parser.enable("table")
     try:
         content = _node_view(SyntaxTreeNode(parser.parse(source)), 0)
     except RecursionError:
-        content = element("pre", safe_text(source))
-    return _frame("Author's text, not checked", content)
+        return markdown_view(source, as_source=True)
+    return _frame(_TEXT_LABEL, content)
 
 
 def code_view(source: str) -> Element:

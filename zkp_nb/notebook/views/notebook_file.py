@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final, TypeAlias
 
 from zkp_nb.errors import ReceiptError
-from zkp_nb.notebook.views.author_text import NO_MATH, markdown_view
+from zkp_nb.notebook.views.author_text import NO_MATH
 from zkp_nb.notebook.views.frontpage import (
     data_and_method,
     not_proven,
@@ -133,7 +133,7 @@ def _header(audit: Audit, view: NotebookView) -> Element:
 def _cells(shown: ShownNotebook, view: NotebookView) -> Iterator[_JsonObject]:
     for cell, passages, problem in shown.cells:
         if cell.kind == "markdown":
-            yield _markdown_cell(markdown_view(cell.source))
+            yield _markdown_cell(view.markdown(cell.source))
             continue
         outputs = [_passage_output(passage, view) for passage in passages]
         if problem:

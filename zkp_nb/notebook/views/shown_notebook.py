@@ -7,6 +7,7 @@ meaning: `mark` is only for our marks and for proven figures, and the author's t
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Final
 
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.explanation.conventions import convention_sentences
@@ -30,6 +31,9 @@ from zkp_nb.verification.shown_text import (
     tally_sentence,
 )
 
+_MAX_MARKDOWN: Final = 200_000
+"""Characters that are parsed for one notebook. Later cells are shown as their source."""
+
 
 class NotebookView:
     """Draws the outputs of one notebook, in their order.
@@ -45,6 +49,7 @@ class NotebookView:
         self._steps = method.steps
         results = method.notebook.results() if method.notebook else ()
         self._sentences = {result.name: result for result in results if result.values}
+        self._markdown_size = 0
         self._defined: set[str] = set()
 
     def whole(self, shown: ShownNotebook) -> Element:
@@ -63,6 +68,8 @@ class NotebookView:
         conventions = [
             element("p", safe_line(text)) for text in convention_sentences(self._explanations.values())
         ]
+        halves = "A figure that lies halfway between two rounded values can differ from Python's in its last digit."
+        conventions.append(element("p", halves))
         notebook = self._method.notebook
         words = (
             "The proofs cover the highlighted figures and the tables under a mark. The text around them and the names "
@@ -70,8 +77,13 @@ class NotebookView:
         )
         return [
             element("p", f"{tally_sentence(notebook)} {words}", class_="zkp-quiet") if notebook else None,
-            folded("How to read the definitions", conventions) if conventions else None,
+            folded("How to read the definitions", conventions),
         ]
+
+    def markdown(self, source: str) -> Element:
+        """Returns a Markdown cell."""
+        self._markdown_size += len(source)
+        return markdown_view(source, as_source=self._markdown_size > _MAX_MARKDOWN)
 
     def passage(self, passage: Passage) -> Element:
         """Returns one output with its mark and its definition."""
@@ -103,7 +115,7 @@ class NotebookView:
         )
 
     def _cell(self, shown: ShownCell) -> Content:
-        source_view = markdown_view if shown.cell.kind == "markdown" else code_view
+        source_view = self.markdown if shown.cell.kind == "markdown" else code_view
         return [
             source_view(shown.cell.source) if shown.cell.source.strip() else None,
             problem_view(shown.problem) if shown.problem else None,

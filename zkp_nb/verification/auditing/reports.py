@@ -54,6 +54,9 @@ def check_report(
         return Finding("unchecked", True, detail)
     if not matches_checksum(html):
         return failure("its text does not match its checksum")
+    if method and method.notebook and not _FIGURE.search(html):
+        detail = f"NOT checked: the notebook in {path}, where no figure was found. Rely on the results of this audit."
+        return Finding("unchecked", True, detail)
     values = ", and holds the published values of its receipts" if tables else ""
     detail = (
         f"{path} matches its checksum{values}. Its wording and layout are not proven: rely on this audit."

@@ -58,7 +58,16 @@ def result_line(result: ShownResult) -> str:
 
 def _part_words(part: Part, result: ShownResult) -> str:
     if isinstance(part, TablePart):
-        return f"the table {identifier(without_ticks(part.output))}"
+        styles = {identifier(column): style for column, style in part.formats.items()}
+        if part.float_format:
+            styles["other floats"] = part.float_format
+        formats = ", ".join(
+            f"{column} as {_quote(f'{style.prefix}{{:{style.spec}}}{style.suffix}')}"
+            for column, style in styles.items()
+        )
+        return without_ticks(
+            f"the table {identifier(part.output)}" + (f" (with {formats})" if formats else "")
+        )
     if isinstance(part, ValuePart):
         output = "" if result.values == result.name else f"{identifier(result.values or '')}."
         spec = f":{part.spec}" if part.spec else ""
