@@ -490,7 +490,7 @@ def _read(kind: str, fields: Mapping[str, Any]) -> Statement:
     return OperationStatement.read(kind, fields)
 
 
-# Unlike equality, `repr` tells 1, 1.0 and True apart.
+# Unlike equality, `repr` tells 1, 1.0 and True apart. `canonical` follows from the document.
 @shared_by(lambda document, canonical=b"": repr(document) if type(document) is dict else object())
 def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
     """The statement of a document.

@@ -10,7 +10,9 @@ from tests.methods.running import LENIENT
 from tests.statements.plans import large
 from tests.statements.plans.building import T, X, select
 from tests.statements.plans.checking import check
+from zkp_nb.circuits.partitions.statement import Partitioned, Proof
 from zkp_nb.circuits.plans import circuit
+from zkp_nb.circuits.plans.conditions import Separation
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import MethodSource
@@ -18,7 +20,8 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.rewriting import Rewrite
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.formats.plan.equivalence import Forms
-from zkp_nb.formats.plan.expressions import Unsupported, call
+from zkp_nb.formats.plan.expressions import TRUE, Unsupported, call
+from zkp_nb.formats.plan.operators import Filter, Join, Project
 from zkp_nb.formats.plan.sharing import MAX_DEPTH, from_shared, to_shared
 from zkp_nb.formats.plan.text import describe
 from zkp_nb.proving.planner.templates import canonical_plan
@@ -60,9 +63,19 @@ def test_only_a_strict_plan_may_be_huge_as_a_tree(tmp_path):
             large.prove(project, large.doubling(20))
         with strict_plans():
             document = large.prove(project, large.doubling(20)).file.entry.statement
+    with pytest.raises(Unsupported, match="1,000,000"):
+        Partitioned.model_construct(claims=(Proof.model_construct(claim=document),)).check_parts([], {})
     del document["parameters"]["strict"]
     with pytest.raises(Unsupported, match="1,000,000"):
         parse(document)
+
+
+def test_a_condition_on_a_huge_product_is_refused():
+    rows = Project(input=T, columns=())
+    for _ in range(19):
+        rows = Join(how="inner", left=rows, right=rows)
+    with pytest.raises(Unsupported, match="too many tables"):
+        Separation(Filter(input=rows, predicate=call("checked", TRUE, TRUE)), {"t": ["x"]})
 
 
 def test_analyses_of_each_occurrence_refuse_a_huge_tree():

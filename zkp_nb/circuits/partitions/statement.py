@@ -54,6 +54,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.sharing import check_size, tree_size
 from zkp_nb.formats.plan.ties import number_tie_sites
 from zkp_nb.formats.records import DatasetRecord, sha256_hex
 
@@ -579,6 +580,9 @@ class Partitioned(Statement):
             StatementError: one cannot be read, or the datasets named are not those of the claims.
         """
         claims = tuple(parse(each.claim) for each in self.claims)
+        for claim in claims:
+            if isinstance(claim, PlanStatement):  # Splitting it visits each occurrence of an operator.
+                check_size(tree_size(claim.plan))
         roles = _datasets_by_role(self.claims, claims)
         if any(each.witnesses for each in claims) or roles != {role: getattr(self, role) for role in roles}:
             raise StatementError("The statement does not name the datasets of its claims.")

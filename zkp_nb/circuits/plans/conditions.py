@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from functools import reduce
 from itertools import islice
+from typing import Final
 
 from zkp_nb.circuits.plans.quantizing import find_quantize_calls
 from zkp_nb.circuits.wording import listed, quoted
@@ -16,8 +17,12 @@ from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import Condition, conditions_of, has_one_row, is_check, is_guard
 from zkp_nb.formats.plan.expressions import TRUE, Node, Opaque, Unsupported, columns_of, rewrite
-from zkp_nb.formats.plan.sharing import MAX_SIZE, check_extent, check_size
+from zkp_nb.formats.plan.sharing import check_extent
 from zkp_nb.formats.plan.ties import number_tie_sites
+
+_MAX_FACTORS: Final = 1_000
+_MAX_ALL_FACTORS: Final = 100_000
+"""Of one condition, and of all. A product of shared products has a factor for each occurrence."""
 
 
 class UnmetCondition(StatementFalse):
@@ -44,6 +49,7 @@ class Separation:
     def __init__(self, plan: op.Plan, schemas: op.Schemas) -> None:
         self._plan, self._names = plan, op.names_by_operator(plan, schemas)
         self._done: dict[Node, Node] = {}
+        self._factor_count = 0
         self.conditions = conditions_of(plan)
         check_extent([condition.predicate for condition in self.conditions])
         self.bundle = self._without_checks(plan) if self.conditions else plan
@@ -69,8 +75,13 @@ class Separation:
 
     def _filter(self, condition: Condition) -> op.Filter:
         inputs, read = op.inputs_of(condition.operator), columns_of(condition.predicate)
-        rows, factors = reduce(_product, inputs), [*islice(_factors(inputs), MAX_SIZE + 1)]
-        check_size(len(factors))  # A product of shared products has a factor for each occurrence.
+        rows, factors = reduce(_product, inputs), [*islice(_factors(inputs), _MAX_FACTORS + 1)]
+        self._factor_count += len(factors)
+        if len(factors) > _MAX_FACTORS or self._factor_count > _MAX_ALL_FACTORS:
+            raise Unsupported(
+                "The conditions of the plan are on products of too many tables.",
+                todo="Split it into several.",
+            )
         if sum(not has_one_row(factor) for factor in factors) > 1:
             # The pairs of a product are too many to list. Of an unread factor it only matters whether it is empty.
             used = [factor for factor in factors if read.intersection(self._names[factor])] or factors[:1]

@@ -10,7 +10,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import conditions_of, has_one_row, without_checks
 from zkp_nb.formats.plan.equivalence import Form, Forms
 from zkp_nb.formats.plan.expressions import TRUE
-from zkp_nb.formats.plan.sharing import check_extent
+from zkp_nb.formats.plan.sharing import check_extent, check_size
 from zkp_nb.formats.plan.tie_breaks import with_tie_breaks, without_tie_breaks
 
 
@@ -53,7 +53,7 @@ class _ValueForms(Forms):
             )
             for condition in conditions_of(plan)
         ]
-        check_extent(tests)
+        check_size(check_extent(tests).size)
         return {self.of(without_checks(test)) for test in tests}
 
     def _row_and_column_ids(self, plan: op.Plan) -> tuple[int, dict[str, int]]:
