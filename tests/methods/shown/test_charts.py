@@ -43,7 +43,13 @@ def test_the_table_has_the_heights_of_the_bars(tmp_path, code, column):
 
 
 @pytest.mark.parametrize(
-    "code", ["sns.boxplot(df, x='sex', y='pay')", "df.boxplot('pay', by='sex')", "df.pay.plot.box()"]
+    "code",
+    [
+        "sns.boxplot(df, x='sex', y='pay')",
+        "df.boxplot('pay', by='sex')",
+        "df[['pay', 'age']].boxplot(by='age')",
+        "df.pay.plot.box()",
+    ],
 )
 def test_the_table_has_the_lines_of_the_boxes(tmp_path, code):
     real = staff(211, seed=2)

@@ -24,6 +24,8 @@ SENTENCES = [
     "print('{} {median:+.1f}'.format(df.sex.nunique(), median=df.age.median()), 'n=' + str(len(df)), sep='|')",
     "print(', '.join(f'{df[name].max()}' for name in ('age', 'pay')), df.shape)",
     "print(df.desk.value_counts().to_dict(), sorted(df.sex.unique()))",
+    "gaps = (df[['age']] * 0).where(df.age > 30)\n"
+    "print(gaps.any(axis=1, skipna=False).sum(), gaps.age.any(skipna=False))",
     "if len(df) > 100:\n    print('large', len(df))\nelse:\n    print('small')",
     "for desk in df.desk.unique():\n    print(desk, df[df.desk == desk].pay.median())",
     "for desk, own in df.groupby('desk'):\n    if len(own) < 40:\n        continue\n    print('--', desk)\n"

@@ -226,16 +226,25 @@ def reduced(name: str, over: Over, col: Col, *args: Any, skipna: bool = True, **
     """A reduction by its name in pandas."""
     if name not in REDUCTIONS:
         raise Unsupported(f"`{name}` is not supported.")
+    if name in ("any", "all") and not (skipna or col.masked):
+        col = _truth_with_nan(col)
     found = REDUCTIONS[name](over, col, *args, **options)
     return (
         found if skipna or not col.nullable else c.case([(_any(over, c.is_null(col)), constant(None))], found)
     )
 
 
+def _truth_with_nan(col: Col) -> Col:
+    """NaN is true and None is false. A column of objects may have either, so a method allows it neither."""
+    return c.truth(col if col.kind in ("int", "float") else c.require_present(col))
+
+
 def across(name: str, labels: Sequence[Any], cols: Sequence[Col], skipna: bool = True, **options: Any) -> Col:
     """A reduction of the values in one row."""
     ignore(options, {"sum": "min_count", "var": "ddof", "std": "ddof"}.get(name, ""))
     cols = [c.once(each) for each in cols]
+    if name in ("any", "all") and not skipna:
+        cols = [col if col.masked else _truth_with_nan(col) for col in cols]
     if not skipna:
         missing = c.logic("or", map(c.is_null, cols))
         return c.case([(missing, constant(None))], across(name, labels, cols, **options))

@@ -99,6 +99,7 @@ def _pandas_table(plot: Plot) -> Data | None:
     if not drawn:
         drawn = [label for label in frame.columns if label not in keys and _is_numeric(frame[label])]
     groups = _labels(frame, options.get("by"))
+    drawn = [label for label in drawn if label not in groups]
     if is_box and (len(drawn) == 1 or not groups) and (plot.name == "boxplot" or not plot.args):
         return _quartiles(frame.groupby(groups, observed=True)[drawn[0]] if groups else frame[drawn])
     if is_histogram and len(drawn) == 1 and len(plot.args) < 2 and not keys:
