@@ -177,7 +177,7 @@ def test_the_size_of_a_group_needs_no_condition():
     ("code", "rewrite"),
     [
         ("t.dropna(axis=1)", "List the columns"),
-        ("pd.cut(t.n, 3)", "with `labels`"),
+        ("pd.cut(t.n, [0, t.n.max()])", "with `labels`"),
         ("t.k.str.swapcase()", "with a dictionary"),
     ],
 )

@@ -347,11 +347,11 @@ class GroupBy(Symbolic):
             }
         return self.grouped(list(cells), list(cells.values()))
 
-    def _pairwise(self, name: str, *, numeric_only: bool = False, **options: object) -> Any:
+    def _pairwise(self, name: str, *, numeric_only: bool = False, method: str = "pearson") -> Any:
         """The matrix of `corr` or `cov` for each group."""
         table = self.inside().numeric(numeric_only)
         cells = {
-            (column, row): getattr(first, name)(second, **options).col
+            (column, row): getattr(first, name)(second, method=method).col
             for column, first in table.items()
             for row, second in table.items()
         }
