@@ -38,7 +38,7 @@ class Run(NamedTuple):
 def run_in(folder: Path, *command: str) -> Run:
     """Runs a command as the party that owns the folder."""
     folder.mkdir(exist_ok=True)
-    own = {"ZKP_NB_DATA": ".data", "ZKP_NB_PROJECT": ".zkp", "ZKP_NB_CACHE": str(folder.parent / "cache")}
+    own = {"ZKP_NB_DATA": ".data", "ZKP_NB_PROJECT": ".zkp", "ZKP_NB_CACHE": ".cache"}
     started = time.perf_counter()
     with subprocess.Popen(
         command, cwd=folder, env=os.environ | own, stdout=subprocess.PIPE, text=True
@@ -70,7 +70,7 @@ def write_payroll(work: Path, rows: int) -> None:
 
 
 def measure_route(work: Path, rows: int, runs: int) -> Run:
-    """Prints a line for each command, and returns the median run of `zkp prove`."""
+    """Prints a line for each command, and returns the median run of `zkp prove` with the setup installed."""
 
     def zkp(party: str, *arguments: str) -> Run:
         return run_in(work / party, sys.executable, "-m", "zkp_nb", *arguments)
@@ -79,14 +79,22 @@ def measure_route(work: Path, rows: int, runs: int) -> Run:
     method = ("--method", "../union/pay_gap.agreement")
     agree = zkp("union", "agree", "pay_gap.py", "--by", "Union", "--custodian", key, "--rows", str(rows))
     handover = zkp("provider", "handover", "payroll.csv", *method)
-    prove = sorted(zkp(f"employer{run}", "prove", "../provider/payroll.handover") for run in range(runs))[
-        runs // 2
-    ]
-    result = work / "employer0/pay_gap.result"
+    first, *later = (zkp("employer", "prove", "../provider/payroll.handover") for _ in range(1 + runs))
+    prove = sorted(later)[runs // 2]
+    result = work / "employer/pay_gap.result"
     check = zkp("union", "check", str(result), *method)
     print("| Command | Wall (s) | CPU (s) | Peak memory (MiB) |\n|---|---:|---:|---:|")
-    for name, run in {"agree": agree, "handover": handover, "prove": prove, "check": check}.items():
-        print(f"| `zkp {name}` | {run.wall:.1f} | {run.cpu:.1f} | {run.mebibytes:,} |")
+    steps = {"`zkp agree`": agree, "`zkp handover`": handover, "`zkp prove`": first, "`zkp check`": check}
+    steps["The whole job"] = Run(
+        sum(run.cpu for run in steps.values()),
+        sum(run.wall for run in steps.values()),
+        max(run.mebibytes for run in steps.values()),
+        "",
+    )
+    steps["`zkp prove` again"] = prove
+    for name, run in steps.items():
+        print(f"| {name} | {run.wall:.1f} | {run.cpu:.1f} | {run.mebibytes:,} |")
+    print(f"\nThe agreement has {(work / 'union/pay_gap.agreement').stat().st_size:,} bytes.")
     with open_bundle(result) as bundle:
         files = {name: bundle.read(name, MAX_RECEIPT_BYTES) for name in bundle.names}
     receipts = [ReceiptFile.parse(content) for name, content in files.items() if name.endswith(".zkp")]
@@ -111,7 +119,7 @@ def measure_gnark(work: Path, ours: Run) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--rows", type=int, default=1_000_000)
-    parser.add_argument("--runs", type=int, default=3, help="of `zkp prove`")
+    parser.add_argument("--runs", type=int, default=3, help="of `zkp prove`, after the first")
     parser.add_argument("--gnark", action="store_true")
     options = parser.parse_args()
     with TemporaryDirectory(prefix="zkp-bench-") as folder:
