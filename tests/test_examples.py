@@ -125,7 +125,15 @@ def test_example(name: str, request: pytest.FixtureRequest) -> None:
         create_key("payroll@example.org")
     if name in ("create_key", "public_key"):
         request.getfixturevalue("monkeypatch").setenv("ZKP_NB_SIGNING_KEY", "signing.key")
-    if name in ("agree", "make_method", "make_handover", "prove_result", "check_result"):
+    if name in (
+        "agree",
+        "make_method",
+        "make_handover",
+        "prove_result",
+        "check_result",
+        "file_result",
+        "withdraw_handover",
+    ):
         test.globs.update(vars(request.getfixturevalue("job")))
     if name.endswith("connect"):
         test.globs.update(request.getfixturevalue("server"))

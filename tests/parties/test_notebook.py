@@ -35,7 +35,7 @@ def test_no_card_holds_a_private_value(notebook, job, slips):  # noqa: F811
         (zkp.public_key("payroll@example.org"), job.key),
         (zkp.Setup.read(job.agreement), "Union"),
         (job.agreement, job.agreement.id),
-        (job.agreement.method, job.agreement.method.id),
+        (job.agreement.method, "Method total"),
         (job.handover, "CONFIDENTIAL"),
         (job.result, "4100"),
         (slips, "1 slip"),

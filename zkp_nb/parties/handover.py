@@ -84,7 +84,7 @@ def make_handover(
 
     Examples:
         >>> payroll = pd.DataFrame({"sex": ["F", "M"], "pay": [3100, 2900]})
-        >>> zkp.make_handover(payroll, "total.agreement").path.name
+        >>> zkp.make_handover(payroll, "total.agreement", organisation="Acme Ltd").path.name
         'payroll.handover'
     """
     recipients = parse_recipients(to)
