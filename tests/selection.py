@@ -112,7 +112,9 @@ def _closest_marker(item: pytest.Item) -> pytest.Mark:
 def _markers(item: pytest.Item) -> Iterator[pytest.Mark]:
     if hasattr(item, "callspec"):
         yield from item.callspec.marks
-    for node in reversed(item.listchain()):
+    # A test that another module imports runs with that module's fixtures, such as a browser, and so in its suite.
+    is_imported = isinstance(item, pytest.Function) and item.function.__module__ != item.module.__name__
+    for node in (item.parent if is_imported else item).iter_parents():
         yield from sorted(node.own_markers, key=lambda marker: "cases" not in marker.kwargs)
         if isinstance(node, pytest.Directory):
             conftest = item.config.pluginmanager.get_plugin(str(node.path / "conftest.py"))

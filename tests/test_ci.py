@@ -62,6 +62,11 @@ def test_every_test_is_in_exactly_one_suite(tmp_path):
     assert sorted(quick + standard + slow) == sorted(passed_tests(tmp_path, PROJECT, "tests"))
 
 
+def test_an_imported_test_is_in_the_suite_of_the_importing_module(tmp_path):
+    files = PROJECT | {"tests/heavy/test_again.py": "from test_heavy import test_kept as test_again"}
+    assert "again" in passed_tests(tmp_path, files, "--suite=long")
+
+
 def test_the_quick_suite_imports_only_its_own_modules(tmp_path):
     broken = dict.fromkeys(
         ("tests/other/conftest.py", "tests/heavy/test_other.py"), "import a_missing_package"

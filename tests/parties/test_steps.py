@@ -62,6 +62,7 @@ sys.exit(" ".join({"polars", "duckdb", "sqlglot"} & {*sys.modules}) or 0)"""
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.quick
 def test_nothing_in_a_file_confirms_its_setup(job, capsys):
     """To a reader who did not contribute, this could be an analyst's setup under the name of the union."""
     for method in (job.agreement, job.agreement.method.id, None):
