@@ -172,6 +172,10 @@ def read_source(path: Path, folder: Path) -> SourceText:
 def without_magics(cell: str) -> tuple[list[str], list[int]]:
     """The lines of a cell as Python, and the offsets of the magics whose effect is unknown."""
     lines, unknown = re.split(r"\r\n?|\n", cell), list[int]()
+    # IPython removes the indentation of the first line from all lines.
+    first = next((line for line in lines if line.strip()), "")
+    if not first.lstrip().startswith("#"):
+        lines = [line.removeprefix(first[: -len(first.lstrip())]) for line in lines]
     if cell.lstrip().startswith("%%") and not re.match(rf"%%({_WRAPPERS})\b", cell.lstrip()):
         return ["pass"], [] if _TEXT_CELLS.match(cell.lstrip()) else [0]
     # Only a line that Python rejects is a magic: `% 2` may continue an expression, or stand in a string.

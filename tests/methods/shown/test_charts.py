@@ -19,6 +19,9 @@ BARS = [
     ("sns.histplot(df.desk)", 0),
     ("sns.barplot(data=df, x='desk', y='pay', estimator='median', errorbar=None)", 0),
     ("sns.catplot(data=df, x='age', y='pay', kind='bar', errorbar=None)", 0),
+    ("sns.histplot(df, x='pay', kde=True)", 0),
+    ("sns.histplot((df.pay // 1000) ** 4)", 0),
+    ("sns.histplot((df.age > 37) * 1)", 0),
     ("df.pay.hist()", 0),
     ("plt.hist(df.age, bins=[20, 25, 30, 35])", 0),
     ("sns.histplot(data=df, x='pay', hue='sex', bins=7)", 0),
@@ -57,6 +60,22 @@ def test_the_table_has_the_lines_of_the_boxes(tmp_path, code):
     drawn = {float(level) for line in draw(code, real).lines for level in line.get_ydata()}
     assert rows
     assert {float(value) for row in rows for value in row[:3]} <= drawn
+
+
+@pytest.mark.parametrize(
+    ("call", "statistic"),
+    [
+        ("bar(df, x='desk')", "count"),
+        ("histogram(df, x='desk', y='pay')", "sum"),
+        ("box(df, 'desk', 'pay')", "median"),
+    ],
+)
+def test_plotly_aggregates_the_rows_that_it_is_given(tmp_path, call, statistic):
+    real = staff(211, seed=2)
+    ((_, rows),) = published_for(
+        make(tmp_path, f"import plotly.express as px\npx.{call}").method, real
+    ).values()
+    assert {desk: float(value) for value, desk in rows} == real.groupby("desk").pay.agg(statistic).to_dict()
 
 
 def test_a_plot_publishes_only_the_columns_that_it_draws(tmp_path):

@@ -123,7 +123,7 @@ def test_aggregates_that_look_like_picked_rows_are_not_withheld(tmp_path):
 
 def test_what_jupyter_hides_is_no_result(tmp_path):
     hidden = ["df.pay.max();  # quiet", "df.pay.min()\nx = 1", "%%capture\nprint(df.pay.sum())"]
-    assert statuses(make(tmp_path, *hidden, "len(df)").method) == {"cell_5": "confirmed"}
+    assert statuses(make(tmp_path, *hidden, " len(df)").method) == {"cell_5": "confirmed"}
 
 
 def test_what_a_style_or_a_later_call_may_hide_is_not_confirmed(tmp_path):

@@ -68,6 +68,13 @@ class _Run:
         drafts = tables if tables or self.shown else self.drafts.values()
         return [*self.session.problems, *(problem for draft in drafts for problem in draft.problems)]
 
+    @property
+    def all_problems(self) -> list[Problem]:
+        """With those of shown results."""
+        shown = [problem for compiled in self.shown for problem in compiled.problems]
+        drafts = [self.drafts[path] for compiled in self.shown for path in compiled.outputs]
+        return [*self.problems, *shown, *(problem for draft in drafts for problem in draft.problems)]
+
     def plan_of(self, path: Path) -> op.Project | None:
         is_valid = self.shown or not self.session.problems
         return self.drafts[path].plan if path in self.drafts and is_valid else None
@@ -101,7 +108,7 @@ class _Passes:
     def _with_libraries(self, best: _Run) -> _Run:
         """The run that also compiles the pure-Python libraries that caused problems, if that gives more outputs."""
         trial = best
-        while more := libraries_to_compile(trial.session, trial.problems):
+        while more := libraries_to_compile(trial.session, trial.all_problems):
             self._libraries |= more
             trial = least_restricted(self._run)
             if {*filter(trial.plan_of, trial.drafts)} > {*filter(best.plan_of, best.drafts)}:

@@ -15,6 +15,7 @@ import pandas as pd
 from pandas.api.typing import SeriesGroupBy
 
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.methods.shown.bins import HAS_AUTOMATIC_RULE, automatic_count, equal_bin_starts, listed_bin_starts
 
 Data: TypeAlias = "pd.DataFrame | pd.Series[float]"
 
@@ -169,6 +170,10 @@ def _given_table(plot: Plot) -> Data | None:
     frame, roles = _variables(plot, positional.get(plot.name, ("x", "y")))
     if plot.name == "pie" and frame is not None and [*roles] == ["names"]:
         return _count(frame, [*roles.values()])
+    # plotly counts the rows of a bar chart that has labels and no values.
+    axes = [name for role, name in roles.items() if role not in _GROUPS]
+    if plot.name == "bar" and frame is not None and len(axes) == 1 and frame[axes[0]].dtype.kind == "O":
+        return _count(frame, [*roles.values()])
     return frame
 
 
@@ -208,12 +213,21 @@ def _counts(plot: Plot) -> Data | None:
 
 
 def _histogram(plot: Plot) -> Data | None:
-    """The count of each label or bin. Where the library chooses the bins from the data, it is given rows."""
+    """The count of each label or bin. If the bins are not known, its table is the rows that it is given."""
     bins = plot.options.get("bins")
     if plot.name == "hist" and bins is None:
         bins = plot.args[1] if len(plot.args) == 2 else _DEFAULT_BINS
         plot = replace(plot, args=plot.args[:1]) if len(plot.args) == 2 else plot
     frame, roles = _variables(plot, ("x",))
+    if (
+        plot.name == "histogram"
+        and frame is not None
+        and {"x", "y"} <= {*roles}
+        and frame[roles["x"]].dtype.kind == "O"
+    ):
+        plot.refuse_options("orientation", *_OTHER_HISTOGRAMS)
+        estimator = plot.text_option("histfunc", "sum").replace("avg", "mean").replace("count", "len")
+        return _statistics(replace(plot, options={**plot.options, "estimator": estimator}))
     if frame is None or "x" not in roles or "y" in roles or plot.text_option("multiple", "") == "fill":
         return frame
     plot.refuse_options(*_OTHER_HISTOGRAMS)
@@ -221,34 +235,28 @@ def _histogram(plot: Plot) -> Data | None:
         return _counts(plot)
     if plot.text_option("stat", "count") != "count" or plot.text_option("kind", "hist") != "hist":
         return frame
-    if not _is_numeric(frame[roles["x"]]) or not isinstance(bins, int | list | tuple | range | np.ndarray):
+    is_seaborn = plot.name in ("histplot", "displot")
+    is_automatic = HAS_AUTOMATIC_RULE and is_seaborn and plot.text_option("bins", "auto") == "auto"
+    has_known_bins = is_automatic or isinstance(bins, int | list | tuple | range | np.ndarray)
+    if not (has_known_bins and _is_numeric(frame[roles["x"]])):
         return frame
     if plot.options.get("common_bins") is False:
         return frame
     frame = frame.dropna()
-    frame["bin from"] = _bin_starts(
-        frame[roles["x"]], bins if isinstance(bins, int) else np.asarray(bins).tolist()
-    )
+    values = frame[roles["x"]]
+    if is_automatic or isinstance(bins, int):
+        frame["bin from"] = equal_bin_starts(
+            values, bins if isinstance(bins, int) else automatic_count(values)
+        )
+    else:
+        frame["bin from"] = listed_bin_starts(values, np.asarray(bins).tolist())
     groups = [name for role, name in roles.items() if role != "x"]
     return _count(_listed_categories(plot, frame, roles, "x"), [*groups, "bin from"])
 
 
-def _bin_starts(values: pd.Series[float], bins: int | Sequence[float]) -> pd.Series[float]:
-    """As in numpy, each bin includes its start, and the last one also its end."""
-    if isinstance(bins, int):
-        least = values.min()
-        spans = (values * 0 + values.max() - least).replace(0, 1)
-        numbers = ((values - least) * bins // spans).clip(upper=bins - 1)
-        return (least + numbers * spans / bins).round(6)
-    starts = values * 0 + bins[0]
-    for edge in bins[1:-1]:
-        starts = starts.mask(values >= edge, edge)
-    return starts.where(values.between(bins[0], bins[-1]))
-
-
 def _statistics(plot: Plot) -> Data | None:
     """The estimate of each bar or point, or the quartiles of each box."""
-    frame, roles = _variables(plot, ("y",))
+    frame, roles = _variables(plot, ("x", "y") if plot.name in ("box", "histogram") else ("y",))
     if frame is None or not roles.keys() & {"x", "y"}:
         return frame
     plot.refuse_options("weights", "units", "log_scale")
@@ -264,6 +272,8 @@ def _statistics(plot: Plot) -> Data | None:
     values = frame.groupby(keys, observed=True)[name] if keys else frame[[name]]
     if plot.name in ("boxplot", "violinplot"):
         return _quartiles(values) if plot.text_option("inner", "box").startswith(("box", "quart")) else frame
+    if plot.name == "box":  # plotly has quartiles of its own, and the same median.
+        return values.median().to_frame("median")
     if not keys:
         return frame
     estimator = _ESTIMATORS.get(plot.text_option("estimator", "mean"))
@@ -289,7 +299,7 @@ def _by_kind(plot: Plot) -> Data | None:
 
 
 _DRAW_THEIR_INPUT: Final = (
-    *("plot", "bar", "barh", "pie", "scatter", "line", "area", "step", "stem", "errorbar", "box", "violin"),
+    *("plot", "bar", "barh", "pie", "scatter", "line", "area", "step", "stem", "errorbar", "violin"),
     *("scatterplot", "stripplot", "swarmplot", "boxenplot", "kdeplot", "distplot", "ecdfplot"),
     *("regplot", "lmplot", "jointplot", "pairplot", "Bar", "Pie", "Scatter", "Box", "Heatmap"),
 )
@@ -298,7 +308,7 @@ _TABLES: Final[dict[str, Callable[[Plot], Data | None]]] = {
     **dict.fromkeys(("heatmap", "imshow", "matshow"), _matrix),
     **dict.fromkeys(("Chart", "ggplot"), _refuse_grammar),
     **dict.fromkeys(("hist", "histplot", "displot", "histogram", "Histogram"), _histogram),
-    **dict.fromkeys(("barplot", "pointplot", "lineplot", "boxplot", "violinplot"), _statistics),
+    **dict.fromkeys(("barplot", "pointplot", "lineplot", "boxplot", "violinplot", "box"), _statistics),
     **dict.fromkeys(("catplot", "relplot"), _by_kind),
     "countplot": _counts,
 }
