@@ -122,3 +122,10 @@ def test_a_shown_result_lists_categories_only_if_none_is_rare(job, first_team, c
     )
     made = make_method(Script("job.py", job.folder, shown=ShownOptions(True)), check=False)
     assert len(made.method.outputs) == confirmed
+
+
+@pytest.mark.parametrize("record", ["dict", "pd.Series"])
+def test_the_statistics_of_a_function_keep_their_order(job, record):
+    summary = f"lambda pay: {record}({{'low': pay.min(), 'high': pay.max()}})"
+    template = job.template(f"out = df.groupby('team').pay.apply({summary}).unstack()")
+    assert [*evaluate(template, {"staff": DUMMY})] == [*job.run(DUMMY), "team"]

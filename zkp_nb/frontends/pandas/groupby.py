@@ -392,7 +392,13 @@ class GroupBy(Symbolic):
             return self._stacked(found)
         if isinstance(found, Row):
             frame = self.grouped(found.columns, found.cols)
-            return frame.stack().called(table.name) if isinstance(table, Series) else frame
+            if not isinstance(table, Series):
+                return frame
+            long = frame.stack(future_stack=True).called(table.name)
+            # `unstack` gives the columns in the function's order, where a method's pivot would sort them.
+            if c.is_general() and self.is_sorted and self.as_index and frame.columns.nlevels == 1:
+                vars(long)["stacked_from"] = long.rows, long.levels, [*frame.columns]
+            return long
         if isinstance(found, Unknown) and isinstance(table, DataFrame):
             raise Unsupported(found.reason)
         return self.grouped([table.name if isinstance(table, Series) else None], [constant(found)], Series)

@@ -159,6 +159,9 @@ def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
         fill_value,
         outer=isinstance(self, DataFrame),
     )
+    rows, levels, labels = vars(self).get("stacked_from", (None, None, None))
+    if rows is self.rows and levels is self.levels and self.ndim == 1 and moved == [len(self.levels) - 1]:
+        return wide[labels]
     is_plain = not any(col.is_unsorted or isinstance(name, int) for name, col in self.levels)
     if self.ndim == 1 and len(self.levels) == 2 and is_plain:
         _note_transpose(wide, partial(unstack, self.but(), 1 - moved[0], fill_value))
