@@ -40,6 +40,9 @@ from zkp_nb.proving.planner.templates import canonical_plan, general_template, l
 _MAX_PROBING: Final = 2 * MAX_OPERATIONS
 """Operations of the runs that find the spreads which an output ignores. Beyond that, all are taken to matter."""
 
+_MAX_PROBED_PIVOTS: Final = 1_000
+"""The same limit for the pivots of those runs, since one pivot takes as long as hundreds of other operations."""
+
 
 def compile_script(script: Script) -> Compilation:
     """The templates of a Python script or a notebook. No file is written.
@@ -236,7 +239,10 @@ class _Passes:
         spreads = self._first.spreads
         if numbers not in self._probes:
             spent = sum(run.session.operations for run in self._probes.values())
-            if spent > _MAX_PROBING and all(spreads[number].is_ordered for number in numbers):
+            is_ordered = all(spreads[number].is_ordered for number in numbers)
+            if (spent > _MAX_PROBING and is_ordered) or len(spreads) * (
+                len(self._probes) + 1
+            ) > _MAX_PROBED_PIVOTS:
                 return set()
             self._probes[numbers] = self._run(self._restrictions, lambda _: False, numbers)
         probe = self._probes[numbers]
