@@ -6,8 +6,8 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.methods.running import zkp_in
 from tests.methods.test_alone import folder  # noqa: F401
-from zkp_nb.notebook.scripts import run
 
 LOOP = """import json, pandas as pd
 staff = pd.read_csv("staff.csv")
@@ -19,17 +19,15 @@ pd.DataFrame(rows).to_csv("totals.csv", index=False)
 """
 
 
-def publish(code):
+def publish(code, exit_code):
     pd.DataFrame({"team": [*"aabbc"], "pay": [10, 14, 20, 30, 9]}).to_csv("staff.csv", index=False)
     Path("settings.json").write_text('{"limit": 4711}')
     Path("job.py").write_text(LOOP.format(code))
-    return run("job.py", publish=["totals.csv"], quiet=True)
+    return zkp_in(Path.cwd(), "run", "--publish", "totals.csv", "job.py", code=exit_code)
 
 
 def test_a_loop_over_groups_is_published():
-    done = publish("")
-    assert done.code == 0, done
-    assert [source.file.name for source in done.inputs] == ["staff.csv"]
+    assert "staff.csv" in publish("", 0)
     assert [*map(list, zkp.verify("totals.csv.zkp").published.values)] == [
         ["a", "24"],
         ["b", "50"],
@@ -46,7 +44,5 @@ def test_a_loop_over_groups_is_published():
     ],
 )
 def test_private_values_do_not_become_constants(code):
-    done = publish(code)
-    assert done.code == 1
-    assert "ZKP_NB_PUBLISH=values" in str(done)
+    assert "ZKP_NB_PUBLISH=values" in publish(code, 1)
     assert not Path("totals.csv.zkp").exists()
