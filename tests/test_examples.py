@@ -131,6 +131,7 @@ def test_example(name: str, request: pytest.FixtureRequest) -> None:
         "make_handover",
         "prove_result",
         "check_result",
+        "write_confirmed_notebook",
         "file_result",
         "withdraw_handover",
     ):

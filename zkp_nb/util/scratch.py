@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import signal
+import sys
 import tempfile
 import threading
 from collections.abc import Iterator
@@ -44,7 +45,7 @@ def confidential_folder() -> Iterator[Path]:
 def _delete_abandoned_folders() -> None:
     for folder in Path(tempfile.gettempdir()).glob(f"{_PREFIX}*"):
         with suppress(OSError):
-            if folder.is_symlink() or (hasattr(os, "getuid") and folder.lstat().st_uid != os.getuid()):
+            if folder.is_symlink() or (sys.platform != "win32" and folder.lstat().st_uid != os.getuid()):
                 continue
             # The content is created under the lock, so a folder that is just being set up is left alone.
             if (folder / _CONTENT).exists() and not is_locked(folder / _CONTENT):

@@ -501,7 +501,7 @@ class CommittedTables:
 
     def share_name(self, name: str, frame: object, content: Content) -> None:
         """Lets other content have the name of a frame without a new version, since it stands for that very frame."""
-        if name in self._named and self._named[name] == from_frame(frame).digest:
+        if frame is not None and name in self._named and self._named[name] == from_frame(frame).digest:
             self._named[name] = content.digest
 
     def _unused_name(self, name: str | None, digest: bytes) -> str:
