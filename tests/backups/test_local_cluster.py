@@ -62,9 +62,9 @@ def test_the_manual_restores_every_acknowledged_entry(home, capsys):
     metrics = backups.read_metrics(cluster.folder / cluster.require_primary())
     assert 'zkp_backup_drill_time_seconds{repository="local"}' in metrics
 
-    prove = "ZKP_NB_PROVER=remote zkp prove payroll.handover 2> ~/other-setup.txt"
-    run_script(pay_gap_on_the_cluster(f"! (cd ../employer; . ~/zkp-cluster/client.env; {prove})"), home)
-    assert "`zkp cluster setup FILE`" in (home / "other-setup.txt").read_text()
+    prove = "ZKP_NB_PROVER=remote zkp prove payroll.handover > ~/other-setup.txt"
+    run_script(pay_gap_on_the_cluster(f"(cd ../employer; . ~/zkp-cluster/client.env; {prove})"), home)
+    assert "Wrote pay_gap.result" in (home / "other-setup.txt").read_text()
     with cluster.connect() as session:
         assert session.execute("SELECT DISTINCT state FROM jobs").fetchall() == [("succeeded",)]
 
