@@ -41,7 +41,7 @@ _MAX_PROBING: Final = 2 * MAX_OPERATIONS
 """Operations of the runs that find the spreads which an output ignores. Beyond that, all are taken to matter."""
 
 _MAX_PROBED_PIVOTS: Final = 1_000
-"""The same limit for the pivots of those runs, since one pivot takes as long as hundreds of other operations."""
+"""The most pivots in all probing runs together. A pivot takes much longer than most other operations."""
 
 
 def compile_script(script: Script) -> Compilation:
@@ -73,7 +73,7 @@ class _Run:
 
     @property
     def all_problems(self) -> list[Problem]:
-        """With those of shown results."""
+        """The problems that refuse the script, and the problems of its shown results."""
         shown = [problem for compiled in self.shown for problem in compiled.problems]
         drafts = [self.drafts[path] for compiled in self.shown for path in compiled.outputs]
         return [*self.problems, *shown, *(problem for draft in drafts for problem in draft.problems)]
@@ -240,9 +240,8 @@ class _Passes:
         if numbers not in self._probes:
             spent = sum(run.session.operations for run in self._probes.values())
             is_ordered = all(spreads[number].is_ordered for number in numbers)
-            if (spent > _MAX_PROBING and is_ordered) or len(spreads) * (
-                len(self._probes) + 1
-            ) > _MAX_PROBED_PIVOTS:
+            probed_pivots = len(spreads) * (len(self._probes) + 1)
+            if (spent > _MAX_PROBING and is_ordered) or probed_pivots > _MAX_PROBED_PIVOTS:
                 return set()
             self._probes[numbers] = self._run(self._restrictions, lambda _: False, numbers)
         probe = self._probes[numbers]
