@@ -45,6 +45,12 @@ totals = [staff[(staff.team == team) & (staff.age > 40)].yearly.sum() for team i
 out = pd.DataFrame({"total": totals})
 """
 RANGES = """
+out = zkp.sql(
+    "SELECT sum(yearly * grade) AS total FROM staff "
+    "WHERE day BETWEEN 300 AND 700 AND age BETWEEN 30 AND 40 AND grade < 5"
+)
+"""
+RANGES_IN_PANDAS = """
 kept = staff[staff.day.between(300, 700) & staff.age.between(30, 40) & (staff.grade < 5)]
 out = pd.DataFrame({"total": [(kept.yearly * kept.grade).sum()]})
 """
@@ -131,6 +137,13 @@ def test_the_cost_of_a_row(cost_of, code, fractions, cells, most_bytes):
     cost = cost_of(code)
     assert (cost.fractions, cost.cells) == (fractions, cells)
     assert sum(cost.proofs) <= most_bytes
+
+
+def test_a_product_in_pandas_costs_two_range_checks_against_overflow(cost_of):
+    """Each bound of int64 takes four limbs. SQL needs no check, since its integers do not wrap around."""
+    checked = cost_of(RANGES_IN_PANDAS)
+    assert checked.fractions == cost_of(RANGES).fractions + 2 * 4
+    assert checked.cells == 10
 
 
 def test_a_published_count_and_sum_is_one_short_proof(cost_of):
