@@ -41,6 +41,7 @@ rows = pd.DataFrame({"shop": [1, 2] * 10, "amount": range(0, 1_000_000, 50_000)}
 """
 SALES_FOLDER = SALES + "pq.write_to_dataset(pa.table(rows), 'sales')\n"
 PAY_GAP = "shutil.copytree(ROOT / 'docs/examples/pay_gap/union', '.', dirs_exist_ok=True)\n"
+TO = "setenv('TO', zkp.encryption_key())\n"
 KEY = "setenv('KEY', str(zkp.create_key('payroll@example.org')))\n"
 OWN_CACHE = "setenv('ZKP_NB_CACHE', str(fixture('tmp_path') / '.cache'))\n"
 VISITS_AND_NAMES = """
@@ -79,7 +80,8 @@ shutil.copytree(fixture("pay_gap") / "provider", ".", dirs_exist_ok=True)
 shutil.copy(fixture("pay_gap") / "union/pay_gap.result", ".")
 setenv("ZKP_NB_PROJECT", ".zkp")
 setenv("KEY", str(zkp.public_key("payroll@example.org")))
-""",
+"""
+        + TO,
     ),
     "disclosure": Guide(
         "session.project().ledger.size == size + 1 and 'explode' in Path('out.source').read_text()",
@@ -178,7 +180,7 @@ catalog.create_table("shop.orders", pa.table(rows).schema).append(pa.table(rows)
     "sql": Guide("orphans.zkp.verify().exact and receipt.verify().exact"),
     "standard-methods": Guide(
         "'quartiles' in zkp.Method.read('uk-gender-pay-gap.agreement').outputs and 'categories' in method.outputs",
-        KEY + OWN_CACHE + "shutil.copy(ROOT / 'docs/examples/payroll.xlsx', '.')\n",
+        KEY + TO + OWN_CACHE + "shutil.copy(ROOT / 'docs/examples/payroll.xlsx', '.')\n",
     ),
     "statistics": Guide("zkp.verify('out/table.csv.zkp').exact"),
     "tracking": Guide("%zkp_track off\ntotals.zkp.verify().exact"),

@@ -66,6 +66,20 @@ def test_only_the_analyst_can_prove_an_encrypted_handover(job, temporary):
     assert list(temporary.iterdir()) == []
 
 
+def test_a_correction_does_not_replace_an_encrypted_handover_with_a_readable_one(job):
+    key = zkp.encryption_key()
+    first = zkp.make_handover(PAYROLL, job.agreement, to=key)
+    sent = first.path.read_bytes()
+    raised = PAYROLL.assign(pay=PAYROLL.pay + 1)
+    with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
+        zkp.make_handover(raised, job.agreement, correction="Refused")
+    assert first.path.read_bytes() == sent
+    (statement,) = zkp.make_handover(raised, job.agreement, correction="A rise", to=key).statements
+    assert (statement.corrects, statement.reason) == (first.statements[0].id, "A rise")
+    first.path.unlink()
+    assert not zkp.make_handover(raised, job.agreement).recipients
+
+
 def test_a_wrong_key_never_gives_an_unencrypted_handover(job, capsys):
     private = str(pyrage.x25519.Identity.generate())
     command = ["handover", "payroll.csv", "--method", str(job.agreement.path), "--out", "new"]

@@ -34,6 +34,17 @@ def test_a_second_table_must_be_called_a_correction(job):
     assert again.statements[0].reason == "A late rise"
 
 
+def test_the_custodian_is_warned_that_two_results_can_be_compared(job):
+    warning = "can reveal those people's values"
+    assert warning not in " ".join(job.handover.notes)
+    with pytest.raises(zkp.ZkpError, match=warning):
+        zkp.make_handover(RAISED, job.agreement)
+    for dry_run in (True, False):
+        assert (
+            warning in zkp.make_handover(RAISED, job.agreement, correction="A rise", dry_run=dry_run).notes[0]
+        )
+
+
 def test_the_same_table_or_other_terms_need_no_correction(job):
     assert zkp.make_handover(PAYROLL, job.agreement).statements == job.handover.statements
     assert not zkp.make_handover(RAISED, job.agreement, organisation="Branch").statements[0].reason

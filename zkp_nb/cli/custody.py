@@ -84,6 +84,8 @@ def handover(
 
     With an agreement as --method, it writes one CONFIDENTIAL file, NAME.handover, which holds the data. Otherwise
     send FILE with NAME.signed.zkp and NAME.signed.opening, which it writes beside FILE.
+
+    An agreement fixes how FILE is read, so it takes no reading options such as --sheet or --skip-rows.
     """
     from zkp_nb.cli.handover_output import print_dry_run, print_handover, print_refusal
     from zkp_nb.formats.bundles import bundle_kind
@@ -189,12 +191,12 @@ def _sign_beside_file(
     check = partial(check_sources, results=results)
     draft = HandoverDraft(project, [(file, name)], method, terms, signer, check, accept)
     if method:
-        preview = make_preview(method, draft.sources, results, draft.notes)
+        preview = make_preview(method, draft.sources, results, draft.notes, is_correction=bool(correction))
         if dry_run:
             print_dry_run(preview, details=details)
             return
         # The other notes are printed with the signed tables.
-        warning = preview._small_figures_warning()
+        warning = preview._privacy_warning()
         print_preview(replace(preview, notes=(warning,) if warning else ()), details=details)
     with progress_bar(quiet) as progress:
         first = draft.sign_single_file(progress)

@@ -83,7 +83,7 @@ def withdraw(agreement: Path, reason: str, source: str | None) -> None:
 
     for name in withdraw_handover(agreement, reason, sources=source or ()):
         tell("✓", f"The handover of {fence(name)} is withdrawn, so no result from it is current.")
-    say(f"To replace it, run: zkp handover FILE --method {agreement} --correction REASON")
+    say(f"To replace it, run: zkp handover FILE --method {agreement} --correction REASON --to KEY")
 
 
 def write_result(handovers: Sequence[str | Path], out: Path | None, *, quiet: bool, details: bool) -> None:

@@ -17,6 +17,7 @@ from zkp_nb.formats.published import MAX_CELLS, Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.methods.checking.evaluation import Result
 from zkp_nb.proving.bound_table import uncommitted
+from zkp_nb.proving.project.corrections import DIFFERENCING_RISK
 from zkp_nb.proving.project.inspection import InspectedSource, reading_notes
 from zkp_nb.table import from_frame
 from zkp_nb.table.cell_texts import cell_texts
@@ -77,6 +78,7 @@ class HandoverPreview:
     notes: tuple[str, ...]
     _places: Mapping[str, str] = field(default_factory=dict)
     _results: Mapping[str, CountedResult] = field(default_factory=dict)
+    _is_correction: bool = False
 
     @cached_property
     def tables(self) -> dict[str, PublishedTable]:
@@ -132,9 +134,13 @@ class HandoverPreview:
         if unfit := [fence(name) for name in self._results if name not in self.tables]:
             yield f"{listed(unfit)} cannot be published: there are too many cells, or cells without a text form."
 
-    def _small_figures_warning(self) -> str:
+    def _privacy_warning(self) -> str:
         """It has no value, so it can be a note."""
         sentences = []
+        if self._is_correction:
+            sentences.append(
+                f"{DIFFERENCING_RISK} Compare the figures yourself before you send this correction."
+            )
         # `zkp prove` warns below FEW_ROWS, and the custodian must know of that before signing.
         count = sum(len([*counted.small_figures(name, FEW_ROWS)]) for name, counted in self._results.items())
         if count:
@@ -170,6 +176,8 @@ def make_preview(
     sources: Mapping[str, InspectedSource],
     results: Mapping[str, CountedResult],
     check_notes: Sequence[str],
+    *,
+    is_correction: bool = False,
 ) -> HandoverPreview:
     """The preview of sources that have passed their inspection."""
     preview = HandoverPreview(
@@ -188,8 +196,9 @@ def make_preview(
             for name, source in sources.items()
         },
         _results=results,
+        _is_correction=is_correction,
     )
-    warning = preview._small_figures_warning()
+    warning = preview._privacy_warning()
     return replace(preview, notes=(warning, *preview.notes)) if warning else preview
 
 

@@ -63,6 +63,16 @@ def parse_recipients(keys: str | Sequence[str]) -> list[x25519.Recipient]:
         ) from None
 
 
+def check_stays_encrypted(target: Path, recipients: Sequence[x25519.Recipient]) -> None:
+    """Refuses to put readable data in the place of an encrypted file, which its owner takes to be safe to send."""
+    if not recipients and is_encrypted(target):
+        raise BundleError(
+            f"{target} is encrypted, but the handover that would replace it is not. Nothing was signed.",
+            todo="Add --to KEY with the analyst's key (to= in Python). "
+            f"For a handover without encryption, delete {target} first.",
+        )
+
+
 def write_encrypted(plain: Path, target: Path, recipients: list[x25519.Recipient]) -> None:
     """Encrypts a file of a scratch folder, and writes the target atomically."""
     encrypted = plain.with_suffix(".age")

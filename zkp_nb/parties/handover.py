@@ -20,7 +20,7 @@ from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.preflight import check_sources
 from zkp_nb.methods.preview import CountedResult, HandoverPreview, make_preview
 from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path, restored_on_failure
-from zkp_nb.parties.encryption import parse_recipients, write_encrypted
+from zkp_nb.parties.encryption import check_stays_encrypted, parse_recipients, write_encrypted
 from zkp_nb.parties.register import file_handovers, filed_state
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.progress import Progress, with_progress_bar
@@ -167,9 +167,13 @@ def make_handover(
             terms = terms_for(method, organisation, period, False)
             sources = [(file, name) for file, (name, _) in zip(files, named, strict=True)]
             draft = HandoverDraft(opened, sources, method, terms, signer, partial(_check, results), accept)
-            preview = make_preview(method, draft.sources, results, draft.notes)
+            preview = make_preview(
+                method, draft.sources, results, draft.notes, is_correction=bool(correction)
+            )
             if dry_run:
                 return preview
+            target = target or bundle_path(default_name(files[0]), "handover")
+            check_stays_encrypted(target, recipients)
             for number, (handovers, content) in enumerate(zip(draft.sign(progress), contents, strict=True)):
                 for signed in handovers:
                     assert signed.statement
@@ -179,7 +183,6 @@ def make_handover(
             if filed:
                 file_handovers(method, statements)
             signer.remember()
-        target = target or bundle_path(default_name(files[0]), "handover")
         plain = scratch / target.name if recipients else target
         write_bundle(
             plain,

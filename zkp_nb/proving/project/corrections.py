@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import Final
 
 from pydantic import ValidationError
 
@@ -25,6 +26,11 @@ from zkp_nb.proving.project.handover_terms import HandoverTerms
 from zkp_nb.table import Table
 from zkp_nb.util.files import data_folder, write_private
 from zkp_nb.verification.auditing.versions import split_version
+
+DIFFERENCING_RISK: Final = (
+    "Whoever has both the earlier and the corrected result can compare them. If only a few rows changed, "
+    "that can reveal those people's values, even where small groups are suppressed."
+)
 
 
 class _Signed(Document):
@@ -170,6 +176,8 @@ def _needs_correction(source: str, previous: CustodyEvent, *, is_different: bool
         todo += " If this table covers another period, state that with --period."
     if not is_different:
         todo += " To send the same table again, use the project folder and the options of that handover."
+    else:
+        todo += f" {DIFFERENCING_RISK} To compare the figures before you sign, also add --dry-run."
     return MethodError(
         f"{'A different' if is_different else 'A'} table was already handed over as {fence(source)} "
         f"for the same terms, on {previous.statement.date[:10]}.",
