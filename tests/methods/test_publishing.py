@@ -78,6 +78,19 @@ def test_the_values_come_first_with_their_labels_first(sent, capsys):
     assert "SELECT" not in str(summary["outputs"])
 
 
+def test_verify_says_that_it_does_not_check_the_file_beside_a_receipt(sent, capsys):
+    CSV.write_text(TOTALS.replace("40", "41"))
+    assert run(["verify", str(RECEIPT)]) == 0
+    (note,) = (line for line in capsys.readouterr().out.splitlines() if f"{CSV} was NOT checked" in line)
+    assert run(note.partition("run: zkp ")[2].split()) == 1
+    assert f"{CSV} does not hold" in capsys.readouterr().out
+    assert run(["verify", str(CSV)]) == 1
+    assert f"zkp verify {RECEIPT}" in capsys.readouterr().err
+    CSV.unlink()
+    assert run(["verify", str(RECEIPT)]) == 0
+    assert "NOT checked" not in capsys.readouterr().out
+
+
 @pytest.mark.parametrize("verifier", ["native", "reference"])
 def test_forged_values_are_refused(sent, verifier):
     file = read_receipt(RECEIPT)

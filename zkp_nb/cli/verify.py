@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import os
+import shlex
 import shutil
 import sys
 import textwrap
@@ -165,11 +167,12 @@ def verify(
             say(
                 f"Note: what {len(about)} receipts call {fence(name)} is not one table; the ids tell which is meant."
             )
+        _print_unchecked(verdicts, table)
         if any(map(is_html, paths)):
             say(
                 "Note: the receipts in the HTML file were verified, not its text. `zkp audit` checks its values."
             )
-    complaints = [(file, _complaint(verdict, allow_asserted)) for file, verdict in verdicts]
+    complaints = [(file, _complaint(file, verdict, allow_asserted)) for file, verdict in verdicts]
     for file, complaint in complaints:
         if complaint:
             say(f"Error: {file} is not accepted. {complaint}", err=True)
@@ -300,8 +303,32 @@ def _print_verdict(file: str, verdict: Verdict) -> None:
         say(f"    table  {dataset} is {fence(name)}{note and '.'}{note}")
 
 
-def _complaint(verdict: Verdict, allow_asserted: bool) -> str:
+def _print_unchecked(verdicts: Sequence[tuple[str, Verdict]], table: Source | None) -> None:
+    """Prints what a reader could take for verified: the file that a receipt is named after, and the log's owner."""
+    from zkp_nb.formats.receipt import SUFFIX
+
+    accepted = {file: verdict for file, verdict in verdicts if verdict.ok}
+    checked_path = os.path.realpath(table) if table else None
+    for file in accepted:
+        beside = file.removesuffix(SUFFIX)
+        if beside != file and os.path.isfile(beside) and os.path.realpath(beside) != checked_path:
+            say(
+                f"Note: {beside} was NOT checked, and could hold other values than its receipt. "
+                f"To compare them, run: zkp audit {shlex.quote(file)}"
+            )
+    if not all(verdict.log_known for verdict in accepted.values()):
+        say(
+            "Note: the log key identifies the ledger that recorded a receipt. To check whose ledger it is, "
+            "ask its owner for the key that zkp log prints, and add --ledger-key KEY."
+        )
+
+
+def _complaint(file: str, verdict: Verdict, allow_asserted: bool) -> str:
     """Why a receipt is not accepted; empty where it is."""
+    from zkp_nb.formats.receipt import SUFFIX
+
+    if not verdict.ok and not file.endswith(SUFFIX) and os.path.isfile(file + SUFFIX):
+        return f"Give the receipt that lies beside it: zkp verify {shlex.quote(file + SUFFIX)}"
     if verdict.status == "asserted" and verdict.ok and not allow_asserted:
         return "It holds no proof; --allow-asserted accepts it."
     if verdict.unproven and verdict.ok and not allow_asserted:
