@@ -214,3 +214,18 @@ def test_every_view_shows_the_actions_before_the_query(tmp_path):
     for text in texts:
         assert text.index("Kept the rows where") < text.index("Details") < text.index("SELECT")
     assert json.dumps(verdict.actions[0]) in CliRunner().invoke(verify, [str(path), "--json"]).output
+
+
+def test_a_check_is_named_once_and_stays_out_of_the_formulas():
+    checked = call("checked", call(">", K, number(0)), X)
+    first, *_, last = actions(where(T, ">", checked, number(0)))
+    assert first == "Kept the rows where `x > 0`."
+    assert last == "Checked that the data meet the conditions in the query."
+
+
+def test_stacked_parts_are_described_together_only_if_their_rows_are_the_same():
+    positive = where(T, ">", X, number(0))
+    negative = where(T, "<", X, number(0))
+    same = actions(op.Union(inputs=(positive, positive)))[0]
+    assert same == "Stacked 2 tables that each come from `t` (kept the rows where `x > 0`)."
+    assert "`x < 0`" in actions(op.Union(inputs=(positive, negative)))[0]

@@ -13,8 +13,9 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
+from zkp_nb.formats.plan.conditions import is_check
 from zkp_nb.formats.plan.expression_text import Sql, to_sql
-from zkp_nb.formats.plan.expressions import Call, Column, Expr, call, nodes_of, walk
+from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, call, nodes_of, walk
 from zkp_nb.formats.plan.operators import Measure, SortKey
 from zkp_nb.formats.plan.recursion import cache_recursion
 
@@ -96,6 +97,9 @@ class Formulas:
             return columns[expr.name]
         if not isinstance(expr, Call):
             return expr
+        # A check changes no value, since there is no proof if it fails. A filter that only checks keeps its text.
+        if is_check(expr) and expr.args[1] != TRUE:
+            return self.inline(expr.args[1], columns)
         args = [self.inline(arg, columns) for arg in expr.args]
         whole = call(expr.function, *args)
         if next(islice(nodes_of(whole), _MAX_NODES, None), None) is None:

@@ -11,6 +11,7 @@ from zkp_nb.circuits.models.training import Trained
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records
 from zkp_nb.circuits.wording import count_of, name_of
+from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.models import Usage
 from zkp_nb.formats.plan.operators import Plan, Project, SortKey, fold, tables_of
 from zkp_nb.formats.plan.positions import top_sort
@@ -77,7 +78,10 @@ def plan_actions(
     keys = reader.inline_keys(sort.keys, rows) if sort else ()
     if not rows.is_single and not (sort and sort.limit == 1):
         clauses += _sort_actions(reader, keys, rows, is_limited=bool(sort and (sort.limit or sort.offset)))
-    return [*map(as_sentence, [*clauses, *_cap_actions([*ColumnActions(reader, result, models)])])]
+    clauses += _cap_actions([*ColumnActions(reader, result, models)])
+    if has_checks(plan):
+        clauses.append("checked that the data meet the conditions in the query")
+    return [*map(as_sentence, clauses)]
 
 
 def _row_actions(rows: Relation, reader: Reader) -> list[str]:

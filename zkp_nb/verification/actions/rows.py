@@ -438,6 +438,8 @@ class Reader:
     def _read_union(self, plan: op.Union) -> Relation:
         parts = [*map(self.read, plan.inputs)]
         stacked = truncate(", then ".join(part.phrase for part in parts), 2 * MAX_TEXT)
+        if parts[0].actions and all(part.identity & parts[0].identity for part in parts):
+            stacked = f"{len(parts):,} tables that each come from {parts[0].phrase}"
         number = Leaf("part()", meaning=f"counting the parts of {stacked}")
         number.scopes = frozenset([number])
         which, position = self.formulas.add(number), self.formulas.add(Leaf("rowid"))
