@@ -149,7 +149,10 @@ def test_an_unrounded_quotient_is_its_nearest_float(has_method):
 def test_the_method_and_the_audit_name_the_bounds():
     Path("staff.csv").write_text("sex,pay\nF,1\nF,2\nM,1\nM,1\n")
     method = agree("t = staff.groupby('sex').pay.agg(['sum', 'std'])")
-    assert "Also bounded in t, with ties within 1e-9: std." in str(method)
+    assert (
+        "Not exact in t: std. Such numbers are proven within a small tolerance, and one within 1e-9"
+        in str(method)
+    )
     publish(method, "job.py")
     assert "bounds apply: std to within 1e-9 relative plus 1e-9" in str(
         zkp.audit("out", LENIENT, method=method)

@@ -106,7 +106,7 @@ def test_each_cell_has_its_results_with_their_marks(written):
     withheld, unconfirmed, printed, chart = (out.data["text/plain"].splitlines() for out in outputs)
     assert len(withheld) == len(unconfirmed) == 1
     assert printed[-2:] == ["> gap: 2% «4,100»", "> gap: 2% «4,900»"]
-    assert "picture itself is not checked" in chart[0]
+    assert "no proof covers a picture" in chart[0]
     assert chart[2].split() == ["|", "F", "4100"]
     assert re.search("<details><summary>Definition.*payroll", outputs[2].data["text/html"])
 

@@ -101,6 +101,7 @@ def make(
       uk-gender-pay-gap, eu-pay-transparency, nyc-bias-audit
     """
     # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
+    from zkp_nb.cli.step_output import agreed_method_lines
     from zkp_nb.formats.methods.document import SUFFIX, output_name, parse_custodian
     from zkp_nb.methods.making import make_method
     from zkp_nb.methods.script import Script, ShownOptions
@@ -150,7 +151,8 @@ def make(
         raise MethodError(
             f"{out} exists already.", todo="Name another file with --out, or replace it with --force."
         )
-    for line in () if quiet else (*method_lines(agreed), ""):
+    # The report lists the results that are left out.
+    for line in () if quiet else (*agreed_method_lines(agreed, details=True, names_left_out=False), ""):
         say(line)
     for line in report:
         say(line)

@@ -21,6 +21,7 @@ from zkp_nb.verification.handovers import handover_sentence
 from zkp_nb.verification.shown_text import CONFIRMED, PROVEN, UNCONFIRMED, notebook_lines
 from zkp_nb.verification.standard.description import CAVEAT, CUSTOM
 from zkp_nb.verification.standard.recognition import recognise
+from zkp_nb.verification.standard.summary import sign_of_gaps
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
@@ -58,6 +59,7 @@ def agree_lines(agreement: Agreement, *, details: bool, quiet: bool) -> Iterator
 def agreed_method_lines(method: Method, *, details: bool, names_left_out: bool) -> Iterator[str]:
     """Yields a method for those who approve or sign for it, perhaps with the results that it leaves out."""
     from zkp_nb.formats.methods.explanation import outline, shown_results  # A check needs none of it.
+    from zkp_nb.formats.methods.precision import INEXACT_PREFIX
 
     standard = recognise(method)
     yield from outline.header_lines(method)
@@ -76,7 +78,7 @@ def agreed_method_lines(method: Method, *, details: bool, names_left_out: bool) 
             yield from ("", *section.lines())
         elif section.heading == "Numbers:":
             # Unlike the general rules, these depend on the method.
-            yield from (text for text, _ in section.sentences if text.startswith("Also bounded"))
+            yield from (text for text, _ in section.sentences if text.startswith(INEXACT_PREFIX))
     yield ""
     if has_labels and not details:
         yield "A name in [brackets] is only a label that the author chose: go by its definition."
@@ -129,7 +131,10 @@ def sending_lines(result: ResultFile) -> Iterator[str]:
     yield f"Wrote {result.path}."
     yield from filed_lines(result.method)
     option = " --notebook confirmed.ipynb" if result.method.notebook else ""
-    yield f"Send it to readers, who run: zkp check {_argument(result.path.name)} --method AGREEMENT{option}"
+    yield (
+        "Send it to readers. They get the agreement id from whoever approved the method, and run: "
+        f"zkp check {_argument(result.path.name)} --method AGREEMENT_ID{option}"
+    )
 
 
 def check_lines(audit: Audit, *, details: bool) -> Iterator[str]:
@@ -144,6 +149,8 @@ def check_lines(audit: Audit, *, details: bool) -> Iterator[str]:
     if audit.status != "failed":
         yield from _basis_lines(audit, audit.method)
     for finding in audit.findings:
+        if finding.rule == "ledger" and audit.summary.startswith(finding.detail):
+            continue  # The verdict follows in the same words.
         if not finding.ok or finding.waived or finding.rule == "unchecked":
             yield str(finding)
             yield from _bullet_lines(finding.steps, "step")
@@ -166,7 +173,7 @@ def _basis_lines(audit: Audit, method: Method) -> Iterator[str]:
         yield f"Data:   {fence(source.name)} has {rows_text(source.record)}.{handover}"
     if standard := audit.standard:
         settings = (f"{name} ({value})" for name, value, _ in standard.rows())
-        yield f"Method: {fence(method.name)}. {standard.headline}"
+        yield f"Method: {fence(method.name)}. {standard.headline} {sign_of_gaps(standard.settings)}".rstrip()
         yield f"        Its settings are {listed(settings)}."
         yield from (f"        ! {warning}" for warning in standard.warnings())
         yield f"        {CAVEAT}"

@@ -14,7 +14,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from itertools import groupby
+from itertools import groupby, pairwise
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from zkp_nb.circuits.naming import fence
@@ -68,7 +68,7 @@ def remark_of(passage: Passage) -> str:
     if passage.status == "unconfirmed":
         return "This result is not proven, so it is left out."
     if passage.kind == "chart":
-        return "This is the table behind a chart. The picture itself is not checked."
+        return "The notebook draws a chart from this table. The chart is left out, because no proof covers a picture."
     return ""
 
 
@@ -155,4 +155,8 @@ def tally_sentence(notebook: Notebook) -> str:
     counts = Counter(result.status for result in notebook.results())
     words = {"confirmed": "proven", "withheld": "withheld", "unconfirmed": "not proven"}
     parts = [f"{count:,} {words[status]}" for status, count in sorted(counts.items()) if status in words]
-    return f"Results of the notebook: {', '.join(parts) or 'none'}."
+    sentence = f"Results of the notebook: {', '.join(parts) or 'none'}."
+    pairs = (pair for cell in notebook.cells for pair in pairwise(cell.results))
+    if any(first.kind == second.kind == "text" for first, second in pairs):
+        sentence += " Results that are printed in a row can share one mark."
+    return sentence

@@ -20,12 +20,15 @@ from zkp_nb.formats.plan.expressions import Call, Column, Expr, call, conjuncts
 from zkp_nb.methods.checking.evaluation import Tables, instantiate
 from zkp_nb.methods.violations.tracing import Tracer, fails
 from zkp_nb.proving.project.inspection import SourceCells, Violation
+from zkp_nb.verification.standard.recognition import recognise
 
 
 def find_violations(method: Method, tables: Tables) -> list[Violation]:
     """All conditions that these sources decide and do not meet. The tables must have no padding."""
     tracer = Tracer(tables)
     explanations = explain_outputs(method)
+    # The users of a standard method have no script to look into.
+    cites_script = recognise(method) is None
     tested: set[tuple[op.Plan, Expr]] = set()
     violations: list[Violation] = []
     for name, template in method.outputs.items():
@@ -35,7 +38,9 @@ def find_violations(method: Method, tables: Tables) -> list[Violation]:
             tested.add((rows, condition.predicate))
             for holds in conjuncts(condition.holds):
                 if tracer.is_ever_true(rows, call("and", condition.where, fails(holds))):
-                    sentence = _describe(template, explanations.get(name), condition, holds)
+                    sentence = _describe(
+                        template, explanations.get(name), condition, holds, cites_script=cites_script
+                    )
                     violations.append(Violation(sentence, _blame(tracer, rows, holds, condition.where)))
         violations += _unlisted_categories(template, tracer)
     # Outputs repeat the conditions of their script, each in its own plan.
@@ -82,7 +87,14 @@ def _unlisted_categories(template: Template, tracer: Tracer) -> Iterator[Violati
                 yield Violation(f"The method allows only these categories of {rule.name}: {allowed}.", cells)
 
 
-def _describe(template: Template, explanation: Explanation | None, condition: Condition, holds: Expr) -> str:
+def _describe(
+    template: Template,
+    explanation: Explanation | None,
+    condition: Condition,
+    holds: Expr,
+    *,
+    cites_script: bool,
+) -> str:
     """The message of the script's `assert`, or else the condition in the words of the method."""
     notes = [
         note
@@ -95,7 +107,7 @@ def _describe(template: Template, explanation: Explanation | None, condition: Co
     if not clause:
         return f"The data do not meet a condition of the method. {condition_sentence(template, condition)}".strip()
     place = ""
-    if notes:
+    if notes and cites_script:
         note = notes[0]
         place = (
             f" ({note.file}, cell {note.cell}, line {note.line})"

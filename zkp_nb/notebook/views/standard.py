@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from zkp_nb.notebook.views.markup import Content, element, prose
 from zkp_nb.verification.standard.description import CAVEAT, CUSTOM, StandardMethod
+from zkp_nb.verification.standard.summary import sign_of_gaps
 
 
 def standard_view(standard: StandardMethod | None) -> Content:
@@ -16,7 +17,7 @@ def standard_view(standard: StandardMethod | None) -> Content:
     )
     return element(
         "div",
-        element("p", element("b", standard.headline)),
+        element("p", element("b", standard.headline), " ", sign_of_gaps(standard.settings)),
         element("ul", settings),
         [element("p", element("span", prose(text), class_="zkp-caveat")) for text in standard.warnings()],
         element("p", CAVEAT),

@@ -75,7 +75,7 @@ class StandardMethod:
             labels = (
                 fence(label) if label else "an empty cell" for label in self.settings.labels.get(group, ())
             )
-            yield f"{group} = {', '.join(labels) or 'no label'}"
+            yield f"{group} = {', '.join(labels) or '(not used)'}"
         if role.may_be_empty:
             yield f"{role.empty_setting} = {self.settings.values[role.empty_setting]}"
 

@@ -19,6 +19,12 @@ def summary_sentences(settings: Settings) -> Iterator[str]:
         yield "Each row counts as one person. Nothing checks whether someone has two rows."
 
 
+def sign_of_gaps(settings: Settings) -> str:
+    """What the sign of a published gap means, or "" for a method without gaps."""
+    has_gaps = settings.standard.name in ("uk-gender-pay-gap", "eu-pay-transparency")
+    return "A positive gap means that women get less." if has_gaps else ""
+
+
 def _describe_uk(settings: Settings) -> Iterator[str]:
     yield (
         "`gaps`: the mean and median gaps in hourly pay, among employees on full pay; the same for bonuses, among "
