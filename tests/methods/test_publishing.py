@@ -78,6 +78,15 @@ def test_the_values_come_first_with_their_labels_first(sent, capsys):
     assert "SELECT" not in str(summary["outputs"])
 
 
+def test_the_file_of_a_source_that_is_published_unchanged_is_audited(notebook):
+    notebook.run("import pandas as pd\nstaff = pd.DataFrame({'pay': [10, 20]})")
+    notebook.run("%zkp_commit staff")
+    notebook.run("staff.zkp.publish('sent/staff.csv')")
+    assert "staff.csv holds `staff`" in str(zkp.audit("sent", LENIENT))
+    Path("sent/staff.csv").write_text("pay\n10\n21\n")
+    assert "does not hold `staff`" in failures()
+
+
 def test_verify_says_that_it_does_not_check_the_file_beside_a_receipt(sent, capsys):
     CSV.write_text(TOTALS.replace("40", "41"))
     assert run(["verify", str(RECEIPT)]) == 0

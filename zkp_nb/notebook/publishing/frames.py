@@ -24,6 +24,7 @@ from zkp_nb.progress import progress_bar
 from zkp_nb.receipt import Receipt
 from zkp_nb.table.frames import as_frame, is_pandas
 from zkp_nb.table.index import index_columns
+from zkp_nb.verification.verdict import output_ids
 
 
 def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, *, quiet: bool) -> Receipt:
@@ -66,6 +67,12 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
         ) from None
     if note:
         print(f"Note: {note}", file=sys.stderr)
+    if not output_ids(receipt.file.entry):
+        print(
+            f"Note: {file.name} holds a source table, so nothing is proven about where its values came from. "
+            "If you computed it, run that code in notebook cells, or in a script with `zkp run`.",
+            file=sys.stderr,
+        )
     receipt.save(f"{file}{SUFFIX}")
     # Reports take the last one of each name, so one that is published again moves to the end.
     session.published.pop((receipt.ledger_id, receipt.index), None)

@@ -161,7 +161,8 @@ class FileCheck:
         places = (Path(f"{file}{OPENING}"), file.with_name(name + OPENING))
         place = next(filter(os.path.isfile, places), None)
         if receipt and receipt.published:
-            return self._check_content(file, output_ids(receipt.entry)[0], receipt.published, receipt)
+            (published,) = receipt.values_by_table()
+            return self._check_content(file, published, receipt.published, receipt)
         # `zkp run --out` puts the receipts into another folder.
         lacks_own_receipt = receipt is None or bool(receipt.published_outputs)
         if namesakes := [
@@ -197,7 +198,12 @@ class FileCheck:
         if record.srs_id not in self._keys:
             reason = "No receipt has the verification key of its setup."
             return self._unchecked_finding([file], reason, "Ask for one that does.", self._agreed is not None)
-        versions = [other.version for other in self._receipts.values() if table in output_ids(other.entry)]
+        # A source that is published unchanged is not derived, but its file must match like that of any output.
+        versions = [
+            other.version
+            for other in self._receipts.values()
+            if table in (*output_ids(other.entry), *other.values_by_table())
+        ]
         try:
             if not (file.is_file() or file.is_dir()):
                 raise ProofRejected("It is not a regular file.")
