@@ -84,6 +84,8 @@ def pay_gap(tmp_path_factory):
 def test_the_first_cell_of_the_readme_gives_a_proof(notebook):
     receipt = notebook.run(code_blocks("README.md")[0][1])
     assert receipt.verify().status == "proven"
+    notebook.run('counts.zkp.publish("counts.csv")')
+    assert zkp.verify("counts.csv.zkp").tables["df"] == receipt.verify().tables["df"]
 
 
 @pytest.mark.quick
