@@ -77,6 +77,7 @@ pd.DataFrame(flights).to_csv("departures.csv", index=False)
         OWN_CACHE
         + """
 shutil.copytree(fixture("pay_gap") / "provider", ".", dirs_exist_ok=True)
+Path("payroll.handover").unlink()
 shutil.copy(fixture("pay_gap") / "union/pay_gap.result", ".")
 setenv("ZKP_NB_PROJECT", ".zkp")
 setenv("KEY", str(zkp.public_key("payroll@example.org")))

@@ -71,8 +71,9 @@ def test_a_correction_does_not_replace_an_encrypted_handover_with_a_readable_one
     first = zkp.make_handover(PAYROLL, job.agreement, to=key)
     sent = first.path.read_bytes()
     raised = PAYROLL.assign(pay=PAYROLL.pay + 1)
-    with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
-        zkp.make_handover(raised, job.agreement, correction="Refused")
+    for dry_run in (True, False):
+        with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
+            zkp.make_handover(raised, job.agreement, correction="Refused", dry_run=dry_run)
     assert first.path.read_bytes() == sent
     (statement,) = zkp.make_handover(raised, job.agreement, correction="A rise", to=key).statements
     assert (statement.corrects, statement.reason) == (first.statements[0].id, "A rise")

@@ -170,10 +170,10 @@ def make_handover(
             preview = make_preview(
                 method, draft.sources, results, draft.notes, is_correction=bool(correction)
             )
-            if dry_run:
-                return preview
             target = target or bundle_path(default_name(files[0]), "handover")
             check_stays_encrypted(target, recipients)
+            if dry_run:
+                return preview
             for number, (handovers, content) in enumerate(zip(draft.sign(progress), contents, strict=True)):
                 for signed in handovers:
                     assert signed.statement
