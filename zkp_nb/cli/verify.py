@@ -313,8 +313,8 @@ def _print_unchecked(verdicts: Sequence[tuple[str, Verdict]], table: Source | No
         beside = file.removesuffix(SUFFIX)
         if beside != file and os.path.isfile(beside) and os.path.realpath(beside) != checked_path:
             say(
-                f"Note: {beside} was NOT checked, and could hold other values than its receipt. "
-                f"To compare them, run: zkp audit {shlex.quote(file)}"
+                f"Note: {beside} was NOT checked, and may differ from its receipt. "
+                f"For a line that compares them, among other checks, run: zkp audit {shlex.quote(file)}"
             )
     if not all(verdict.log_known for verdict in accepted.values()):
         say(
@@ -328,7 +328,9 @@ def _complaint(file: str, verdict: Verdict, allow_asserted: bool) -> str:
     from zkp_nb.formats.receipt import SUFFIX
 
     if not verdict.ok and not file.endswith(SUFFIX) and os.path.isfile(file + SUFFIX):
-        return f"Give the receipt that lies beside it: zkp verify {shlex.quote(file + SUFFIX)}"
+        return (
+            f"If it is a data file, run `zkp verify {shlex.quote(file + SUFFIX)}` instead. {verdict.failure}"
+        )
     if verdict.status == "asserted" and verdict.ok and not allow_asserted:
         return "It holds no proof; --allow-asserted accepts it."
     if verdict.unproven and verdict.ok and not allow_asserted:

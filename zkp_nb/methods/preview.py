@@ -139,7 +139,7 @@ class HandoverPreview:
         sentences = []
         if self._is_correction:
             sentences.append(
-                f"{DIFFERENCING_RISK} Compare the figures yourself before you send this correction."
+                f"{DIFFERENCING_RISK} Compare the figures yourself before the analyst gets this correction."
             )
         # `zkp prove` warns below FEW_ROWS, and the custodian must know of that before signing.
         count = sum(len([*counted.small_figures(name, FEW_ROWS)]) for name, counted in self._results.items())

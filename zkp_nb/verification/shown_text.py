@@ -158,5 +158,5 @@ def tally_sentence(notebook: Notebook) -> str:
     sentence = f"Results of the notebook: {', '.join(parts) or 'none'}."
     pairs = (pair for cell in notebook.cells for pair in pairwise(cell.results))
     if any(first.kind == second.kind == "text" for first, second in pairs):
-        sentence += " Results that are printed in a row can share one mark."
+        sentence += " Results that are printed consecutively can share one mark."
     return sentence

@@ -272,7 +272,9 @@ def _approval(endorsement: Endorsement) -> Element:
     if endorsement.kind != "signature":
         return element("p", prose(str(endorsement)))
     name = element("b", endorsement.name)
-    caveat = "Anyone can sign under any name. To be sure who signed, ask them whether this is their key."
+    caveat = element(
+        "em", "Anyone can sign under any name. To be sure who signed, ask them whether this is their key."
+    )
     words: Content = (
         ["Approved by ", name, ", as required."]
         if endorsement.trusted
