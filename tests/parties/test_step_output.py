@@ -133,11 +133,13 @@ def test_proving_a_data_file_points_to_its_handover(printed, tmp_path, monkeypat
 @pytest.mark.slow("methods")
 def test_the_steps_of_the_uk_method_print_few_lines(agree, printed):
     rows = (f"{'FM'[row % 2]},No,{12 + row * 37 % 1900 / 100:.2f},{500 * (row % 3)}\n" for row in range(260))
-    Path("staff.csv").write_text("Sex,Leave,Rate,Bonus\n" + "".join(rows))
+    Path("staff.csv").write_text("Payroll\n\nSex,Leave,Rate,Bonus\nf,no,15,0\n" + "".join(rows))
     agreed = agree(f"uk-gender-pay-gap {UK} --organisation Acme --period 2026")
     assert len(beside_method(agreed)) <= MAX_LINES
     assert len(agreed.split()) < 600
-    assert len(beside_method(printed("handover staff.csv --method new.agreement"))) <= MAX_LINES
+    handed_over = printed("handover staff.csv --method new.agreement")
+    assert len(beside_method(handed_over)) <= MAX_LINES
+    assert re.search("Note: staff.csv: Skipped .*'Sex'.*'Leave'", handed_over)
     for command in (
         "prove staff.handover --out uk",
         f"check uk.result --method {agreed.split()[-1]} --report report.html",

@@ -92,9 +92,21 @@ def print_signed_tables(handovers: Sequence[Handover], file_name: str) -> None:
         say(f"Note on {file_name}: {note}", err=True)
 
 
+def _merge_by_file(sentences: Sequence[str]) -> list[str]:
+    """Consecutive notes of the form "FILE: sentence" as one note that names the file once."""
+    merged: list[str] = []
+    for sentence in sentences:
+        file, separator, text = sentence.partition(": ")
+        if separator and merged and merged[-1].startswith(file + separator):
+            merged[-1] += f" {text}"
+        else:
+            merged.append(sentence)
+    return merged
+
+
 def _print_first(heading: str, sentences: Sequence[str], *, details: bool) -> None:
     shown = sentences if details or len(sentences) <= _MAX_NOTES + 1 else sentences[:_MAX_NOTES]
-    for sentence in shown:
+    for sentence in shown if details else _merge_by_file(shown):
         say(f"{heading}: {sentence}", err=True)
     if len(shown) < len(sentences):
         say(f"Add --details for {count_of(len(sentences) - len(shown), 'more such line')}.", err=True)
