@@ -144,6 +144,7 @@ def test_a_product_in_pandas_costs_two_range_checks_against_overflow(cost_of):
     checked = cost_of(RANGES_IN_PANDAS)
     assert checked.fractions == cost_of(RANGES).fractions + 2 * 4
     assert checked.cells == 10
+    assert checked.proofs == [2784]
 
 
 def test_a_published_count_and_sum_is_one_short_proof(cost_of):
@@ -175,7 +176,11 @@ def test_suppressed_counts_of_a_padded_table(cost_of):
     assert cost_of(COUNTS, is_padded=True) == (1, 1, [1376], "")
 
 
-@pytest.mark.parametrize(("code", "fractions"), [(PAY_GAP, 4), (RANGES, 8)], ids=["pay gap", "three ranges"])
+@pytest.mark.parametrize(
+    ("code", "fractions"),
+    [(PAY_GAP, 4), (RANGES, 8), (RANGES_IN_PANDAS, 16)],
+    ids=["pay gap", "three ranges", "three ranges in pandas"],
+)
 def test_capped_proofs_take_no_table(cost_of, monkeypatch, code, fractions):
     monkeypatch.setenv("ZKP_NB_MAX_PROOF_BYTES", "2048")
     cost = cost_of(code)
