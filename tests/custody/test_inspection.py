@@ -7,6 +7,7 @@ import pandas as pd
 import pyreadstat
 import pytest
 
+from tests.table import opendocument
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.reading import SourceReading
@@ -153,6 +154,24 @@ def test_text_among_numbers_is_listed_and_cannot_be_accepted(options):
 )
 def test_workbooks(sheets, options, expected):
     assert inspect_book(sheets, **options) == expected
+
+
+@pytest.mark.parametrize(
+    ("rows", "expected"),
+    [
+        ([], {}),
+        (
+            [["Ed", opendocument.cell("M", rows_spanned=2), 5], ["Fe", opendocument.COVERED, 6]],
+            {"merged-cells:sex": [7]},
+        ),
+        ([[opendocument.cell("Ed", rows_spanned=2), "M", 5], [opendocument.COVERED, "M", 6]], {}),
+        ([["Ed", "M", opendocument.ERROR]], {"bad": [6]}),
+        ([[opendocument.ERROR, "M", 5]], {}),
+    ],
+)
+def test_opendocument_spreadsheets(rows, expected):
+    opendocument.write("staff.ods", data=ROWS + rows)
+    assert rows_by_finding(inspect("staff.ods", "pandas.read_excel", engine="calamine")) == expected
 
 
 def test_bad_cells_of_other_types():

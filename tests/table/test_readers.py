@@ -19,6 +19,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
+from tests.table import opendocument
 from zkp_nb.cli.reading import FileOptions
 from zkp_nb.errors import TableError
 from zkp_nb.srs import MAX_ROWS
@@ -326,24 +327,9 @@ def test_workbooks() -> None:
 
 
 def test_an_opendocument_spreadsheet():
-    def cell_xml(value):
-        if isinstance(value, str):
-            return f'<table:table-cell office:value-type="string"><text:p>{value}</text:p></table:table-cell>'
-        return f'<table:table-cell office:value-type="float" office:value="{value}"/>'
-
-    prefix = "urn:oasis:names:tc:opendocument:xmlns"
-    namespaces = " ".join(f'xmlns:{name}="{prefix}:{name}:1.0"' for name in ("office", "table", "text"))
-    rows = "".join(f"<table:table-row>{''.join(map(cell_xml, row))}</table:table-row>" for row in ROWS)
-    content = (
-        f"<office:document-content {namespaces}><office:body><office:spreadsheet>"
-        f'<table:table table:name="data">{rows}</table:table>'
-        "</office:spreadsheet></office:body></office:document-content>"
-    )
-    with zipfile.ZipFile("a.ods", "w") as archive:
-        archive.writestr("mimetype", "application/vnd.oasis.opendocument.spreadsheet")
-        archive.writestr("META-INF/manifest.xml", f'<manifest xmlns="{prefix}:manifest:1.0"/>')
-        archive.writestr("content.xml", content)
-    assert told("a.ods")[0] == TABLE
+    assert told(opendocument.write("a.ods", data=ROWS)) == (TABLE, "")
+    merged = [[opendocument.cell("nails", rows_spanned=2), 1, 2], [opendocument.COVERED, 3, 4]]
+    assert "The sheet has merged cells." in told(opendocument.write("a.ods", data=ROWS + merged))[1]
 
 
 def test_numbers_stored_as_text_beside_others() -> None:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from itertools import chain
+from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
@@ -20,7 +21,7 @@ from zkp_nb.proving.project.label_uses import label_uses
 from zkp_nb.proving.project.source_files import ReadTable, read_checked_source, read_tables
 from zkp_nb.table import DataFile, Table
 from zkp_nb.table.inspection.findings import BadRow, DataRefused, Finding, parse_accepted
-from zkp_nb.table.inspection.located import LocatedTable
+from zkp_nb.table.inspection.located import LocatedFile, LocatedTable
 from zkp_nb.table.inspection.raw import Mask, Positions
 from zkp_nb.table.inspection.structure import (
     layout_findings,
@@ -30,6 +31,7 @@ from zkp_nb.table.inspection.structure import (
     unread_sheets,
 )
 from zkp_nb.table.inspection.values import infinity_findings, label_findings, null_word_notes, number_findings
+from zkp_nb.table.readers.sheet_xml import is_xlsx
 
 
 class SourceCells(NamedTuple):
@@ -169,6 +171,8 @@ class Inspection:
             findings += layout_findings(part)
             findings += row_findings(part, known_labels)
             findings += number_findings(part)
+            if not self.sources[name].unfit:  # Otherwise the errors are already listed.
+                findings += _error_cell_findings(part)
             notes += null_word_notes(part)
             if not part.options.reader:
                 continue  # The reader of `zkp commit` has made its own notes.
@@ -235,6 +239,17 @@ def _text_rows_among(table: LocatedTable, rows: Positions) -> Positions:
     if len(table.parts) > 1 or table.parts[0].options.reader != READER:
         return rows[:0]
     return np.unique(rows[lone_text_rows(table.parts[0])[rows]])
+
+
+def _error_cell_findings(part: LocatedFile) -> list[Finding]:
+    """Errors such as #N/A that a library read as empty cells. Those of .xlsx files are refused while reading."""
+    is_workbook = part.raw and part.raw.sheet
+    if not is_workbook or not part.options.is_library or is_xlsx(Path(part.file)):
+        return []
+    from zkp_nb.table.inspection.unfit import unfit_cells  # It imports pandas.
+
+    columns = unfit_cells(part, mistyped=())
+    return [finding for column in columns.values() for finding in column.findings]
 
 
 def _sheet_of(table: LocatedTable) -> str:

@@ -14,6 +14,7 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import TableError
 from zkp_nb.table.inspection.raw import RawTable, ReaderOptions, Sheet, locate_header
 from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, Row
+from zkp_nb.table.readers.merged_cells import load_sheet, merged_ranges
 from zkp_nb.table.readers.sheets import _MAX_CELLS, _spelled
 
 
@@ -23,7 +24,7 @@ def read_sheet(path: Path, options: ReaderOptions, names: Collection[str], taken
         with path.open("rb") as stream:
             book = CalamineWorkbook.from_filelike(stream)
         entries = [entry for entry in book.sheets_metadata if entry.typ == SheetTypeEnum.WorkSheet]
-        contents = {entry.name: book.get_sheet_by_name(entry.name) for entry in entries}
+        contents = {entry.name: load_sheet(book, entry.name) for entry in entries}
     except CalamineError:
         raise TableError(
             f"The file {path.name!r} is damaged, protected by a password, or no workbook."
@@ -50,7 +51,7 @@ def read_sheet(path: Path, options: ReaderOptions, names: Collection[str], taken
         sheet=sheet,
         other_sheets=[other for other in sheets if other is not sheet and other.head],
         text_cells=[np.array([type(cell) is str for cell in column]) for column in stored],
-        merged=content.merged_cell_ranges or [],
+        merged=merged_ranges(path, content),
     )
 
 

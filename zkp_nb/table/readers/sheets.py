@@ -14,10 +14,18 @@ from typing import Any, Final
 from xml.etree import ElementTree
 
 import pyarrow as pa
-from python_calamine import CalamineError, CalamineSheet, CalamineWorkbook, SheetTypeEnum, SheetVisibleEnum
+from python_calamine import (
+    CalamineError,
+    CalamineSheet,
+    CalamineWorkbook,
+    CellError,
+    SheetTypeEnum,
+    SheetVisibleEnum,
+)
 
 from zkp_nb.errors import TableError
 from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, skip_to_header, to_table
+from zkp_nb.table.readers.merged_cells import load_sheet, merged_ranges
 from zkp_nb.table.readers.options import Reading, name_list
 from zkp_nb.table.readers.sheet_xml import is_uncalculated, is_xlsx
 from zkp_nb.table.readers.stacking import read_stacked
@@ -62,7 +70,7 @@ def _matching_sheets(reading: Reading, book: CalamineWorkbook) -> dict[str, Cala
         for entry in book.sheets_metadata
         if entry.typ == SheetTypeEnum.WorkSheet and entry.visible == SheetVisibleEnum.Visible
     )
-    matching = (book.get_sheet_by_name(name) for name in visible if fnmatchcase(name, pattern))
+    matching = (load_sheet(book, name) for name in visible if fnmatchcase(name, pattern))
     sheets = {sheet.name: sheet for sheet in matching if sheet.height}
     if others := [name for name in book.sheet_names if name not in sheets]:
         reading.omitted.append(f"Left out, as hidden, empty or not matching: the sheets {name_list(others)}.")
@@ -94,7 +102,7 @@ def _read_sheet(reading: Reading, sheet: CalamineSheet) -> pa.Table:
             _check_typed_numbers(reading, column, top + 2)
         elif stored and stored <= {dt.time, dt.timedelta}:
             kinds[at] = "duration"
-    if any(start[0] > top for start, _ in sheet.merged_cell_ranges or ()):
+    if any(start[0] > top for start, _ in merged_ranges(Path(file), sheet)):
         reading.notes.append("The sheet has merged cells. The first has the value, and the others are null.")
     columns = [pa.array(column, pa.large_string()) for column in zip(*rows[above:], strict=True)]
     table = to_table(reading, Grid(columns, top, kinds=kinds))
@@ -130,10 +138,11 @@ def _sheet(reading: Reading, book: CalamineWorkbook) -> CalamineSheet:
                 f"The workbook {file.name!r} has no sheet {file.sheet!r}.",
                 todo=f"Its sheets are {', '.join(map(repr, names))}.",
             )
-        chosen = book.get_sheet_by_name(numbered[str(file.sheet)])
+        chosen = load_sheet(book, numbered[str(file.sheet)])
         others = [name for name in names if name != chosen.name]
     else:
-        filled = [sheet for sheet in map(book.get_sheet_by_name, names) if sheet.height]
+        loaded = (load_sheet(book, name) for name in names)
+        filled = [sheet for sheet in loaded if sheet.height]
         hidden = {each.name for each in sheets if each.visible != SheetVisibleEnum.Visible}
         visible = [sheet for sheet in filled if sheet.name not in hidden] or filled
         tables = [sheet for sheet in visible if sheet.height > 1 and sheet.width > 1] or visible
@@ -197,8 +206,9 @@ def _restore_errors(reading: Reading, sheet: str, values: list[list[Any]]) -> bo
 
 
 def failed_cells_of(workbook: Path, sheet: str) -> Iterator[tuple[int, int, str]]:
-    """Yields the row and column, from 0, and the text of each error or uncalculated formula in an .xlsx sheet."""
+    """Yields the row and column, from 0, and the text of each error, and in .xlsx of each uncalculated formula."""
     if not is_xlsx(workbook):
+        yield from _error_cells(workbook, sheet)
         return
     with zipfile.ZipFile(workbook) as archive:
         content = archive.read(_part(archive, sheet))
@@ -207,6 +217,17 @@ def failed_cells_of(workbook: Path, sheet: str) -> Iterator[tuple[int, int, str]
             yield row, column, cell.findtext("{*}v") or "#VALUE!"
         elif is_uncalculated(cell):
             yield row, column, f"={cell.findtext('{*}f')}"
+
+
+def _error_cells(workbook: Path, name: str) -> Iterator[tuple[int, int, str]]:
+    with workbook.open("rb") as stream:
+        book = CalamineWorkbook.from_filelike(stream)
+    sheet = book.get_sheet_by_name(name, load_merged_cells=False)
+    rows: list[list[Any]] = sheet.to_python(skip_empty_area=False, preserve_errors=True)
+    for row, cells in enumerate(rows):
+        for column, cell in enumerate(cells):
+            if isinstance(cell, CellError):
+                yield row, column, cell.value
 
 
 def _part(archive: zipfile.ZipFile, sheet: str) -> str:

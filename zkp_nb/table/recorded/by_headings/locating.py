@@ -19,6 +19,7 @@ from zkp_nb.formats.methods.heading_rules import HeadingRules, match_key
 from zkp_nb.table.readers import delimited, sheets
 from zkp_nb.table.readers.encoding import utf8_content
 from zkp_nb.table.readers.layout import HEAD_ROWS, Row, extent
+from zkp_nb.table.readers.merged_cells import load_sheet
 from zkp_nb.table.readers.options import WORDS, DataFile, Reading, name_list
 from zkp_nb.table.readers.sheet_xml import is_uncalculated, is_xlsx
 from zkp_nb.util.suggestions import did_you_mean
@@ -108,7 +109,7 @@ def _refuse_shifted_rows(unnamed: Sequence[Sequence[object]], first_row: int, pa
 
 
 def _locate_in_sheets(book: CalamineWorkbook, path: Path, rules: HeadingRules) -> LocatedTable:
-    candidates = {name: book.get_sheet_by_name(name) for name in _candidate_sheets(book, path, rules)}
+    candidates = {name: load_sheet(book, name) for name in _candidate_sheets(book, path, rules)}
     heads = {name: _first_rows(sheet) for name, sheet in candidates.items()}
     headers = _find_headers(heads, rules)
     if not headers:
@@ -166,7 +167,7 @@ def _rows_with_errors(sheet: CalamineSheet, path: Path) -> list[list[object]]:
 def _refuse_merged_rows(sheet: CalamineSheet, header: Row, position: int, rules: HeadingRules) -> None:
     """A merged cell seems to hold its value for several people, but only the first of them has it."""
     agreed = {*map(match_key, rules.headings)}
-    for (top, left), (bottom, right) in sheet.merged_cell_ranges or ():
+    for (top, left), (bottom, right) in sheet.merged_cell_ranges:
         headings = [heading for heading in header[left : right + 1] if match_key(heading) in agreed]
         if headings and position < top < bottom:
             raise TableError(
