@@ -38,7 +38,15 @@ async def take(storage: str, who: str) -> str:
     return "alone" if quota.away else "shared"
 
 
+@pytest.fixture
+def long_timeouts(monkeypatch):
+    """A node also counts alone after a slow handshake, which would look like a refused certificate."""
+    monkeypatch.setattr("zkp_nb.server.quota._PATIENCE", {"socket_connect_timeout": 30, "socket_timeout": 30})
+    monkeypatch.setattr("zkp_nb.server.quota._ALTOGETHER", 30)
+
+
 @pytest.mark.anyio
+@pytest.mark.usefixtures("long_timeouts")
 @pytest.mark.parametrize("kinds", [("valkey",), ("valkey", "sentinel")])
 async def test_valkey_and_the_node_verify_each_other(kinds: tuple[str, ...], tmp_path: Path) -> None:
     ports = {kind: services.free_port() for kind in kinds}
