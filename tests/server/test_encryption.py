@@ -40,7 +40,7 @@ async def take(storage: str, who: str) -> str:
 
 @pytest.fixture
 def long_timeouts(monkeypatch):
-    """A node also counts alone after a slow handshake, which would look like a refused certificate."""
+    """A node counts requests locally after a slow handshake too, which would look like a refused certificate."""
     monkeypatch.setattr("zkp_nb.server.quota._PATIENCE", {"socket_connect_timeout": 30, "socket_timeout": 30})
     monkeypatch.setattr("zkp_nb.server.quota._ALTOGETHER", 30)
 
