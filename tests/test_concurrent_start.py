@@ -47,6 +47,7 @@ def open_project(folder, _):
         return created, signer, project.ledger.key
 
 
+@pytest.mark.slow("workflows")
 def test_both_get_the_same_signing_key_and_ledger(at_once, tmp_path):
     for attempt in range(10):
         folder = tmp_path / str(attempt)
@@ -108,6 +109,7 @@ def prove_tables_of_the_other(folder, number):
             assert zkp.verify(project.prove(table, [zkp.between("age", 0, 100 + number)])).ok
 
 
+@pytest.mark.slow("workflows")
 def test_both_prove_into_one_new_project(at_once, tmp_path):
     first, second = at_once(commit_and_prove, tmp_path)
     at_once(prove_tables_of_the_other, tmp_path)

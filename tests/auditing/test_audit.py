@@ -207,6 +207,7 @@ def test_an_assumed_type_fails():
     assert zkp.audit(receipt, lenient(allow={"assumed_types": True}))
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(
     ("claim", "rules"),
     [

@@ -86,6 +86,7 @@ def test_released_receipts_meet_their_own_draft(folder):
     assert [finding.detail for finding in failures if finding.rule in ("claim", "threshold")] == []
 
 
+@pytest.mark.slow("workflows")
 def test_models_and_splits(sender):  # noqa: F811
     sender.run(
         "from sklearn.linear_model import LinearRegression",

@@ -284,6 +284,7 @@ def test_a_project_that_is_a_file(here: Path, capsys: pytest.CaptureFixture[str]
     assert capsys.readouterr().err.startswith("Error: ")
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.skipif(os.name == "nt", reason="no process can send that to one other there")
 def test_ctrl_c_ends_with_a_sentence(here: Path) -> None:
     draw = pd.DataFrame({f"c{number}": range(400_000) for number in range(8)})
@@ -308,6 +309,7 @@ def test_the_program_is_installed_under_its_name(here: Path) -> None:
     assert all(command.name in done.stdout for command in commands if command.name)
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("encoding", ["cp437", "cp1252", "utf-8"])
 def test_output_fits_into_every_code_page(here: Path, encoding: str) -> None:
     """Windows gives files and pipes an old one."""

@@ -37,6 +37,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(
     ("command", "without"),
     [

@@ -50,6 +50,7 @@ def refusal_of(lines, real):
     return refusal.value
 
 
+@pytest.mark.slow("methods")
 def test_conditions_of_every_form_are_traced(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     refusal = refusal_of([*CONDITIONS, "s.groupby('year').pay.sum().to_csv('out.csv')"], REAL)

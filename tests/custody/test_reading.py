@@ -159,6 +159,7 @@ def test_the_self_check_finds_a_changed_source(route):
         route.make(code, csv(header=False), check=True)
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(("signed", "agreed"), [(None, CODED), (PLAIN, CODED), (CODED, PLAIN)])
 def test_another_reading_is_refused(route, signed, agreed):
     other = route.make(signed or PLAIN, csv())
@@ -187,6 +188,7 @@ def test_files_that_matter_one_by_one_are_no_pattern(route, code):
     assert [*route.make(MONTHLY + code, months).sources] == ["pay-00", "pay-01", "pay-02"]
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     ("code", "write", "file", "cause"),
     [
@@ -263,6 +265,7 @@ CELLS = st.sampled_from([
 COLUMNS = st.lists(CELLS, min_size=1, max_size=3)
 
 
+@pytest.mark.slow("methods")
 def test_whatever_is_signed_is_adopted(route):
     codes = PLAIN, "d = pl.read_csv('staff.csv', try_parse_dates=True)" + IN_POLARS
     methods = [None, *(route.make(code, csv()) for code in codes)]

@@ -20,6 +20,7 @@ VERSION_2_FAULT = 2753
 """After a change to the generator, take a seed from `search(range(5000), 2)` under the patch of its test."""
 
 
+@pytest.mark.slow("differential")
 def test_random_plans_have_one_result():
     report = search(range(40))
     assert (report.faults, report.shortfalls()) == ([], []), str(report)

@@ -50,7 +50,7 @@ def test_notebook_opens_receipts_too(
     shot(f"viewer-notebook-{status}")
 
 
-@pytest.mark.standard
+@pytest.mark.standard(cases=["a result and its digest"])
 @pytest.mark.parametrize("how", ["a byte", "a result and its digest", "not text"])
 def test_a_changed_receipt_is_refused_and_nothing_of_it_is_told(
     page: Page, jupyter: Jupyter, folder: Path, shot: Shot, how: str

@@ -46,6 +46,7 @@ def test_prices_are_rounded_as_each_library_does(code):
         followed.fit(wrong)
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(
     "code",
     [

@@ -62,6 +62,7 @@ def iterations(code, loop):
     return [run(code, STAFF, row.team, row.pay) for row in LOOPS[loop](STAFF).itertuples()]
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("loop", LOOPS)
 @pytest.mark.parametrize(
     "code",
@@ -87,6 +88,7 @@ def test_scalars(staff, loop, code):
     np.testing.assert_allclose(evaluate(outer.rows, bound), iterations(code, loop))
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("loop", LOOPS)
 @pytest.mark.parametrize(
     "code",

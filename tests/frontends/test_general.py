@@ -121,12 +121,14 @@ def cases(*texts):
     return pytest.mark.parametrize("code", [line for text in texts for line in text.strip().splitlines()])
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @cases(EQUAL, CONSTANT_FRAMES)
 def test_it_gives_what_pandas_gives(code):
     general = General(code, DUMMY)
     assert (general.mismatch(DUMMY), general.mismatch(REAL)) == (None, None)
 
 
+@pytest.mark.slow("workflows", one_in=8)
 @cases(Path(__file__).with_name("idioms.txt").read_text())
 def test_idioms_of_reports_hold_with_other_nulls_and_ties(code):
     other = FRAMES["t"].assign(
@@ -138,6 +140,7 @@ def test_idioms_of_reports_hold_with_other_nulls_and_ties(code):
     assert (general.mismatch(FRAMES), general.mismatch({**FRAMES, "t": other})) == (None, None)
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @cases(RAISING)
 def test_it_has_no_result_where_pandas_raises(code, monkeypatch):
     errors, require = set(), Context.require

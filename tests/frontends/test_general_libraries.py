@@ -101,6 +101,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("code", EXACT, ids=range(len(EXACT)))
 def test_right_on_any_data(code):
     general = General(PREAMBLE + code, DUMMY)
@@ -108,6 +109,7 @@ def test_right_on_any_data(code):
     assert general.mismatch(AWKWARD) is None
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("code", CONDITIONAL, ids=range(len(CONDITIONAL)))
 def test_right_where_its_condition_holds(code):
     general = General(PREAMBLE + code, DUMMY)

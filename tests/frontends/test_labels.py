@@ -50,6 +50,7 @@ codes = {k: at for at, k in enumerate(t.g.value_counts().index)}; t.assign(y=t.g
 """.strip().splitlines()
 
 
+@pytest.mark.slow("workflows", one_in=8)
 @pytest.mark.parametrize("code", CASES)
 def test_every_column_fits(code):
     assert Followed(code, FRAMES).fit().unproven == {}

@@ -78,6 +78,7 @@ def random_chain(seed):
     return "\n".join(lines), frames
 
 
+@pytest.mark.slow("workflows", one_in=8)
 @pytest.mark.parametrize("seed", range(CHAINS))
 def test_a_random_chain_fits_and_a_changed_cell_does_not(seed):
     followed = Followed(*random_chain(seed))

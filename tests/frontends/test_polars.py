@@ -115,12 +115,14 @@ def followed(code):
     return Followed(PREAMBLE + code, FRAMES)
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("exprs", EXPRESSIONS, ids=range(len(EXPRESSIONS)))
 def test_expressions(exprs):
     found = followed(f"t.select('id', *(it.alias(f'c{{n}}') for n, it in enumerate([{exprs}])))")
     assert found.fit(partial=True).unproven == {}
 
 
+@pytest.mark.slow("workflows", one_in=8)
 @pytest.mark.parametrize("code", ORDERED, ids=range(len(ORDERED)))
 def test_frames_and_their_order(code):
     found = followed(code)
@@ -129,6 +131,7 @@ def test_frames_and_their_order(code):
     assert len(found.real) == 1 or "sort" in (plan.op, plan.input.op)
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("code", UNORDERED, ids=range(len(UNORDERED)))
 def test_frames_in_any_order(code):
     found = followed(code)

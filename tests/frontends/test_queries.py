@@ -79,6 +79,7 @@ def frames():
     return {name: variables[name] for name in ("sales", "customers", "early", "late")}
 
 
+@pytest.mark.slow("workflows", one_in=8)
 @pytest.mark.parametrize("query", DAILY, ids=range(len(DAILY)))
 def test_daily_queries_are_exact(frames, query):
     used = {name: each for name, each in frames.items() if f" {name}" in query}

@@ -154,6 +154,7 @@ POPPED = {f"{name}.numeric_only" for name in ("cummax", "cummin", "cumsum", "ran
 """Arguments that are read from the dictionary of keywords."""
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.filterwarnings("ignore")
 def test_no_argument_vanishes(walk):
     vanished, refused = set(), 0

@@ -104,6 +104,7 @@ m = RidgeClassifier().fit(t[N], t.x > 0); pd.DataFrame({"a": [m.score(u[N], u.p 
 """.strip().splitlines()
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("code", TRANSFORMERS, ids=range(len(TRANSFORMERS)))
 def test_what_a_transformer_learns_is_in_the_plan(code):
     found = Followed(PREAMBLE + code, FRAMES)

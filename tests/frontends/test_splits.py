@@ -50,6 +50,7 @@ t.iloc[list(ms.RepeatedStratifiedKFold(n_splits=3, n_repeats=2, random_state=3).
 """
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("code", CASES.strip().split("\n"))
 def test_the_plan_gives_the_real_rows_in_their_order(code):
     plan = Followed(IMPORTS + code, FRAMES).fit().planned.plan

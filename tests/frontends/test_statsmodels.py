@@ -201,6 +201,7 @@ def longley():
     )
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(("reference", "method"), [(norris, "pinv"), (pontius, "qr"), (longley, "pinv")])
 def test_certified_results_are_proven_and_nearby_ones_are_not(reference, method):
     data, formula, certified = reference()

@@ -57,6 +57,7 @@ def _no_table_of_results(monkeypatch):
     monkeypatch.setattr("zkp_nb.frontends.pandas.cols.MAX_TABULATED", 0)
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("columns", PANDAS, ids=range(len(PANDAS)))
 def test_pandas(columns):
     assert (

@@ -65,6 +65,7 @@ def test_the_pre_commit_hook_is_a_command_that_works():
     assert subprocess.run(command, capture_output=True).returncode == 0
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("policy", "code", "printed"),
     [

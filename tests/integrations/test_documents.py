@@ -20,6 +20,7 @@ from zkp_nb.ledger.keys import create_key
 croissant = pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore::SyntaxWarning")
 
 
+@pytest.mark.slow("workflows")
 @croissant
 def test_croissant_loads_the_published_table(pipeline: Path) -> None:
     import mlcroissant
@@ -88,6 +89,7 @@ def test_another_file_is_not_attested(pipeline: Path) -> None:
     assert not Path("a.jsonl").exists()
 
 
+@pytest.mark.slow("workflows")
 def test_an_attestation_is_valid_signed_and_carries_the_receipts(
     pipeline: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

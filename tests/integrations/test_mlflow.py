@@ -24,6 +24,7 @@ def mlflow(here: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
     mlflow.set_tracking_uri(None)
 
 
+@pytest.mark.slow("workflows")
 def test_a_run_gets_datasets_receipts_and_metrics(mlflow: Any, pipeline: Path) -> None:
     with mlflow.start_run() as active:
         run_id = log_mlflow(pipeline / "receipts", contexts={"scored": "eval"})

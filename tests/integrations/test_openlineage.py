@@ -116,6 +116,7 @@ CASES = {
 }
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("case", CASES)
 def test_column_lineage(project: zkp.Project, case: str) -> None:
     result, claim, columns, rows = CASES[case]

@@ -67,6 +67,7 @@ def holds(check: Any, *errors: type[Exception]) -> bool:
     return True
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("schema", SCHEMAS)
 def test_we_agree_with_pandera(schema: pa.DataFrameSchema) -> None:
     ours = holds(lambda: zkp.conforms(schema).state(committed(LOANS)), StatementError)

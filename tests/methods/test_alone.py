@@ -89,6 +89,7 @@ def test_a_method_writes_the_bytes_of_its_script(job):
     assert OUT.read_text() == expected
 
 
+@pytest.mark.slow("methods")
 def test_a_workbook_has_a_receipt_for_each_sheet():
     sheets = """with pd.ExcelWriter('out/b.xlsx') as book:
         t.to_excel(book, sheet_name='one')
@@ -125,6 +126,7 @@ def test_a_table_that_breaks_the_rule_is_not_written(monkeypatch):
     assert "output rule is proven" in str(zkp.audit("out", LENIENT))
 
 
+@pytest.mark.slow("methods")
 def test_a_tie_of_floats_gets_the_value_of_the_method():
     Path("staff.csv").write_text("sex,pay\nF,17.75\nM,20\n")
     method = agree("t = ((1 - staff.groupby('sex').pay.median() / 20) * 100).round(1)", check=True)
@@ -134,6 +136,7 @@ def test_a_tie_of_floats_gets_the_value_of_the_method():
     assert "11.2" in OUT.read_text()
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize("has_method", [True, False])
 def test_an_unrounded_quotient_is_its_nearest_float(has_method):
     Path("staff.csv").write_text("sex,pay\nF,0.1\nF,0.2\nM,1\n")
@@ -206,6 +209,7 @@ def test_a_run_fails_if_its_audit_would(monkeypatch):
     assert "The audit of these outputs fails." in done.trouble
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize("writing", ["to_parquet('out/t.parquet')", "to_csv('out/t.csv.gz')"])
 def test_a_binary_file_published_without_its_method_passes_it(writing):
     method = agree(TOTALS, f"t = t.to_frame()\nt.{writing}")

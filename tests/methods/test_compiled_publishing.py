@@ -26,6 +26,7 @@ def publish(code, exit_code):
     return zkp_in(Path.cwd(), "run", "--publish", "totals.csv", "job.py", code=exit_code)
 
 
+@pytest.mark.slow("methods")
 def test_a_loop_over_groups_is_published():
     assert "staff.csv" in publish("", 0)
     assert [*map(list, zkp.verify("totals.csv.zkp").published.values)] == [

@@ -19,6 +19,7 @@ def read_payroll(folder, column, cell):
     return read.frame
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize("column", ["Bonus", "Gender"])
 @pytest.mark.parametrize("cell", ["#N/A", "#DIV/0!", "=F5*0.1"])
 def test_it_stops_the_handover_although_the_column_may_be_empty(tmp_path, column, cell):

@@ -37,7 +37,6 @@ def method_of(tmp_path_factory):
     return make
 
 
-@pytest.mark.standard(cases=["pay_gap.py-small"])
 @pytest.mark.parametrize("data", DATA)
 @pytest.mark.parametrize("script", SCRIPTS)
 def test_an_honest_run_passes(method_of, tmp_path, script, data):

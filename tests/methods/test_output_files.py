@@ -99,6 +99,7 @@ def write_file(method, folder):
     return folder / file.name, file, values
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize("code", WRITERS)
 def test_the_method_writes_what_the_script_does(make, tmp_path, code):
     method = Method.read(make(code).method.save(tmp_path / "job.method"))
@@ -156,6 +157,7 @@ def test_a_link_out_of_the_folder_is_refused(tmp_path):
         path_in(tmp_path, OutputFile(path="out/t.csv", format="csv", tables=(FileTable(output="t"),)))
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     ("code", "cause"),
     [

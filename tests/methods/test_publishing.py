@@ -212,6 +212,7 @@ def test_signatures_and_reports_keep_the_values(sent, monkeypatch):
     assert zkp.verify("report.html").published
 
 
+@pytest.mark.slow("methods")
 def test_a_plain_run_keeps_what_its_script_published(sent):
     Path("job.py").write_text("import zkp_nb\n" + JOB.replace("totals.to_csv", "totals.zkp.publish"))
     zkp_in(Path.cwd(), "run", "job.py")
@@ -307,6 +308,7 @@ def test_honest_values_and_files_pass(analyst, name):
         check_rows(file, dataset.record, rows)
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(("hours", "meets_conditions"), [(2.5, True), (0, False)])
 def test_publishing_proves_the_plan_of_the_method_or_else_one_that_fits(tmp_path, hours, meets_conditions):
     (tmp_path / "sent").mkdir()

@@ -94,6 +94,7 @@ def test_refusals(tmp_path, text, cause):
     assert cause in str((compiled.problems or compiled.outputs[0].problems)[0])
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "value", ["age // 10", "age::INT", "ward || age", "day::DATE", "day - DATE '2020-01-01'"]
 )

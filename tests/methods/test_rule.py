@@ -49,6 +49,7 @@ def failures(method, **policy):
     return " ".join(finding.detail for finding in zkp.audit("out", LENIENT | policy, method=method).failures)
 
 
+@pytest.mark.slow("methods")
 def test_the_rule_needs_no_flag_or_policy():
     write_staff(6, 5)
     method = agree(COUNTS + TOTAL, BOTH, rule="acro")

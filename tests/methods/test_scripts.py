@@ -1,6 +1,7 @@
 """`zkp method make` and `zkp run --method` on scripts and notebooks as people write them."""
 
 import nbformat
+import pytest
 
 import zkp_nb as zkp
 from tests.methods.data import write_sources
@@ -26,6 +27,7 @@ main()
 """
 
 
+@pytest.mark.slow("methods")
 def test_a_method_from_a_notebook_passes_the_script(tmp_path):
     notebook = nbformat.v4.new_notebook(cells=[*map(nbformat.v4.new_code_cell, SCRIPT.split("\n\n"))])
     nbformat.write(notebook, tmp_path / "job.ipynb")
@@ -40,6 +42,7 @@ def test_a_method_from_a_notebook_passes_the_script(tmp_path):
     assert [*audit.method.outputs] == ["series", "share", "totals"]
 
 
+@pytest.mark.slow("methods")
 def test_a_loop_that_needs_the_dummy_values_makes_them_a_condition(tmp_path):
     (tmp_path / "job.py").write_text(
         "import pandas as pd\ndf = pd.read_csv('payroll.csv')\nfor name in df.category.unique().tolist():\n"

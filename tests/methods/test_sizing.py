@@ -56,6 +56,7 @@ def script(tmp_path, monkeypatch):
         yield write
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize("job", JOBS)
 def test_the_estimate_suffices_and_is_not_far_too_large(script, job):
     made = make_method(script(JOBS[job]), check=False)
@@ -83,6 +84,7 @@ def test_the_costly_step_is_named(script):
     assert 1500 < source_capacity(made.method, made.dummies, MAX_DEFAULT_SETUP) < 3000
 
 
+@pytest.mark.slow("methods")
 def test_a_shown_result_that_is_too_large_does_not_refuse_the_others(script):
     job = script(f"{CLEANING}\nprint(out)\nout = staff.groupby('team').pay.sum()")
     made = make_method(replace(job, shown=ShownOptions(is_on=True)), rows=10**6)

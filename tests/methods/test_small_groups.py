@@ -66,6 +66,7 @@ def test_what_is_made_of_aggregates_is_no_small_table(analyst, staff):
     assert ["`board` has only 4 rows" in warning for warning in board.warnings] == [True]
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "spread",
     [

@@ -35,6 +35,7 @@ def assert_exact_chain():
     assert any(line.sentence.startswith("`out") and "* 3" in line.sentence for line in steps), steps
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("layout", LAYOUTS)
 @pytest.mark.parametrize("program", PROGRAMS)
 def test_by_hand(notebook, program, layout):
@@ -58,6 +59,7 @@ def test_tracked(notebook, layout):
     assert session.project().log(1)[0].sentence.startswith("`output ")
 
 
+@pytest.mark.slow("workflows")
 def test_one_line_of_a_script(tmp_path, monkeypatch):
     monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
     (tmp_path / "in.csv").write_text("x\n1\n3\n4\n")

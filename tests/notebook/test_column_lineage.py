@@ -40,6 +40,7 @@ def test_the_other_columns_are_proven(mid):
     assert trace.came_from("mid", "src", allow_asserted=True).ok
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(
     ("code", "unbroken"),
     [
@@ -107,6 +108,7 @@ def test_a_constant_that_nobody_wrote_is_committed_and_not_shown(notebook, mid, 
     assert not any(b"987654321" in each.entry.leaf() for each in ledger.entries(0, ledger.size))
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(
     ("code", "exact"),
     [

@@ -22,6 +22,7 @@ def shop(notebook):
     return notebook.begin(SHOP, "sales", "shops")
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(
     "code",
     [

@@ -57,6 +57,7 @@ def test_a_stopped_wait_is_one_line(tracked, monkeypatch):
         tracked.run("%zkp_track wait")
 
 
+@pytest.mark.slow("workflows")
 def test_publishing_keeps_the_name_of_a_proven_frame(tracked):
     tracked.run("fares = trips[trips.minutes > 100].groupby('zone').agg(mean_fare=('fare', 'mean'))")
     tracked.run("fares.zkp.prove()")

@@ -2,6 +2,7 @@
 
 import nbclient
 import nbformat
+import pytest
 from IPython.utils.capture import capture_output
 
 from zkp_nb.notebook import session
@@ -17,6 +18,7 @@ CELLS = (
 )
 
 
+@pytest.mark.slow("workflows")
 def test_a_graph_that_was_shown_early_is_saved_in_its_final_state(tmp_path, monkeypatch):
     monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
     saved = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(cell) for cell in CELLS])

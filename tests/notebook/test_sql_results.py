@@ -37,6 +37,7 @@ def assert_as_duckdb(query: str) -> None:
     assert zkp.sql(query, t=NARROW).rows() == expected
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(
     "query",
     [

@@ -90,6 +90,7 @@ def tracked(notebook: Notebook) -> tuple[Notebook, Tracker]:
     return notebook, found
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.filterwarnings("ignore:The inplace keyword")  # pandas still has it, and people use it
 def test_thirty_steps_have_no_wrong_edge(tracked: tuple[Notebook, Tracker]) -> None:
     notebook, tracker = tracked

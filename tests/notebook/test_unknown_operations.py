@@ -38,6 +38,7 @@ def plan_inputs(receipt):
     return {receipt.file.records()[each].name for each in entry.statement["inputs"]}
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(
     "value",
     [

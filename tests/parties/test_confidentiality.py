@@ -66,6 +66,7 @@ def test_only_the_analyst_can_prove_an_encrypted_handover(job, temporary):
     assert list(temporary.iterdir()) == []
 
 
+@pytest.mark.slow("methods")
 def test_a_correction_does_not_replace_an_encrypted_handover_with_a_readable_one(job):
     key = zkp.encryption_key()
     first = zkp.make_handover(PAYROLL, job.agreement, to=key)

@@ -36,6 +36,7 @@ def test_a_dry_run_names_small_figures_and_signs_nothing(job):
     assert custodian_files() == before
 
 
+@pytest.mark.slow("methods")
 def test_an_accepted_finding_reaches_the_reader_without_its_cells(job, capsys):
     Path("payroll.csv").write_text("name,sex,pay\nAda,F,31\nBo,M,29\nTotal of Secret,,60\n")
     before = custodian_files()
@@ -66,6 +67,7 @@ def test_an_accepted_finding_reaches_the_reader_without_its_cells(job, capsys):
         statement.model_copy(update={"accepted": ()}).check_signature()
 
 
+@pytest.mark.slow("methods")
 def test_a_notebook_is_previewed_as_it_will_be_shown(job):
     Path("shown.py").write_text(
         "import pandas as pd\nstaff = pd.read_csv('payroll.csv')\n"

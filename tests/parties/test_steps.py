@@ -43,6 +43,7 @@ def test_the_check_needs_no_data_library(job):
     assert job.agreement.id not in Path("r.html").read_text("utf-8")
 
 
+@pytest.mark.slow("methods")
 def test_proving_needs_no_notebook_session(job):
     blocked = ["duckdb", "zkp_nb.notebook.session", "zkp_nb.notebook.scripts", "zkp_nb.notebook.tracking"]
     code = f"import sys; sys.modules |= dict.fromkeys({blocked}); "
@@ -81,6 +82,7 @@ def test_nothing_in_a_file_confirms_its_setup(job, capsys):
             zkp.check_result(job.result, job.result)
 
 
+@pytest.mark.slow("methods")
 def test_approving_a_proposal_takes_its_setup_from_its_author(job):
     with party("council"):
         approved = zkp.agree(job.agreement, by="Council", custodians=job.key, out="approved")
@@ -151,6 +153,7 @@ def test_a_slip_belongs_to_the_result(job):
     assert (checked.results, checked.handover.period) == (("total",), "2026")
 
 
+@pytest.mark.slow("methods")
 def test_two_custodians_with_a_pattern_a_file_and_a_frame(job):
     reading = "pd.concat([pd.read_csv(file) for file in sorted(glob.glob('pay-*.csv'))])\n"
     reading += "payroll = pd.concat([payroll, pd.read_csv('payroll.csv'), pd.read_csv('temps.csv')])"
@@ -178,6 +181,7 @@ def test_two_custodians_with_a_pattern_a_file_and_a_frame(job):
     assert table.rows == (("F", "13"), ("M", "6"))
 
 
+@pytest.mark.slow("methods")
 def test_an_agreement_with_a_rule_pads_its_source_and_proves_the_rule(job):
     counts = (
         'n = payroll.groupby("sex").size().reset_index(name="n")\nn[n.n > 10].to_csv("n.csv", index=False)'
@@ -194,6 +198,7 @@ def test_an_agreement_with_a_rule_pads_its_source_and_proves_the_rule(job):
     assert "at most 256 rows" in str(audit)
 
 
+@pytest.mark.slow("methods")
 def test_padding_counts_towards_the_size_of_the_setup(job):
     twice = (
         "payroll = pd.concat([payroll, payroll.assign(pay=1)]).sort_values('pay').head(3)\npayroll.groupby"

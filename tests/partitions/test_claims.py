@@ -157,6 +157,7 @@ def test_what_has_no_proof_is_named(shared, claim, words):
         project.prove(pa.table({"units": [1]}) if claim.sql else sales, [claim], parents=sales)
 
 
+@pytest.mark.slow("circuits")
 def test_a_small_table_with_packed_strings_is_joined(tmp_path, folder):
     cities = pa.table({"town": ["Oslo", "Rome"], "region": ["north", "south"], "note": ["cold", "warm"]})
     sql = "SELECT region, count(*) AS n FROM sales JOIN cities ON city = town GROUP BY region"

@@ -273,6 +273,7 @@ def test_what_needs_the_whole_table_is_refused(shared):
         project.prove(sales)
 
 
+@pytest.mark.slow("circuits")
 def test_a_server_proves_and_logs_partitions(tmp_path, folder):
     sections = {"server": {"data_folder": tmp_path / "node"}, "secrets": {"jwt_secret": JWT_SECRET}}
     with serving(create_app(Settings(**sections, monitoring={"prometheus_port": 0}))) as url:

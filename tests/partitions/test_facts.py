@@ -149,6 +149,7 @@ def test_floats_are_rounded_as_in_the_copy_of_one_table(large, small, claim):
     }
 
 
+@pytest.mark.slow("circuits")
 def test_both_verifiers_accept_floats_and_hidden_totals(large):
     project, dataset = large
     receipt = project.prove(dataset, [zkp.mean("x"), zkp.variance("y"), zkp.median("late")])
@@ -229,6 +230,7 @@ def result_of(sql):
     return pa.table(connection.sql(sql))
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize(
     "sql",
     [

@@ -99,6 +99,7 @@ def test_the_commands_are_those_of_one_table(tmp_path, monkeypatch):
     assert "Your table is `sales`" in result.output
 
 
+@pytest.mark.slow("circuits", one_in=2)
 @pytest.mark.parametrize("limits", [{}, {"partition_rows": 20}], ids=["one table", "partitioned"])
 def test_a_committed_dataset_proves_claims(folder, tmp_path, monkeypatch, limits):
     monkeypatch.chdir(tmp_path)

@@ -96,6 +96,7 @@ def test_code_reads_as_what_it_does(code, text):
     assert text in " ".join(actions(*followed(code)))
 
 
+@pytest.mark.slow("circuits", one_in=8)
 @pytest.mark.parametrize("code", [*filter(None, EXACT.splitlines())][::4])
 def test_the_plans_of_pandas_have_valid_queries_and_no_generated_names(code):
     plan, schemas = followed(code)
@@ -105,6 +106,7 @@ def test_the_plans_of_pandas_have_valid_queries_and_no_generated_names(code):
     assert not re.search(r"#\d|chr\(9\)|\bt\d\.", " ".join([query, *actions(plan, schemas)]))
 
 
+@pytest.mark.slow("circuits", one_in=8)
 @pytest.mark.parametrize("seed", range(150))
 def test_a_random_plan_has_every_operator_and_column_mentioned(seed):
     draw = Draw(seed)

@@ -326,6 +326,7 @@ def rounded(row):
     return tuple(round(each, 9) if isinstance(each, float) else each for each in row)
 
 
+@pytest.mark.slow("circuits", one_in=8)
 @pytest.mark.parametrize("query", QUERIES)
 def test_the_text_of_a_plan_gives_the_rows_of_its_query(database, query):
     plan = plan_of(query, SCHEMAS, KINDS)

@@ -41,6 +41,7 @@ select (select count(*) from t), (select max(x) from u), 3
 """.strip().splitlines()
 
 
+@pytest.mark.slow("circuits", one_in=4)
 @pytest.mark.parametrize("query", QUERIES)
 def test_the_circuit_gives_the_rows_of_the_query(query):
     check(plan_of(query, SCHEMAS, KINDS), FRAMES, run(query, FRAMES))
@@ -69,6 +70,7 @@ def test_only_the_rows_that_read_a_scalar_subquery_need_a_single_one():
     check(plan_of(query, SCHEMAS, KINDS), FRAMES, run(query, FRAMES))
 
 
+@pytest.mark.slow("circuits")
 def test_a_proof_is_accepted_by_both_verifiers_and_confirms_the_query(project):
     query = (
         "select k, count(*) as n from t where a > (select y from u where x = 0)"

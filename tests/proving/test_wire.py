@@ -41,6 +41,7 @@ def sent(table: Table, folder: Path) -> Path:
     return file
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("n_rows", [2, 100, BATCH_ROWS, 2 * BATCH_ROWS + 3])
 def test_a_table_arrives_as_it_was(tmp_path: Path, n_rows: int) -> None:
     table = table_of(n_rows)

@@ -194,6 +194,7 @@ def test_the_ledger_remembers_what_the_custodian_forgot(job, server):
             zkp.make_handover(PAYROLL.assign(pay=1), "total.agreement", project="new")
 
 
+@pytest.mark.slow("methods")
 def test_a_result_is_filed_late_and_then_withdrawn(job, server, monkeypatch):
     with member_of(server, "union"):
         options = {"by": "Union", "custodians": job.key, "period": "2027", "out": "next"}
@@ -232,6 +233,7 @@ def test_the_page_shows_only_the_current_figures_and_the_server_has_no_cell(job,
     assert not any(b"Lovelace" in file.read_bytes() for file in server.folder.glob("*.sqlite*"))
 
 
+@pytest.mark.slow("methods")
 def test_the_log_is_listed_without_a_project(job, server, capsys):
     with member_of(server, "auditor"):
         assert run(["log"]) == 0
@@ -241,6 +243,7 @@ def test_the_log_is_listed_without_a_project(job, server, capsys):
             assert graph_of(project).nodes
 
 
+@pytest.mark.slow("methods")
 def test_the_online_check_needs_no_http_library(job):
     code = "sys.modules['httpx'] = None\nfrom zkp_nb.cli import run\nassert run(sys.argv[1:]) == 0"
     assert files_imported_by(code, "check", "second.result", "--method", job.id, "--online")

@@ -60,6 +60,7 @@ def failures(rule, **options):
     ]
 
 
+@pytest.mark.slow("circuits", one_in=4)
 @pytest.mark.parametrize("idiom", IDIOMS)
 def test_honest_idioms_pass(publish, idiom):
     publish(IDIOMS[idiom], "opensafely,dominance=90")
@@ -75,6 +76,7 @@ def test_a_file_has_no_free_choice(publish):
         assert failures("opensafely") == ["file"]
 
 
+@pytest.mark.slow("circuits")
 def test_a_mean_of_floats_passes(publish):
     publish(IDIOMS["mean"], "opensafely,dominance=90", staff=STAFF.assign(pay=STAFF["pay"] / 7))
     assert failures("opensafely") == []
@@ -91,6 +93,7 @@ def test_the_checks_do_not_disclose_a_magnitude(publish):
         publish(code, staff=staff)
 
 
+@pytest.mark.slow("circuits")
 def test_the_reader_sees_and_requires_the_rule(analyst, publish, capsys):  # noqa: F811
     method = analyst.method(SIZES + MASK + ROUND)
     publish(SIZES + MASK + ROUND, method=method)
@@ -125,6 +128,7 @@ def test_a_violation_logs_nothing_and_names_no_value(publish):
     assert failures("opensafely") == ["output"]
 
 
+@pytest.mark.slow("circuits")
 def test_a_query_from_the_command_line(tmp_path):
     STAFF.to_csv(tmp_path / "staff.csv", index=False)
     query = (

@@ -265,6 +265,7 @@ def contents(folder):
     return {file: file.read_bytes() for file in folder.rglob("*") if file.is_file()}
 
 
+@pytest.mark.slow("server", one_in=2)
 @pytest.mark.parametrize("passphrase", ["", PASSPHRASE], ids=["plain", "encrypted"])
 def test_a_restore_falls_back_from_a_damaged_snapshot(data, tmp_path, monkeypatch, capsys, passphrase):
     monkeypatch.setenv("BACKUP_PASSPHRASE", passphrase)
@@ -298,6 +299,7 @@ def test_a_restore_falls_back_from_a_damaged_snapshot(data, tmp_path, monkeypatc
     assert output.out.count(": 1 entries") == 2
 
 
+@pytest.mark.slow("server")
 def test_encrypted_snapshots_need_their_passphrase(data, tmp_path, monkeypatch, capsys):
     monkeypatch.setenv("BACKUP_PASSPHRASE", PASSPHRASE)
     _, newer = two_snapshots(data)
@@ -369,6 +371,7 @@ def test_a_failed_download_is_no_reason_to_use_an_older_snapshot(data, tmp_path,
         assert "2 entries" in capsys.readouterr().out
 
 
+@pytest.mark.slow("server")
 def test_the_folder_and_the_bucket_fail_by_themselves(data, tmp_path, monkeypatch):
     services.program("rclone")
     monkeypatch.setenv("BACKUP_PASSPHRASE", PASSPHRASE)

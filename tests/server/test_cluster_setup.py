@@ -123,6 +123,7 @@ def test_a_configured_ceremony_replaces_only_a_setup_that_nobody_chose(store, ma
     assert node(store).current().srs_id == development
 
 
+@pytest.mark.slow("server")
 def test_a_metric_shows_while_a_configured_setup_is_not_the_clusters(join, store, ceremonies, monkeypatch):
     monkeypatch.setattr("zkp_nb.server.cluster.setups.POLL_SECONDS", 0.2)
     monkeypatch.setattr("zkp_nb.server.watch.LOOK_SECONDS", 0.2)
@@ -199,6 +200,7 @@ def test_the_command(member, store, ceremonies, monkeypatch, capsys, tmp_path):
     assert srs.chosen() is None
 
 
+@pytest.mark.slow("server")
 def test_a_client_that_connected_before_a_replacement_opens_but_does_not_commit(join, store, ceremonies):
     replace_setup(store, str(ceremonies[0]), None)
     seed = bytes.fromhex(SEED)

@@ -126,6 +126,7 @@ def test_a_failure_is_a_compact_line_with_its_time() -> None:
     assert json.loads(text)["time"].startswith("20")
 
 
+@pytest.mark.slow("server")
 def test_a_primary_is_probed_and_scraped_without_token_or_certificate(
     tmp_path: Path, tls: Tls, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -280,6 +280,7 @@ def until(happened: Callable[[], bool]) -> None:
     raise AssertionError("it did not happen within 30 seconds")
 
 
+@pytest.mark.slow("server")
 def test_stopping_does_not_wait_for_a_server_that_is_away(running: Start, tmp_path: Path) -> None:
     node = running("", gate=tmp_path / "gate").wait()
     prover = RemoteProver(node.url, token(), tell=lambda _: None)

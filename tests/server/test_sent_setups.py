@@ -41,6 +41,7 @@ def times_sent(remote):
     return sum(job.task == "setup" for job in remote.jobs())
 
 
+@pytest.mark.slow("server")
 def test_a_node_proves_under_two_setups_and_receives_each_once(app, setups):
     with serving(app) as url, connect(url, setups[0]) as first, connect(url, setups[1]) as second:
         own_key = app.state.node.workers.verification_key()
@@ -53,6 +54,7 @@ def test_a_node_proves_under_two_setups_and_receives_each_once(app, setups):
         assert app.state.node.workers.verification_key() == own_key
 
 
+@pytest.mark.slow("server")
 def test_old_and_surplus_setups_are_dropped_and_sent_again(app, setups, monkeypatch):
     monkeypatch.setattr("zkp_nb.server.jobs.store.MAX_SENT_SETUPS", 1)
     monkeypatch.setattr("zkp_nb.server.jobs.sent_setups._UNUSED_SECONDS", -1)
@@ -69,6 +71,7 @@ def test_old_and_surplus_setups_are_dropped_and_sent_again(app, setups, monkeypa
         assert times_sent(first) == 3
 
 
+@pytest.mark.slow("server")
 def test_malformed_bases_are_not_kept(app, setups, tmp_path):
     file = tmp_path / "first"
     honest = file.read_bytes()
@@ -84,6 +87,7 @@ def test_malformed_bases_are_not_kept(app, setups, tmp_path):
         assert not [*(tmp_path / "node/uploads").iterdir()]
 
 
+@pytest.mark.slow("server")
 def test_a_cluster_shares_a_sent_setup_and_gets_it_again_after_a_failover(
     join, member, postgres, setups, tmp_path
 ):

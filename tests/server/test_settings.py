@@ -83,6 +83,7 @@ def test_every_setting_is_used() -> None:
             Settings(**{section: {key: value}})
 
 
+@pytest.mark.slow("server")
 def test_the_engine_has_no_more_threads_than_it_may() -> None:
     program = """
 import os, time

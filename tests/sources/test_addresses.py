@@ -141,6 +141,7 @@ def test_credentials_are_used_and_kept_nowhere(bucket, objects, project, tmp_pat
     assert secret.encode() not in kept
 
 
+@pytest.mark.slow("workflows")
 def test_dask_workers_read_in_place(bucket, objects, tmp_path, monkeypatch):
     from distributed import Client, LocalCluster
 

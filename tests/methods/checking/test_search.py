@@ -46,6 +46,7 @@ def check(tmp_path, shared_worker):
     return run
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "count",
     [
@@ -74,6 +75,7 @@ def test_the_example_is_the_row_at_the_threshold(check, read):
     assert difference.example[-1].endswith(",11.5")
 
 
+@pytest.mark.slow("methods")
 def test_a_right_method_passes_and_names_the_branch_that_never_ran(check):
     rare, never = Location("job.py", 4), Location("job.py", 6)
     report = check("if df.pay.hasnans:\n  pass\nif n < 0:\n  pass", branches=frozenset({rare, never}))
@@ -81,6 +83,7 @@ def test_a_right_method_passes_and_names_the_branch_that_never_ran(check):
     assert report.outcomes == {"out": {Outcome.SAME: 24}}
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "code", ["assert df.pay.min() > 0", "if df.pay.hasnans: raise SystemExit", "df.sex.value_counts()['F']"]
 )
@@ -160,6 +163,7 @@ def test_a_notebook_is_checked_unless_a_magic_may_matter(check):
         check("%run other.py", script="job.ipynb")
 
 
+@pytest.mark.slow("methods")
 def test_a_query_keeps_its_types_but_gets_nulls(check):
     halves = "SELECT sum(trunc(pay / 2)) AS n FROM staff"
     assert check("SELECT sum(pay // 2) AS n FROM staff", halves, script="out.sql").outcomes == {

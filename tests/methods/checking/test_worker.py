@@ -41,6 +41,7 @@ def run(tmp_path, worker):
     return run_code
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "code",
     [

@@ -25,6 +25,7 @@ def hand_over(method, table, file="staff.csv"):
     return read_tables(DataFile(file), "staff", method)
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "code",
     [
@@ -113,6 +114,7 @@ def test_a_query_requires_the_header_that_it_sees(job, query, is_seen):
     assert bool(method.sources["staff"].header) == is_seen
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize("dummy_type", [int, float])
 @pytest.mark.parametrize(
     "code",
@@ -159,6 +161,7 @@ def test_integers_whose_sum_overflows_are_refused(job):
         hand_over(method, DUMMY.assign(pay=2**60))
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     ("code", "change"),
     [

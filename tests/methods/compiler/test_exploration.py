@@ -33,6 +33,7 @@ def survey(rows):
     return table
 
 
+@pytest.mark.slow("methods", one_in=8)
 @pytest.mark.filterwarnings("ignore::FutureWarning")
 @pytest.mark.parametrize("line", Path(__file__).with_name("exploration.txt").read_text().splitlines()[1:])
 def test_an_idiom_agrees_with_pandas_on_other_data(job, line):
@@ -55,6 +56,7 @@ def test_a_loop_over_the_axes_of_a_figure_has_their_length(job):
     assert evaluate(template, {"staff": DUMMY})["out"].tolist() == [4 * len(DUMMY) + 2]
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "code",
     [

@@ -25,6 +25,7 @@ def write_times(texts):
     return table
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "values",
     [

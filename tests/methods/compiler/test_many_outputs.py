@@ -13,6 +13,7 @@ def test_probes_find_exactly_the_pivots_that_matter(relevant):
     assert relevant_pivots(31, lambda probe: probe if probe.isdisjoint(relevant) else set()) == relevant
 
 
+@pytest.mark.slow("methods")
 def test_the_script_is_not_run_again_for_each_pivot(job):
     code = """
     for number in range(16):

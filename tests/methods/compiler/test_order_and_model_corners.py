@@ -15,6 +15,7 @@ NEGATIVE = DUMMY.assign(pay=-DUMMY.pay)
 SORTED = DUMMY.sort_values("pay", ignore_index=True)
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     ("code", "real"),
     [
@@ -59,6 +60,7 @@ def test_the_method_follows_the_library(job, code, real):
         assert not compare_table(template, bind_frames({"staff": table}), job.run(table))
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     ("code", "violating"),
     [

@@ -7,6 +7,7 @@ import pytest
 from zkp_nb.errors import MethodError
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     ("code", "line", "cause"),
     [
@@ -87,6 +88,7 @@ def test_a_file_that_decides_a_branch_is_listed(job):
     assert "excluded.csv" in note
 
 
+@pytest.mark.slow("methods")
 def test_an_unset_variable_and_an_answer_are_listed(job, monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO("41\n"))
     method, report, _ = job.make(

@@ -24,6 +24,7 @@ def job(job):
     return job
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "code",
     [
@@ -48,6 +49,7 @@ def test_the_method_agrees_with_pandas(job, code):
     job.assert_same(code)
 
 
+@pytest.mark.slow("methods")
 def test_the_method_holds_and_shows_the_file(job):
     method = job.make(NAMES_COLUMNS, check=True).method
     assert [*method.sources] == ["staff"]

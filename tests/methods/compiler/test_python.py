@@ -236,6 +236,7 @@ def test_the_method_gives_what_the_script_does(job, name):
     job.assert_same(SCRIPTS[name])
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize("name", SCRIPTS)
 def test_the_dummy_data_do_not_change_the_id(job, name):
     assert job.make(SCRIPTS[name]).method.id == job.make(SCRIPTS[name], OTHERS[0]).method.id
@@ -257,6 +258,7 @@ def test_local_modules_and_packages(job):
     """)
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "code",
     [
@@ -318,6 +320,7 @@ def test_plots_need_no_library(job):
     assert job.template(plot).plan == job.template("out = df.pay.sum()").plan
 
 
+@pytest.mark.slow("methods")
 def test_inverted_flags_must_have_no_null(job):
     dummy = DUMMY.assign(left=DUMMY.hours > 4)
     assert "has no row where `left` is missing" in str(

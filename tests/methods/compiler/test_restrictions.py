@@ -11,6 +11,7 @@ ALIKE = staff(17)
 PER_TEAM = "out = pd.DataFrame([{f'pay_{team}': rows.pay.sum() for team, rows in df.groupby('team')}])"
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     ("code", "violating"),
     [

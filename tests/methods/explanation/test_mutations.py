@@ -129,6 +129,7 @@ def datasets():
     return [bind_frames({"staff": staff, "teams": TEAMS}) for staff in (STAFF, STAFF.iloc[[0, 3, 4]])]
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize("name", PLANS)
 def test_a_changed_result_changes_the_text(name, datasets):
     plan = query_plan(PLANS[name]) if isinstance(PLANS[name], str) else PLANS[name]

@@ -12,6 +12,7 @@ out.to_csv("out.csv", index=False)
 """
 
 
+@pytest.mark.slow("methods")
 def test_methods_give_what_their_scripts_give(bench):
     report = search(bench, range(30))
     assert not report.failures(), report

@@ -37,6 +37,7 @@ def draw(code, table):
     return axes
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(("code", "column"), BARS)
 def test_the_table_has_the_heights_of_the_bars(tmp_path, code, column):
     real = staff(211, seed=2)

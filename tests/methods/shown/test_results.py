@@ -71,6 +71,7 @@ def short_check(monkeypatch):
     monkeypatch.setattr(search, "TABLES_BY_SIZE", ((0, 2),))
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.usefixtures("short_check")
 def test_sentences_are_those_that_python_prints_for_other_data(tmp_path):
     method = make(tmp_path, *SENTENCES, check=True).method
@@ -108,6 +109,7 @@ def test_rows_are_withheld_unless_they_are_named(tmp_path):
     assert b"Person" not in method.to_bytes()
 
 
+@pytest.mark.slow("methods")
 def test_aggregates_that_look_like_picked_rows_are_not_withheld(tmp_path):
     cells = [
         "df.set_index(pd.to_datetime(df.day)).resample('ME').size()",
@@ -259,6 +261,7 @@ def test_a_module_shows_results_through_a_local_import(tmp_path):
     assert statuses(make_method(Script("study", tmp_path, is_module=True)).method) == {"line_2": "confirmed"}
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.usefixtures("short_check")
 def test_fitted_models_give_their_estimates(tmp_path):
     from statsmodels.formula.api import ols

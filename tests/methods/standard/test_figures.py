@@ -142,6 +142,7 @@ def eu_output(name, sexes, basic, variable=0, hours=None, **changes):
     return [row[1:] for row in results(standard_method(EU, **settings), staff, name)[name]]
 
 
+@pytest.mark.slow("methods")
 def test_the_vectors_of_evenkeel():
     assert eu_output("gaps", "FFMM", [30_000, 40_000, 50_000, 50_000])[0] == [30]
     assert eu_output("gaps", "FFFMMMM", [30, 10, 20, 40, 10, 30, 20])[2] == [20]

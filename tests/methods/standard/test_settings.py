@@ -137,6 +137,7 @@ def test_one_undeclared_label_or_bad_amount_stops_the_handover(
     assert "Secret" not in str(refusal.value)
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("name", [UK, EU, NYC])
 def test_a_totals_row_is_not_counted_as_a_person_of_unknown_sex(name, tmp_path):
     method, table = standard_method(name), people(40).astype(object)

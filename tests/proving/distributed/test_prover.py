@@ -27,6 +27,7 @@ def test_commitments_equal_those_of_one_process_and_the_trapdoor_stays(client, l
     assert all(name == "vk" or name.startswith("grid-") for name in sent)
 
 
+@pytest.mark.slow("workflows")
 def test_both_verifiers_accept_a_filter(project, loans):
     parent, stages = project.commit(loans, "loans", widths=NARROW), []
     receipt = project.prove(
@@ -119,6 +120,7 @@ def test_a_shard_that_dask_makes_again_cannot_continue(client, project, loans, r
     assert len(rounds.attempts) == 3  # the type proof, and the sum twice
 
 
+@pytest.mark.slow("workflows")
 def test_an_interrupt_stops_the_workers_and_logs_nothing(client, project, loans):
     def interrupt(stage, done, total):
         if stage == "column types":

@@ -206,6 +206,7 @@ def test_composed_hints_are_one_entry_of_the_log(project):
     assert project.ledger.size == size
 
 
+@pytest.mark.slow("circuits")
 def test_what_only_one_of_two_hints_explains_is_asserted(project):
     base = project.commit(A, "base")
     size = project.ledger.size

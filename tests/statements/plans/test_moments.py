@@ -131,6 +131,7 @@ def test_the_cost_of_eight_terms(family, covariance, fractions, size):
     assert sum(program.proof_bytes for program in programs) <= size
 
 
+@pytest.mark.slow("circuits")
 def test_the_cost_of_the_most_terms():
     assert sum(program.proof_bytes for program in programs_of(survey(200, MAX_TERMS))) <= 37_000
 

@@ -175,6 +175,7 @@ def moved(draw, value, bound):
     return None if value is None else value + reach(bound, value) * draw.choice([-1, 1, 1, Fraction(1, 3)])
 
 
+@pytest.mark.slow("circuits")
 def test_random_plans_stay_within_their_bounds():
     draw, checked = random.Random(45), Counter()
     values = [None, *map(Fraction, ["0", "0.1", "-0.1", "1", "1", "1.1", "-2", "3", "-8"])]

@@ -302,6 +302,7 @@ def test_what_is_known_not_to_fit_does_not_fit(monkeypatch: pytest.MonkeyPatch) 
     assert sum(aux.label == "range/0/upper" for aux in case.programs[0].aux) == 1
 
 
+@pytest.mark.slow("circuits")
 def test_many_claims_about_wide_tables_are_refused_before_they_take_long(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

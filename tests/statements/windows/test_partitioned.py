@@ -90,6 +90,7 @@ def test_what_pandas_makes_of_groups(claim: Claim, column: Any, sentence: str) -
         assert case.violations(case.witness(), {child.dataset_id: other})
 
 
+@pytest.mark.slow("circuits")
 @settings(max_examples=40, deadline=None)
 @given(
     st.lists(
