@@ -38,8 +38,8 @@ from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import tracker
 from zkp_nb.notebook.versions import Version
-from zkp_nb.notebook.views.graph import graph_of
 from zkp_nb.receipt import Receipt
+from zkp_nb.views.graph import graph_of
 
 EXACT: Final = "Exact"
 PARTIAL: Final = "Proven but for some columns"

@@ -176,7 +176,7 @@ def take_confirmed(browser: Browser) -> None:
 def take_cards(browser: Browser) -> None:
     """Takes the graph, the card and the report."""
     graph, receipt, report = session()
-    static = Path(__file__).parents[1] / "zkp_nb/notebook/views/static"
+    static = Path(__file__).parents[1] / "zkp_nb/views/static"
     script = f"showGraph(document.getElementById('here'), {json.dumps(graph)}, {{ saveReceipt() {{}} }});"
     drawing = (
         f"<style>{(static / 'panel.css').read_text()}</style><div id=here></div><script type=module>"

@@ -7,7 +7,7 @@ start without the folder.
 
 With `ZKP_NB_SKIP_EXTENSION=1` the folder stays empty, so a server or a verifier installs without Node.js and npm.
 
-It also makes `zkp_nb/notebook/page/runtime.zip`, the runtime of the verifier page, unless that variable is set.
+It also makes `zkp_nb/views/page/runtime.zip`, the runtime of the verifier page, unless that variable is set.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ _LAB = _DATA / "share" / "jupyter" / "labextensions" / "zkp-nb"
 _STAMP = _LAB / "sources.sha256"  # beside what it is about: maturin wants nothing else in jupyter/
 
 _OURS = ("*.json", "*.cjs", "yarn.lock", ".yarnrc.yml", "src/**/*.ts", "style/**/*", "jupyter-config/*")
-_SHARED = ("zkp_nb/notebook/views/card.css", "zkp_nb/notebook/views/static/*")
+_SHARED = ("zkp_nb/views/card.css", "zkp_nb/views/static/*")
 
 
 def get_requires_for_build_wheel(config_settings: Any = None) -> list[str]:
@@ -182,7 +182,7 @@ def _make_page_runtime() -> None:
     """A failure is only a warning: without the runtime, the first page that is written downloads its parts."""
     if _is_skipped():
         return
-    page = runpy.run_path(str(_ROOT / "zkp_nb" / "notebook" / "page" / "runtime.py"))
+    page = runpy.run_path(str(_ROOT / "zkp_nb" / "views" / "page" / "runtime.py"))
     node, made = shutil.which("node", path=_environment()["PATH"]), page["read_bundle"]()
     if made is not None and (node is None or page["is_current"](made)):
         return

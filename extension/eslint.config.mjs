@@ -10,7 +10,7 @@ export default tseslint.config(
   { files: ['**/*.{cjs,mjs}'], languageOptions: { globals: globals.node } },
   {
     // It is joined with dagre and its caller into one script.
-    files: ['zkp_nb/notebook/views/static/layout.js'],
+    files: ['zkp_nb/views/static/layout.js'],
     languageOptions: { globals: { dagre: 'readonly' } },
     rules: { 'no-unused-vars': ['error', { varsIgnorePattern: '^layout$' }] }
   },

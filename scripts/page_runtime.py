@@ -6,7 +6,7 @@ Dockerfile.production runs this, because nodes serve the page and may not reach 
 import shutil
 from urllib.request import urlopen
 
-from zkp_nb.notebook.page import runtime
+from zkp_nb.views.page import runtime
 
 
 def download(part: runtime.Part) -> bytes:

@@ -21,11 +21,11 @@ from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 ROOT = Path(__file__).parents[1]
 
 INCLUDED = (
-    *runpy.run_path(str(ROOT / "zkp_nb" / "notebook" / "page" / "runtime.py"))["INCLUDED"],
+    *runpy.run_path(str(ROOT / "zkp_nb" / "views" / "page" / "runtime.py"))["INCLUDED"],
     "_core.", "py.typed", "__main__.py", "integrations/",
     "table/",  # for `--table`, where the data libraries are installed
     "frontends/__init__.py", "frontends/building.py", "frontends/sql/",  # for `--query`
-    "notebook/accessors.py",  # imported if pandas or polars is
+    "notebook/__init__.py", "notebook/accessors.py",  # imported if pandas or polars is
     # The command line, which lists all commands but imports their code only to run them.
     *(f"cli/{path.name}" for path in (ROOT / "zkp_nb" / "cli").glob("*.py")),
     "server/__init__.py", "server/command.py", "server/tokens.py", "server/deploy/__init__.py",

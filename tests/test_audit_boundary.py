@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from zkp_nb.notebook.page.runtime import own_files
+from zkp_nb.views.page.runtime import own_files
 
 STORED = Path(__file__).parent / "compatibility"
 FOLDERS = [STORED / name for name in ("v1/receipts", "v2", "plans", "strings", "partitions", "endorsed")]
@@ -87,7 +87,7 @@ def test_commands_need_no_data_library(arguments, code, tmp_path, monkeypatch):
 PAGE = """
 from pathlib import Path
 from types import SimpleNamespace
-from zkp_nb.notebook.page import inside
+from zkp_nb.views.page import inside
 
 inside.preload()
 receipts = [(Path(name).name, SimpleNamespace(to_bytes=Path(name).read_bytes)) for name in sys.argv[1:]]

@@ -29,14 +29,14 @@ if TYPE_CHECKING:
     from zkp_nb.ledger.keys import create_key
     from zkp_nb.notebook import load_ipython_extension
     from zkp_nb.notebook.accessors import of
-    from zkp_nb.notebook.custody import adopt, handover
     from zkp_nb.notebook.evaluating import Evaluation, evaluate
     from zkp_nb.notebook.models import commit_model
     from zkp_nb.notebook.reporting import report
     from zkp_nb.notebook.session import connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
-    from zkp_nb.notebook.views.notebook_file import write_confirmed_notebook
     from zkp_nb.parties.agreement import agree
+    from zkp_nb.parties.custody.api import adopt, handover
+    from zkp_nb.parties.custody.slips import make_slips
     from zkp_nb.parties.encryption import encryption_key
     from zkp_nb.parties.handover import make_handover
     from zkp_nb.parties.keys import public_key
@@ -48,7 +48,6 @@ if TYPE_CHECKING:
     from zkp_nb.proving.disclosure.source import RevealedSource
     from zkp_nb.proving.distributed import Distributed
     from zkp_nb.proving.project import Project
-    from zkp_nb.proving.project.slips import make_slips
     from zkp_nb.receipt import Dataset, Receipt
     from zkp_nb.verification.auditing import Audit, audit
     from zkp_nb.verification.disclosure.report import Disclosure
@@ -57,6 +56,7 @@ if TYPE_CHECKING:
     from zkp_nb.verification.results import Results
     from zkp_nb.verification.slips import check_slip
     from zkp_nb.verification.verdict import Verdict, verify
+    from zkp_nb.views.notebook_file import write_confirmed_notebook
 
 _CLAIMS = "zkp_nb.proving.claims"
 
@@ -75,7 +75,7 @@ _HOMES = {
     "Trace": "zkp_nb.verification.provenance",
     "Verdict": "zkp_nb.verification.outcome",
     "ZkpError": "zkp_nb.errors",
-    "adopt": "zkp_nb.notebook.custody",
+    "adopt": "zkp_nb.parties.custody.api",
     "agree": "zkp_nb.parties.agreement",
     "audit": "zkp_nb.verification.auditing",
     "check_result": "zkp_nb.verification.result_check",
@@ -85,19 +85,19 @@ _HOMES = {
     "connect": "zkp_nb.notebook.session",
     "create_key": "zkp_nb.ledger.keys",
     "evaluate": "zkp_nb.notebook.evaluating",
-    "handover": "zkp_nb.notebook.custody",
+    "handover": "zkp_nb.parties.custody.api",
     "load_ipython_extension": "zkp_nb.notebook",
     "make_handover": "zkp_nb.parties.handover",
     "make_method": "zkp_nb.parties.methods",
     "file_result": "zkp_nb.parties.register",
     "withdraw_handover": "zkp_nb.parties.register",
-    "make_slips": "zkp_nb.proving.project.slips",
+    "make_slips": "zkp_nb.parties.custody.slips",
     "of": "zkp_nb.notebook.accessors",
     "prove_result": "zkp_nb.parties.result",
     "encryption_key": "zkp_nb.parties.encryption",
     "public_key": "zkp_nb.parties.keys",
     "report": "zkp_nb.notebook.reporting",
-    "write_confirmed_notebook": "zkp_nb.notebook.views.notebook_file",
+    "write_confirmed_notebook": "zkp_nb.views.notebook_file",
     "reveal": "zkp_nb.notebook.session",
     "sample_rows": "zkp_nb.circuits.rows.sampling",
     "set_disclosure": "zkp_nb.notebook.session",

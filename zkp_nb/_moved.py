@@ -103,6 +103,20 @@ MOVED: Final = {
     "deploy": "server.deploy",
     "page": "notebook.page",
     "circuits.partitions.repeats": "circuits.partitions.exchanged_facts",
+    "notebook.views": "views",
+    "notebook.page": "views.page",
+    "methods.checking.evaluation": "methods.evaluation",
+    "notebook.custody": "parties.custody.api",
+    "table.inspection": "parties.custody.files",
+    "proving.project.handover": "parties.custody.handover",
+    "proving.project.corrections": "parties.custody.corrections",
+    "proving.project.slips": "parties.custody.slips",
+    "proving.project.inspection": "parties.custody.inspection",
+    "proving.project.label_uses": "parties.custody.label_uses",
+    "proving.project.unfit_sources": "parties.custody.unfit_sources",
+    "methods.preflight": "parties.custody.preflight",
+    "methods.preview": "parties.custody.preview",
+    "methods.violations": "parties.custody.violations",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

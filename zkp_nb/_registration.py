@@ -24,7 +24,7 @@ def register_accessors() -> None:
         if (module := imported(library)) is not None:
             _register_with(module)
     if imported("marimo") is not None:
-        from zkp_nb.notebook.views.formatters import show_in_marimo
+        from zkp_nb.views.formatters import show_in_marimo
 
         show_in_marimo()
 

@@ -175,7 +175,7 @@ class Receipt:
             'loans.zkp'
         """
         if Path(path).suffix.lower() == ".html":
-            from zkp_nb.notebook.page.writing import write_page
+            from zkp_nb.views.page.writing import write_page
 
             return write_page(Path(path), [(Path(path).stem + SUFFIX, self.to_bytes())])[0]
         return save(path, SUFFIX, self.to_bytes(), "The receipt")

@@ -14,8 +14,8 @@ from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files
 from nbconvert import MarkdownExporter
 
-from zkp_nb.notebook.page.writing import page_html
 from zkp_nb.proving import claims
+from zkp_nb.views.page.writing import page_html
 
 ROOT = Path(__file__).parents[2]
 

@@ -3,7 +3,7 @@
 import { URLExt } from '@jupyterlab/coreutils';
 import { ServerConnection } from '@jupyterlab/services';
 
-import type { IReceiptView, Markup } from '../../zkp_nb/notebook/views/static/receipt.js';
+import type { IReceiptView, Markup } from '../../zkp_nb/views/static/receipt.js';
 
 /**
  * The server's verdict on the bytes of a receipt.

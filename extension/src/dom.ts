@@ -1,7 +1,7 @@
 // Buttons, and files to keep.
 
-import { keepKeys } from '../../zkp_nb/notebook/views/static/graph.js';
-import { add } from '../../zkp_nb/notebook/views/static/receipt.js';
+import { keepKeys } from '../../zkp_nb/views/static/graph.js';
+import { add } from '../../zkp_nb/views/static/receipt.js';
 
 /** Appends a button. */
 export function button(parent: HTMLElement, label: string, act: () => void): void {

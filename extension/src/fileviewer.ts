@@ -5,7 +5,7 @@ import { ABCWidgetFactory, DocumentWidget, type DocumentRegistry } from '@jupyte
 import type { Contents } from '@jupyterlab/services';
 import { Widget } from '@lumino/widgets';
 
-import { add, build } from '../../zkp_nb/notebook/views/static/receipt.js';
+import { add, build } from '../../zkp_nb/views/static/receipt.js';
 import { viewFile } from './check';
 
 /** The kinds of file, which are also their suffixes. */

@@ -1,7 +1,7 @@
-// The drawing code that the widget in a notebook uses too: zkp_nb/notebook/views/static/graph.js.
+// The drawing code that the widget in a notebook uses too: zkp_nb/views/static/graph.js.
 
 declare module '*/static/graph.js' {
-  /** `graph_json` of zkp_nb/notebook/views/graphview.py. */
+  /** `graph_json` of zkp_nb/views/graphview.py. */
   export interface IGraph {
     readonly svg: string;
     readonly nodes: readonly object[];

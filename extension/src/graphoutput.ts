@@ -6,7 +6,7 @@ import type { INotebookTracker, NotebookPanel } from '@jupyterlab/notebook';
 import type { IRenderMime } from '@jupyterlab/rendermime-interfaces';
 import { Panel } from '@lumino/widgets';
 
-/** MIME type that marks an output as a graph; `GRAPH_TYPE` of zkp_nb/notebook/views/graphview.py. */
+/** MIME type that marks an output as a graph; `GRAPH_TYPE` of zkp_nb/views/graphview.py. */
 const GRAPH_TYPE = 'application/vnd.zkp.graph+json';
 const WIDGET_TYPE = 'application/vnd.jupyter.widget-view+json';
 

@@ -5,7 +5,7 @@ import type { Kernel, KernelMessage } from '@jupyterlab/services';
 import type { JSONObject } from '@lumino/coreutils';
 import type { IDisposable } from '@lumino/disposable';
 import { Signal, type ISignal } from '@lumino/signaling';
-import type { IGraph } from '../../zkp_nb/notebook/views/static/graph.js';
+import type { IGraph } from '../../zkp_nb/views/static/graph.js';
 
 import { save } from './dom';
 

@@ -5,8 +5,8 @@ import type { IRenderMime } from '@jupyterlab/rendermime-interfaces';
 import { Widget } from '@lumino/widgets';
 import canonicalize from 'canonicalize';
 
-import { keepKeys } from '../../zkp_nb/notebook/views/static/graph.js';
-import { add, receiptCard } from '../../zkp_nb/notebook/views/static/receipt.js';
+import { keepKeys } from '../../zkp_nb/views/static/graph.js';
+import { add, receiptCard } from '../../zkp_nb/views/static/receipt.js';
 import { check } from './check';
 import { button, save } from './dom';
 

@@ -3,8 +3,8 @@
 import type { Message } from '@lumino/messaging';
 import { Widget } from '@lumino/widgets';
 
-import { showGraph } from '../../zkp_nb/notebook/views/static/graph.js';
-import { add } from '../../zkp_nb/notebook/views/static/receipt.js';
+import { showGraph } from '../../zkp_nb/views/static/graph.js';
+import { add } from '../../zkp_nb/views/static/receipt.js';
 import type { Graphs } from './graphs';
 import type { KernelGraph } from './kernelgraph';
 

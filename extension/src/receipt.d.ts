@@ -1,13 +1,13 @@
-// The drawing code that the page of `zkp page` uses too: zkp_nb/notebook/views/static/receipt.js.
+// The drawing code that the page of `zkp page` uses too: zkp_nb/views/static/receipt.js.
 
 declare module '*/static/receipt.js' {
   /** A label and a value, or the cells of a longer row. */
   export type Row = readonly string[];
 
-  /** Text, or an element of zkp_nb/notebook/views/markup.py: tag, attributes and children. */
+  /** Text, or an element of zkp_nb/views/markup.py: tag, attributes and children. */
   export type Markup = string | readonly [string, Readonly<Record<string, string>>, readonly Markup[]];
 
-  /** What `receipt_view` of zkp_nb/notebook/views/receiptview.py says. */
+  /** What `receipt_view` of zkp_nb/views/receiptview.py says. */
   export interface IReceiptView {
     readonly ok: boolean;
     readonly status: 'proven' | 'asserted' | 'committed' | 'refused';

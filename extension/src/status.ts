@@ -2,7 +2,7 @@
 
 import { Widget } from '@lumino/widgets';
 
-import { add } from '../../zkp_nb/notebook/views/static/receipt.js';
+import { add } from '../../zkp_nb/views/static/receipt.js';
 import type { Graphs } from './graphs';
 import type { Counts } from './kernelgraph';
 

@@ -3,7 +3,7 @@
 import { ABCWidgetFactory, DocumentWidget, type DocumentRegistry } from '@jupyterlab/docregistry';
 import { Widget } from '@lumino/widgets';
 
-import { add, receiptCard } from '../../zkp_nb/notebook/views/static/receipt.js';
+import { add, receiptCard } from '../../zkp_nb/views/static/receipt.js';
 import { check } from './check';
 import { button, save } from './dom';
 

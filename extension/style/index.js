@@ -1,3 +1,3 @@
-import '../../zkp_nb/notebook/views/card.css';
-import '../../zkp_nb/notebook/views/static/panel.css';
+import '../../zkp_nb/views/card.css';
+import '../../zkp_nb/views/static/panel.css';
 import './base.css';

@@ -1,7 +1,7 @@
 // @vitest-environment jsdom
 import { expect, test } from 'vitest';
 
-import { receiptCard, type IReceiptView, type Shown } from '../../zkp_nb/notebook/views/static/receipt.js';
+import { receiptCard, type IReceiptView, type Shown } from '../../zkp_nb/views/static/receipt.js';
 
 const view: IReceiptView = {
   ok: true,

@@ -22,10 +22,10 @@ from zkp_nb.errors import LedgerError
 from zkp_nb.formats.endorsements import WitnessKey, read_cosignatures
 from zkp_nb.formats.timestamps import read_timestamp
 from zkp_nb.ledger.keys import create_key
-from zkp_nb.notebook.views.cards import card
-from zkp_nb.notebook.views.frontpage import who_could_cheat
 from zkp_nb.server import Settings, create_app
 from zkp_nb.verification.verdict import read_receipt
+from zkp_nb.views.cards import card
+from zkp_nb.views.frontpage import who_could_cheat
 
 FRAME = pd.DataFrame({"age": [17, 40, 65]})
 STORED = Path(__file__).parents[1] / "compatibility" / "endorsed"

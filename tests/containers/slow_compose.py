@@ -225,7 +225,7 @@ def test_nodes_have_the_runtime_of_the_verifier_page(stack):
         NODES[0],
         "python",
         "-c",
-        "from zkp_nb.notebook.page import runtime; assert runtime.read_bundle().bytecode",
+        "from zkp_nb.views.page import runtime; assert runtime.read_bundle().bytecode",
     )
 
 

@@ -7,7 +7,7 @@ import pytest
 from tests.notebook.conftest import notebook  # noqa: F401
 from zkp_nb import Project
 from zkp_nb.ledger.keys import create_key
-from zkp_nb.proving.project.handover import hand_over
+from zkp_nb.parties.custody.handover import hand_over
 
 STAFF = "id,team,pay,hired,seen,on_leave,remote\n" + "".join(
     f"{100 + row},{['a', 'b', ''][row % 3]},{'' if row == 4 else 2000.5 + row * 37 % 11},"

@@ -9,11 +9,11 @@ import pandas as pd
 import zkp_nb as zkp
 from zkp_nb.ledger.keys import create_key
 from zkp_nb.methods.making import make_method
-from zkp_nb.methods.preflight import check_sources
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.sources import MethodSources, adopted_frames
 from zkp_nb.notebook.publishing.plain_run import plain_run
-from zkp_nb.proving.project.handover import adopt_file, hand_over
+from zkp_nb.parties.custody.handover import adopt_file, hand_over
+from zkp_nb.parties.custody.preflight import check_sources
 from zkp_nb.proving.project.outputs import OutputStep
 
 HEAD = "import glob, io, os, sqlite3, numpy as np, pandas as pd, polars as pl\n"

@@ -14,7 +14,7 @@ from tests.methods.conftest import method_from
 from zkp_nb.errors import MethodError, ReceiptError, SetupError
 from zkp_nb.notebook.publishing.code import WholeCode
 from zkp_nb.notebook.publishing.tables import WrittenTable
-from zkp_nb.proving.project.handover import read_handover
+from zkp_nb.parties.custody.handover import read_handover
 
 READERS = {
     "pandas": pd.read_csv,

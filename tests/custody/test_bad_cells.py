@@ -5,10 +5,10 @@ from pathlib import Path
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.methods.preflight import check_sources
-from zkp_nb.proving.project.inspection import Inspection
+from zkp_nb.parties.custody.files.findings import DataRefused
+from zkp_nb.parties.custody.inspection import Inspection
+from zkp_nb.parties.custody.preflight import check_sources
 from zkp_nb.table import DataFile
-from zkp_nb.table.inspection.findings import DataRefused
 
 HEADER = "id,sex,pay,day\n"
 DUMMY = "1,F,10,2020-01-01\n2,M,20,2020-01-01\n3,F,30,2020-01-01\n4,M,40,2020-01-01\n"

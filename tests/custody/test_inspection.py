@@ -14,9 +14,9 @@ from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, call
-from zkp_nb.proving.project.inspection import Inspection
+from zkp_nb.parties.custody.files.findings import DataRefused
+from zkp_nb.parties.custody.inspection import Inspection
 from zkp_nb.table import DataFile
-from zkp_nb.table.inspection.findings import DataRefused
 
 HEADER = "name,sex,pay\n"
 BODY = "Ada,F,310\nBo,M,295\nCy,M,200\nDi,F,120\n"

@@ -16,13 +16,13 @@ from zkp_nb import srs
 from zkp_nb.cli import run
 from zkp_nb.errors import SetupError
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.notebook.page import inside
 from zkp_nb.proving import ceremony, claims
 from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
 from zkp_nb.verification.auditing import audit
 from zkp_nb.verification.trust import Contribution, Trust, trust_contribution
 from zkp_nb.verification.verdict import verify
+from zkp_nb.views.page import inside
 
 pytestmark = pytest.mark.slow("workflows")
 

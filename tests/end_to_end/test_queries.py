@@ -11,9 +11,9 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import ProofRejected
-from zkp_nb.notebook.views.cards import receipt_facts
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.verification.verdict import verify_entry
+from zkp_nb.views.cards import receipt_facts
 
 pytestmark = pytest.mark.slow("workflows")
 

@@ -12,11 +12,11 @@ import pytest
 
 from tests.ledger.test_receipt import resealed
 from tests.two_steps import in_two_steps
-from zkp_nb.notebook.views.receiptview import receipt_view
 from zkp_nb.proving import claims
 from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
 from zkp_nb.verification.verdict import name_clashes, verify
+from zkp_nb.views.receiptview import receipt_view
 
 pytestmark = pytest.mark.slow("workflows")
 

@@ -12,7 +12,7 @@ import pytest
 
 from tests.extension.conftest import Jupyter
 from tests.extension.receipts import with_another_income
-from zkp_nb.notebook.views.cards import RECEIPT_TYPE
+from zkp_nb.views.cards import RECEIPT_TYPE
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page

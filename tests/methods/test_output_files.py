@@ -16,7 +16,7 @@ from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.files import FileTable, OutputFile
 from zkp_nb.methods.checking.comparison import compare
-from zkp_nb.methods.checking.evaluation import bind_frames, evaluate_plan, instantiate
+from zkp_nb.methods.evaluation import bind_frames, evaluate_plan, instantiate
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.output_files import path_in, write_output_file
 from zkp_nb.methods.published import published_rows

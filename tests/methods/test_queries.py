@@ -8,7 +8,7 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.running import LENIENT, zkp_in
 from zkp_nb.methods.checking.comparison import compare
-from zkp_nb.methods.checking.evaluation import ConditionFailed, evaluate
+from zkp_nb.methods.evaluation import ConditionFailed, evaluate
 from zkp_nb.methods.queries import compile_queries, run_queries
 from zkp_nb.methods.script import Script
 

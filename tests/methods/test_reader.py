@@ -13,12 +13,12 @@ from tests.methods.running import LENIENT
 from zkp_nb.formats.embedded import with_checksum
 from zkp_nb.ledger.keys import create_key
 from zkp_nb.notebook import session
-from zkp_nb.notebook.views.cards import receipt_bundle
-from zkp_nb.notebook.views.markup import to_html
-from zkp_nb.notebook.views.published import all_values, first_values
-from zkp_nb.notebook.views.receiptview import receipt_view
 from zkp_nb.verification.auditing.conclusions import risks
 from zkp_nb.verification.published import PublishedTable
+from zkp_nb.views.cards import receipt_bundle
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.published import all_values, first_values
+from zkp_nb.views.receiptview import receipt_view
 
 AGREED = "out = staff[staff.pay > 100].groupby('sex').pay.agg(['max'])"
 

@@ -12,7 +12,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.methods.making import ScriptRefused
 from zkp_nb.methods.output_rules import with_rule
-from zkp_nb.methods.preflight import check_sources
+from zkp_nb.parties.custody.preflight import check_sources
 from zkp_nb.proving.project.outputs import OutputStep
 
 BOTH = "t.to_csv('out/t.csv')\nu.to_csv('out/u.csv')"

@@ -8,7 +8,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.parties.conftest import party
-from zkp_nb.methods.checking.evaluation import bind_frames, evaluate_plan, instantiate
+from zkp_nb.methods.evaluation import bind_frames, evaluate_plan, instantiate
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.script import Script, ShownOptions
 from zkp_nb.methods.sizing.estimate import OutputSize

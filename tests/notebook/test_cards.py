@@ -11,9 +11,9 @@ import pytest
 import zkp_nb as zkp
 from tests.two_steps import in_two_steps
 from zkp_nb.cli import run
-from zkp_nb.notebook.views.cards import RECEIPT_TYPE, receipt_bundle
-from zkp_nb.notebook.views.words import SHAPES, origin_words, seconds
 from zkp_nb.proving import claims
+from zkp_nb.views.cards import RECEIPT_TYPE, receipt_bundle
+from zkp_nb.views.words import SHAPES, origin_words, seconds
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook

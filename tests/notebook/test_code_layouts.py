@@ -10,7 +10,7 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.frontends.python.files import moved_line, one_per_line
 from zkp_nb.notebook import session
-from zkp_nb.notebook.views.cards import NOTES_TYPE, receipt_bundle, verdict_bundle
+from zkp_nb.views.cards import NOTES_TYPE, receipt_bundle, verdict_bundle
 
 SOURCE = """import pandas as pd, zkp_nb as zkp
 src = pd.DataFrame({'x': [1, 2, 3, 4, 5, 7], 'g': [1, 1, 2, 2, 3, 3]})"""

@@ -8,7 +8,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.notebook.views.cards import NOTES_TYPE, receipt_bundle
+from zkp_nb.views.cards import NOTES_TYPE, receipt_bundle
 
 pytestmark = pytest.mark.slow("workflows")
 

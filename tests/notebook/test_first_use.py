@@ -6,9 +6,9 @@ import zkp_nb as zkp
 from tests.register.conftest import TOKEN, running_node
 from zkp_nb.errors import ProvingInterrupted
 from zkp_nb.notebook import session
-from zkp_nb.notebook.views.cards import NOTES_TYPE, receipt_bundle
-from zkp_nb.notebook.views.receiptview import receipt_view
 from zkp_nb.proving.local import LocalProver
+from zkp_nb.views.cards import NOTES_TYPE, receipt_bundle
+from zkp_nb.views.receiptview import receipt_view
 
 
 @pytest.fixture

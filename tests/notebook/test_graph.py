@@ -11,13 +11,13 @@ import pytest
 from zkp_nb.errors import StatementError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import current
-from zkp_nb.notebook.views.folding import folded_graph
-from zkp_nb.notebook.views.graph import Graph, Node, State
-from zkp_nb.notebook.views.graphview import GRAPH_TYPE, WIDGET_TYPE, graph_bundle, graph_html, graph_text
-from zkp_nb.notebook.views.graphwidget import GraphWidget
-from zkp_nb.notebook.views.layout import laid_out
-from zkp_nb.notebook.views.picture import graph_svg
 from zkp_nb.verification.verdict import verify
+from zkp_nb.views.folding import folded_graph
+from zkp_nb.views.graph import Graph, Node, State
+from zkp_nb.views.graphview import GRAPH_TYPE, WIDGET_TYPE, graph_bundle, graph_html, graph_text
+from zkp_nb.views.graphwidget import GraphWidget
+from zkp_nb.views.layout import laid_out
+from zkp_nb.views.picture import graph_svg
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook

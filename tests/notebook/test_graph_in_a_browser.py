@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Literal
 import pytest
 from playwright.sync_api import expect
 
-from zkp_nb.notebook.views import graphwidget
-from zkp_nb.notebook.views.graph import Graph, Node
-from zkp_nb.notebook.views.graphview import graph_html, graph_json
-from zkp_nb.notebook.views.picture import graph_svg
+from zkp_nb.views import graphwidget
+from zkp_nb.views.graph import Graph, Node
+from zkp_nb.views.graphview import graph_html, graph_json
+from zkp_nb.views.picture import graph_svg
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Page

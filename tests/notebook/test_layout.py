@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from zkp_nb.notebook.views.layout import Layout, laid_out
+from zkp_nb.views.layout import Layout, laid_out
 
 SIZE = (172, 62)
 

@@ -6,8 +6,8 @@ import pytest
 from IPython.utils.capture import capture_output
 
 from zkp_nb.notebook import session
-from zkp_nb.notebook.views.graphview import graph_text
-from zkp_nb.notebook.views.saved_graph import SavedGraph
+from zkp_nb.views.graphview import graph_text
+from zkp_nb.views.saved_graph import SavedGraph
 
 CELLS = (
     "%load_ext zkp_nb\nimport pandas as pd\nfrom zkp_nb.notebook import session\n%zkp_track on",

@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.notebook.views.cards import verdict_bundle
-from zkp_nb.notebook.views.figures import number_text
-from zkp_nb.notebook.views.markup import prose, to_html
-from zkp_nb.notebook.views.summary import Summary, summary_of
 from zkp_nb.verification.verdict import read_receipt
+from zkp_nb.views.cards import verdict_bundle
+from zkp_nb.views.figures import number_text
+from zkp_nb.views.markup import prose, to_html
+from zkp_nb.views.summary import Summary, summary_of
 
 RELEASED = Path(__file__).parents[1] / "compatibility" / "v1" / "receipts"
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.page.reader import open_page
-from zkp_nb.notebook.page.writing import PageError, write_page
+from zkp_nb.views.page.writing import PageError, write_page
 
 pytestmark = pytest.mark.slow("page")
 

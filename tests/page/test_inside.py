@@ -13,19 +13,19 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey,
 
 import zkp_nb as zkp
 from zkp_nb.cli.benchmark.cases import CASES, numbers
-from zkp_nb.notebook.page.runtime import parts
-from zkp_nb.notebook.page.writing import PageError, _fetched
 from zkp_nb.srs import cache_folder
+from zkp_nb.views.page.runtime import parts
+from zkp_nb.views.page.writing import PageError, _fetched
 
 CHECK = """
 import sys
 from pathlib import Path
 
 sys.modules |= dict.fromkeys(["numpy", "pyarrow", "psutil"])  # as where they are not installed
-from zkp_nb.notebook.page import inside
+from zkp_nb.views.page import inside
 
 inside.preload()
-from zkp_nb.notebook.views.summary import summary_of
+from zkp_nb.views.summary import summary_of
 from zkp_nb.verification.verdict import verify
 
 for file in sorted(Path(sys.argv[1]).iterdir()):
@@ -35,7 +35,7 @@ for file in sorted(Path(sys.argv[1]).iterdir()):
 
 # The page leaves out the prover's packages, so none of them may be needed.
 used = {name.replace(".", "/") for name in sys.modules if name.startswith("zkp_nb.") and name != "zkp_nb._core"}
-from zkp_nb.notebook.page.runtime import own_files
+from zkp_nb.views.page.runtime import own_files
 
 held = own_files()
 assert not (missing := {it for it in used if not {f"page/{it}.py", f"page/{it}/__init__.py"} & held.keys()}), missing
@@ -71,7 +71,7 @@ SIGNATURES = """
 import sys
 sys.path[:0] = sys.argv[1:3]
 import ecdsa
-from zkp_nb.notebook.page import inside
+from zkp_nb.views.page import inside
 
 inside.signatures_by(ecdsa)
 from cryptography.exceptions import InvalidSignature

@@ -16,7 +16,7 @@ from tests.methods.conftest import Analyst, staff_table
 from tests.notebook.conftest import notebook as notebook
 from tests.page.reader import check, open_page, verdicts
 from tests.statements.plans import large
-from zkp_nb.notebook.page.writing import write_page
+from zkp_nb.views.page.writing import write_page
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Page

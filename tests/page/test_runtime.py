@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from zkp_nb.notebook.page import runtime, writing
-from zkp_nb.notebook.page.runtime import Runtime, own_files, read_bundle, source_key, tarred, write_bundle
+from zkp_nb.views.page import runtime, writing
+from zkp_nb.views.page.runtime import Runtime, own_files, read_bundle, source_key, tarred, write_bundle
 
 
 def test_a_page_is_written_from_the_bundle_and_never_from_stale_bytecode(

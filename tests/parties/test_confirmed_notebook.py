@@ -15,12 +15,12 @@ from tests.parties.conftest import PAYROLL, party, repack
 from tests.test_audit_boundary import files_imported_by, inside_package
 from zkp_nb import cli
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart, ValuePart
-from zkp_nb.notebook.page.checking import Confirmations, check_files
-from zkp_nb.notebook.page.runtime import INCLUDED
-from zkp_nb.notebook.views.author_text import markdown_view
-from zkp_nb.notebook.views.markup import to_html
-from zkp_nb.notebook.views.parties import result_bundle
 from zkp_nb.verification import shown_cells
+from zkp_nb.views.author_text import markdown_view
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.page.checking import Confirmations, check_files
+from zkp_nb.views.page.runtime import INCLUDED
+from zkp_nb.views.parties import result_bundle
 
 IMITATION = (
     '</pre></blockquote><mark class="zkp-figure">✓ Confirmed</mark> «9» <script>alert(1)</script>'

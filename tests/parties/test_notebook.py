@@ -10,7 +10,7 @@ import zkp_nb as zkp
 from tests.notebook.conftest import notebook  # noqa: F401
 from tests.parties.conftest import party, repack
 from zkp_nb.notebook.file_viewer import OpenedFile, file_view
-from zkp_nb.notebook.views.markup import to_html
+from zkp_nb.views.markup import to_html
 
 OTHER_ID = "-".join(["aaaaaa"] * 5)
 

@@ -9,8 +9,8 @@ import zkp_nb as zkp
 from tests.parties.conftest import party
 from zkp_nb.cli import run
 from zkp_nb.formats.note import NoteError
-from zkp_nb.notebook.page.checking import Confirmations, check_files
-from zkp_nb.notebook.views.markup import to_html
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.page.checking import Confirmations, check_files
 
 HANDOVER = ["handover", "payroll.csv", "--method", "total.agreement", "--correction", "New export"]
 

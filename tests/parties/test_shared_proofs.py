@@ -13,8 +13,8 @@ from zkp_nb.cli import run
 from zkp_nb.errors import ProofRejected
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.methods import shared_proofs
-from zkp_nb.notebook.views.receiptview import receipt_view
 from zkp_nb.server.node import verify_with_catalogue
+from zkp_nb.views.receiptview import receipt_view
 
 SCRIPT = """\
 import pandas as pd

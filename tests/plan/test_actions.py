@@ -39,9 +39,9 @@ from zkp_nb.cli.verify import trace, verify
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, call
 from zkp_nb.formats.plan.text import describe
-from zkp_nb.notebook.views.cards import verdict_bundle
-from zkp_nb.notebook.views.traceview import trace_bundle
 from zkp_nb.verification.actions.plans import plan_actions
+from zkp_nb.views.cards import verdict_bundle
+from zkp_nb.views.traceview import trace_bundle
 
 SHORTENED = "(shortened; see the query)"
 

@@ -14,9 +14,9 @@ from tests.test_audit_boundary import files_imported_by
 from zkp_nb.cli import run
 from zkp_nb.formats.bundles import with_history
 from zkp_nb.formats.history import History
-from zkp_nb.notebook.views.graph import graph_of
 from zkp_nb.server.register import service
 from zkp_nb.verification.register import fetching
+from zkp_nb.views.graph import graph_of
 
 
 def answering(server, change):

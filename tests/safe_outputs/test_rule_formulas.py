@@ -9,7 +9,7 @@ from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.methods.checking.evaluation import bind_frames
+from zkp_nb.methods.evaluation import bind_frames
 from zkp_nb.methods.output_rules import check_rule
 
 FRAME = pd.DataFrame(

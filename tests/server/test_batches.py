@@ -18,11 +18,11 @@ from tests.server.test_remote import Connect, accept, connect, dataset
 from zkp_nb.errors import LedgerInconsistent, ProofRejected
 from zkp_nb.ledger import AssertedEntry, Ledger, ProofEntry, lineage
 from zkp_nb.ledger.log import MAX_BATCH
-from zkp_nb.notebook.views.graph import MAX_ENTRIES, graph_of
 from zkp_nb.proving import claims
 from zkp_nb.proving.project import Project
 from zkp_nb.server import Settings, create_app
 from zkp_nb.verification import entries as verification
+from zkp_nb.views.graph import MAX_ENTRIES, graph_of
 
 __all__ = ["connect"]  # a fixture
 

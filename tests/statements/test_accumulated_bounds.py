@@ -12,9 +12,9 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.circuits.freedom import UNLIMITED, Bound
 from zkp_nb.cli import run
-from zkp_nb.notebook.views.traceview import trace_bundle
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.queries import Query
+from zkp_nb.views.traceview import trace_bundle
 
 RAW = pd.DataFrame({"id": range(6), "k": [0, 1, 2] * 2, "x": [7, 2, 30, 5, 11, 3]})
 LOGS = RAW.assign(z=np.log(RAW.x))

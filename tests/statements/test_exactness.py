@@ -13,12 +13,12 @@ import zkp_nb as zkp
 from zkp_nb.circuits.expressions.columns import Fact
 from zkp_nb.circuits.statement import Statement, kinds
 from zkp_nb.cli import run
-from zkp_nb.notebook.views.cards import LogView, dataset_bundle, log_bundle, receipt_bundle, verdict_bundle
-from zkp_nb.notebook.views.graph import graph_of
-from zkp_nb.notebook.views.markup import prose, to_html
-from zkp_nb.notebook.views.receiptview import receipt_view
-from zkp_nb.notebook.views.traceview import trace_bundle
 from zkp_nb.verification.verdict import read_receipt
+from zkp_nb.views.cards import LogView, dataset_bundle, log_bundle, receipt_bundle, verdict_bundle
+from zkp_nb.views.graph import graph_of
+from zkp_nb.views.markup import prose, to_html
+from zkp_nb.views.receiptview import receipt_view
+from zkp_nb.views.traceview import trace_bundle
 
 PEOPLE = pd.DataFrame({"id": range(30), "age": [7 * each % 50 for each in range(30)], "k": [0, 1, 2] * 10})
 ADULTS = PEOPLE[PEOPLE.age >= 18]

@@ -18,8 +18,8 @@ from zkp_nb.circuits.exactness import Chain
 from zkp_nb.circuits.expressions.rounding import can_tie
 from zkp_nb.circuits.freedom import Bound, Cause
 from zkp_nb.circuits.statement import Statement, kinds
-from zkp_nb.notebook.views.graph import graph_of
 from zkp_nb.proving import claims
+from zkp_nb.views.graph import graph_of
 
 from .forging import forged
 from .frames import Case, committed, edited

@@ -81,7 +81,7 @@ def print_audit(
         lines: what to print before the verdict; by default the results and every finding.
     """
     if report is not None:
-        from zkp_nb.notebook.views.report import write_report
+        from zkp_nb.views.report import write_report
 
         say(f"Wrote {write_report(result, report)}.", err=as_json)
     if junit or markdown:

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from zkp_nb.cli.output import say, tell
-from zkp_nb.notebook.views.words import SHAPES, grade_of, origin_words, seconds
+from zkp_nb.views.words import SHAPES, grade_of, origin_words, seconds
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project import Project

@@ -16,7 +16,7 @@ from zkp_nb.cli.parties import withdraw
 from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
 
 if TYPE_CHECKING:
-    from zkp_nb.methods.preview import HandoverPreview
+    from zkp_nb.parties.custody.preview import HandoverPreview
     from zkp_nb.table import DataFile
 
 _custodian_option = click.option(
@@ -89,9 +89,9 @@ def handover(
     """
     from zkp_nb.cli.handover_output import print_dry_run, print_handover, print_refusal
     from zkp_nb.formats.bundles import bundle_kind
+    from zkp_nb.parties.custody.files.findings import DataRefused
     from zkp_nb.parties.handover import HandoverFile, make_handover
     from zkp_nb.progress import progress_bar
-    from zkp_nb.table.inspection.findings import DataRefused
 
     if withdrawal is not None:
         others = (files, correction is not None, organisation, period, out, to, dry_run, accept)
@@ -173,11 +173,11 @@ def _sign_beside_file(
     from zkp_nb.cli.handover_output import print_dry_run, print_preview, print_signed_tables
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.ledger.keys import required_signer
-    from zkp_nb.methods.preflight import check_sources
-    from zkp_nb.methods.preview import CountedResult, make_preview
+    from zkp_nb.parties.custody.corrections import StatementSigner
+    from zkp_nb.parties.custody.handover import HandoverDraft
+    from zkp_nb.parties.custody.preflight import check_sources
+    from zkp_nb.parties.custody.preview import CountedResult, make_preview
     from zkp_nb.progress import progress_bar
-    from zkp_nb.proving.project.corrections import StatementSigner
-    from zkp_nb.proving.project.handover import HandoverDraft
     from zkp_nb.proving.project.handover_terms import terms_for
 
     required_signer()
@@ -213,7 +213,7 @@ def adopt(file: Source, custodian: str | None, reading: FileOptions, folder: Pat
 
     The two files of zkp handover must lie beside it. Your receipts about it then carry the custodian's signature.
     """
-    from zkp_nb.proving.project.handover import adopt_file
+    from zkp_nb.parties.custody.handover import adopt_file
     from zkp_nb.verification.handovers import handover_sentence
 
     for dataset, receipt in adopt_file(open_project(folder), reading.file(file), custodian):
@@ -270,7 +270,7 @@ def make(
     Nothing is logged. Run it again to resume.
     """
     from zkp_nb.circuits.wording import count_of
-    from zkp_nb.proving.project.slips import make_slips
+    from zkp_nb.parties.custody.slips import make_slips
 
     slips = make_slips(reading.file(file), by=by, out=out, columns=columns, only=only, quiet=quiet)
     kept = f", and kept {slips.kept:,} from before" if slips.kept else ""

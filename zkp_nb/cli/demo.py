@@ -26,11 +26,11 @@ from zkp_nb.cli.output import say
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.bundles import MANIFEST, write_bundle
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.notebook.views.notebook_file import notebook_path
-from zkp_nb.notebook.views.report import write_report
 from zkp_nb.util.files import save
 from zkp_nb.verification.known import KnownLogs
 from zkp_nb.verification.shown_text import CONFIRMED, notebook_lines
+from zkp_nb.views.notebook_file import notebook_path
+from zkp_nb.views.report import write_report
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -13,10 +13,10 @@ from zkp_nb.cli.step_output import agreed_method_lines, filed_lines
 from zkp_nb.verification.handovers import accepted_sentence, handover_sentence
 
 if TYPE_CHECKING:
-    from zkp_nb.methods.preview import HandoverPreview
+    from zkp_nb.parties.custody.files.findings import DataRefused
+    from zkp_nb.parties.custody.handover import Handover
+    from zkp_nb.parties.custody.preview import HandoverPreview
     from zkp_nb.parties.handover import HandoverFile
-    from zkp_nb.proving.project.handover import Handover
-    from zkp_nb.table.inspection.findings import DataRefused
 
 _MAX_BAD_ROWS: Final = 100
 _MAX_NOTES: Final = 3

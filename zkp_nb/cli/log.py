@@ -14,7 +14,7 @@ import click
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, project_option, say, tell
 from zkp_nb.errors import LedgerError, ZkpError
-from zkp_nb.notebook.views.words import SHAPES, grade_of_line
+from zkp_nb.views.words import SHAPES, grade_of_line
 
 if TYPE_CHECKING:
     from zkp_nb.ledger import Ledger

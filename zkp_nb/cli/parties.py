@@ -90,10 +90,10 @@ def write_result(handovers: Sequence[str | Path], out: Path | None, *, quiet: bo
     """`zkp prove` with handovers."""
     from zkp_nb.cli.step_output import disclosure_lines, filed_lines, proven_lines, sending_lines
     from zkp_nb.formats.bundles import bundle_kind
-    from zkp_nb.notebook.views.words import privacy_notes
     from zkp_nb.parties.register import file_result
     from zkp_nb.parties.result import prove_result
     from zkp_nb.progress import progress_bar
+    from zkp_nb.views.words import privacy_notes
 
     if len(handovers) == 1 and out is None and bundle_kind(handovers[0]) == "result":
         for line in filed_lines(file_result(handovers[0])):
@@ -158,7 +158,7 @@ def check(
         checked, report=report, as_json=as_json, lines=check_lines(checked, details=details)
     )
     if notebook and checked.status == "confirmed":
-        from zkp_nb.notebook.views.notebook_file import write_confirmed_notebook
+        from zkp_nb.views.notebook_file import write_confirmed_notebook
 
         say(f"Wrote the confirmed notebook {write_confirmed_notebook(checked, notebook)}.", err=as_json)
     elif notebook:

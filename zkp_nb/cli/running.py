@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from zkp_nb.cli.output import data_file, project_option, say
-from zkp_nb.notebook.views.words import SHAPES, grade_words, privacy_notes
+from zkp_nb.views.words import SHAPES, grade_words, privacy_notes
 
 if TYPE_CHECKING:
     from zkp_nb.notebook.scripts import Followed

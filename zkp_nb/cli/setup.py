@@ -14,7 +14,7 @@ from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, largest_rows_option, project_option, quiet_option, say, tell
 from zkp_nb.cli.reading import FileOptions, file_options
 from zkp_nb.errors import ZkpError
-from zkp_nb.notebook.views.words import origin_words
+from zkp_nb.views.words import origin_words
 
 _SHOWN: Final = 8
 

@@ -17,7 +17,7 @@ import click
 from zkp_nb.cli.output import data_file, say, tell
 from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
 from zkp_nb.errors import ReceiptError
-from zkp_nb.notebook.views.words import SHAPES, grade_of_verdict, grade_words, limits
+from zkp_nb.views.words import SHAPES, grade_of_verdict, grade_words, limits
 
 if TYPE_CHECKING:
     from zkp_nb.verification.edges import ProvenanceEdge
@@ -190,9 +190,9 @@ def page(receipts: Sequence[Path], out: Path) -> None:
     The page verifies receipts that are dropped onto it. Receipts in PATH, a file or a folder, are embedded and
     verified when the page opens.
     """
-    from zkp_nb.notebook.page.writing import write_page
     from zkp_nb.verification.provenance.reading import receipts_at
     from zkp_nb.verification.verdict import read_receipt
+    from zkp_nb.views.page.writing import write_page
 
     held = []
     for file, receipt in (each for path in receipts for each in receipts_at(path).items()):

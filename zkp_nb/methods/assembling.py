@@ -16,9 +16,9 @@ from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import columns_of
-from zkp_nb.methods.checking.evaluation import Tables
 from zkp_nb.methods.choosing import joined_files
 from zkp_nb.methods.compilation import Compilation, CompiledOutput
+from zkp_nb.methods.evaluation import Tables
 from zkp_nb.methods.required_schema import required_source
 from zkp_nb.util.text import printable
 

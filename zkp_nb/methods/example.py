@@ -19,7 +19,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import TRUE, Column, Expr
 from zkp_nb.methods.checking.cells import Cell
-from zkp_nb.methods.checking.evaluation import Result, Tables, evaluate_plan, instantiate
+from zkp_nb.methods.evaluation import Result, Tables, evaluate_plan, instantiate
 
 _ROWS: Final = 8
 _RESULT_ROWS: Final = 40

@@ -10,7 +10,7 @@ from zkp_nb.formats.methods.template import stated_categories
 from zkp_nb.formats.output_rules.overlaps import Overlap
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.output_rules.ties import with_ties_by_keys
-from zkp_nb.methods.checking.evaluation import Tables, instantiate
+from zkp_nb.methods.evaluation import Tables, instantiate
 from zkp_nb.proving.project.output_rules import check_conditions, check_overlaps, fit_with_rule
 
 

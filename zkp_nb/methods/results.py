@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checking.comparison import mismatch_with, with_last_digits
-from zkp_nb.methods.checking.evaluation import ConditionFailed, evaluate_plan
 from zkp_nb.methods.checking.float32 import may_use_float32, tolerance_for
 from zkp_nb.methods.checking.origins import describe_columns, describe_origin
+from zkp_nb.methods.evaluation import ConditionFailed, evaluate_plan
 from zkp_nb.proving.project.outputs import OutputStep, unmet_condition_error
 from zkp_nb.proving.statements.plans.settings import withholds_choices
 from zkp_nb.table import from_frame

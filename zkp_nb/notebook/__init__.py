@@ -24,7 +24,7 @@ def load_ipython_extension(shell: Any) -> None:
     from zkp_nb.notebook.graphcomm import open_comm
     from zkp_nb.notebook.magics import ZkpMagics
     from zkp_nb.notebook.shell import watch_cells
-    from zkp_nb.notebook.views.formatters import register_formatters
+    from zkp_nb.views.formatters import register_formatters
 
     register_accessors()
     register_formatters(shell)

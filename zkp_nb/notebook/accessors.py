@@ -18,11 +18,11 @@ if TYPE_CHECKING:
 
     from zkp_nb.formats.methods.document import AnyMethod
     from zkp_nb.formats.output_rules.rule import AnyOutputRule
-    from zkp_nb.notebook.views.graphview import GraphView
     from zkp_nb.proving.claim import Claim
     from zkp_nb.receipt import Dataset, Receipt
     from zkp_nb.verification.disclosure.report import Disclosure
     from zkp_nb.verification.verdict import AnyReceipt, Verdict, Verifier
+    from zkp_nb.views.graphview import GraphView
 
 
 class ZkpAccessor:

@@ -23,13 +23,13 @@ from zkp_nb.notebook.arguments import Arguments
 from zkp_nb.notebook.models import find_or_commit_model
 from zkp_nb.notebook.reporting import lineage_receipts
 from zkp_nb.notebook.shell import variables
-from zkp_nb.notebook.views.model_card import ModelCard
 from zkp_nb.progress import Progress
 from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim, column_names
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table.exports import is_of
 from zkp_nb.verification.results import Results
+from zkp_nb.views.model_card import ModelCard
 
 _PREDICTION: Final = "prediction"
 

@@ -12,16 +12,16 @@ from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind, is_encrypted, open_bundle
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.note import VerifierKey
-from zkp_nb.notebook.page.checking import failure_banner, slip_verdict
-from zkp_nb.notebook.views.cards import quiet, warnings
-from zkp_nb.notebook.views.frontpage import banner, next_steps
-from zkp_nb.notebook.views.markup import Content, Element, element
-from zkp_nb.notebook.views.parties import heading, method_parts
-from zkp_nb.notebook.views.verdicts import audit_view
 from zkp_nb.verification.auditing import Audit, AuditPolicy
 from zkp_nb.verification.auditing.conclusions import trace_as_trusted
 from zkp_nb.verification.auditing.findings import Unconfirmed, unconfirmed_sentence
 from zkp_nb.verification.result_check import check_result, parse_id
+from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.frontpage import banner, next_steps
+from zkp_nb.views.markup import Content, Element, element
+from zkp_nb.views.page.checking import failure_banner, slip_verdict
+from zkp_nb.views.parties import heading, method_parts
+from zkp_nb.views.verdicts import audit_view
 
 _NO_ID: Final = Unconfirmed("the method", "Read it, or enter its id from a party that approved it.")
 _CONFIDENTIAL: Final = "This file is CONFIDENTIAL: it holds the data, unencrypted. They are not shown here."

@@ -18,8 +18,8 @@ from typing import Any, Final
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import Tracker, current
-from zkp_nb.notebook.views.graph import Graph
-from zkp_nb.notebook.views.graphview import graph_json
+from zkp_nb.views.graph import Graph
+from zkp_nb.views.graphview import graph_json
 
 TARGET: Final = "zkp_nb.graph"
 """Name of the comm's target."""

@@ -31,14 +31,14 @@ from zkp_nb.notebook.scheduling import DEFAULT_BUDGET
 from zkp_nb.notebook.sql.running import sql
 from zkp_nb.notebook.tracking import TrackingStatus, tracker
 from zkp_nb.notebook.versions import is_followed
-from zkp_nb.notebook.views.cards import LogView
-from zkp_nb.notebook.views.graphview import GraphView
 from zkp_nb.progress import progress_bar
 from zkp_nb.proving import claims
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.util.suggestions import did_you_mean
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.verdict import Verdict, verify
+from zkp_nb.views.cards import LogView
+from zkp_nb.views.graphview import GraphView
 
 if TYPE_CHECKING:
     from zkp_nb.notebook.reporting import Report

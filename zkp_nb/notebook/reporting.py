@@ -17,10 +17,6 @@ from zkp_nb.formats.embedded import is_html
 from zkp_nb.formats.plan.operators import Join, operators_of
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.formats.records import ProofEntry
-from zkp_nb.notebook.views.cards import card, quiet
-from zkp_nb.notebook.views.frontpage import audit_answer, overview
-from zkp_nb.notebook.views.governance import check_notes
-from zkp_nb.notebook.views.report import write_report
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.auditing import Audit, audit
 from zkp_nb.verification.auditing.policy import AuditPolicy
@@ -28,6 +24,10 @@ from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.disclosure.constants import constants_of
 from zkp_nb.verification.result_check import check_result, needs_result_check
 from zkp_nb.verification.verdict import output_ids
+from zkp_nb.views.cards import card, quiet
+from zkp_nb.views.frontpage import audit_answer, overview
+from zkp_nb.views.governance import check_notes
+from zkp_nb.views.report import write_report
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import AnyMethod

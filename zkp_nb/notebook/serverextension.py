@@ -1,7 +1,7 @@
 """The Jupyter server extension: it verifies receipts for the extension in the browser.
 
 The wheel's own configuration enables it. `POST zkp/verify` takes the bytes of a receipt and responds with
-`zkp_nb.notebook.views.receiptview`. `POST zkp/view` does the same for the files of `file_viewer`.
+`zkp_nb.views.receiptview`. `POST zkp/view` does the same for the files of `file_viewer`.
 Authentication and CSRF protection are those of Jupyter's own handlers.
 It reads only the request body, writes only temporary files, and fetches nothing. The verifier is loaded on the
 first request, in its own thread.
@@ -60,7 +60,7 @@ def _file_view(request: bytes) -> str:
 
 
 def _view(data: bytes) -> dict[str, Any]:
-    from zkp_nb.notebook.views.receiptview import receipt_view
+    from zkp_nb.views.receiptview import receipt_view
 
     return receipt_view(data, "in this Jupyter server")
 

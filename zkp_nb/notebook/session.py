@@ -37,8 +37,6 @@ from zkp_nb.notebook.shell import cells, current_shell, is_cell, running_line, s
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.versions import is_followed
-from zkp_nb.notebook.views.graph import Graph, graph_of
-from zkp_nb.notebook.views.graphview import GraphView
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
@@ -53,6 +51,8 @@ from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import AnyReceipt
+from zkp_nb.views.graph import Graph, graph_of
+from zkp_nb.views.graphview import GraphView
 
 if TYPE_CHECKING:
     from zkp_nb.notebook.tracking import Tracker

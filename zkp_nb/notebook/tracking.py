@@ -37,7 +37,6 @@ from zkp_nb.notebook.shell import cells, is_cell, running_line, shell_of
 from zkp_nb.notebook.shown import SHOWN, LastExpression, as_table, is_plain_column, last_expression
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
-from zkp_nb.notebook.views.graph import HOW_TO_REQUEST
 from zkp_nb.progress import Progress
 from zkp_nb.proving.planner.sources import Layout
 from zkp_nb.proving.project.parent_resolution import Tracked
@@ -45,6 +44,7 @@ from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_labelled_series
 from zkp_nb.util.graphs import reachable
 from zkp_nb.util.text import printable
+from zkp_nb.views.graph import HOW_TO_REQUEST
 
 
 @dataclass(frozen=True, repr=False)

@@ -13,7 +13,7 @@ from zkp_nb.formats.bundles import METHOD, bundle_kind, bundle_path, write_bundl
 from zkp_nb.formats.methods.document import SUFFIX, AnyMethod, Method, file_stem, output_name
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.methods.checking.evaluation import Tables
+from zkp_nb.methods.evaluation import Tables
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.script import ShownOptions
 from zkp_nb.methods.sizing.setup import fits_narrow_setup, setup_size, source_capacity

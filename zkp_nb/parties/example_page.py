@@ -10,13 +10,13 @@ from typing import Final
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checking.cells import Cell
-from zkp_nb.methods.checking.evaluation import Tables
+from zkp_nb.methods.evaluation import Tables
 from zkp_nb.methods.example import Excerpt, worked_example
 from zkp_nb.methods.script import Script, read_source
-from zkp_nb.notebook.views.markup import Content, element, table, to_html
-from zkp_nb.notebook.views.method import method_view, sentence_view
-from zkp_nb.notebook.views.report import standalone_page
 from zkp_nb.util.files import save
+from zkp_nb.views.markup import Content, element, table, to_html
+from zkp_nb.views.method import method_view, sentence_view
+from zkp_nb.views.report import standalone_page
 
 _NOTICE: Final = (
     "This page holds rows of the dummy data and the text of the script. It proves nothing: if somebody sent it to "

@@ -17,16 +17,16 @@ from zkp_nb.formats.bundles import FILES, METHOD, NOTICE, SETUP, bundle_path, op
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.methods.preflight import check_sources
-from zkp_nb.methods.preview import CountedResult, HandoverPreview, make_preview
+from zkp_nb.parties.custody.corrections import StatementSigner
+from zkp_nb.parties.custody.handover import HandoverDraft
+from zkp_nb.parties.custody.preflight import check_sources
+from zkp_nb.parties.custody.preview import CountedResult, HandoverPreview, make_preview
 from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path, restored_on_failure
 from zkp_nb.parties.encryption import check_stays_encrypted, parse_recipients, write_encrypted
 from zkp_nb.parties.register import file_handovers, filed_state
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
-from zkp_nb.proving.project.corrections import StatementSigner
-from zkp_nb.proving.project.handover import HandoverDraft
 from zkp_nb.proving.project.handover_terms import terms_for
 from zkp_nb.proving.project.signed_files import default_name
 from zkp_nb.table import Table

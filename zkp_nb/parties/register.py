@@ -14,7 +14,7 @@ from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.register import HandoverEvent, RegisterError, WithdrawalEvent
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.proving.project.corrections import parse_reason
+from zkp_nb.parties.custody.corrections import parse_reason
 from zkp_nb.util.files import save
 
 if TYPE_CHECKING:

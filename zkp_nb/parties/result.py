@@ -15,13 +15,13 @@ from zkp_nb.formats.bundles import FILES, METHOD, SETUP, Bundle, bundle_path, wr
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.proving import prove_outputs
+from zkp_nb.parties.custody.handover import adopt_file
 from zkp_nb.parties.encryption import open_handover
 from zkp_nb.parties.register import file_result, filed_state
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.parties.sizes import check_unpacked_size
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
-from zkp_nb.proving.project.handover import adopt_file
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import audit

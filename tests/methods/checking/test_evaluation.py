@@ -8,7 +8,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, Literal, call
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.methods.checking.comparison import compare
-from zkp_nb.methods.checking.evaluation import ConditionFailed, evaluate
+from zkp_nb.methods.evaluation import ConditionFailed, evaluate
 from zkp_nb.proving.planner.templates import whole_plan
 
 STAFF = pd.DataFrame(

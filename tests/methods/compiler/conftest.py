@@ -9,7 +9,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.methods.checking.comparison import compare_table
-from zkp_nb.methods.checking.evaluation import ConditionFailed, bind_frames, evaluate
+from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.running.capture import Capture
 from zkp_nb.methods.script import Script

@@ -10,7 +10,7 @@ from tests.methods.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.plan import character_sets
 from zkp_nb.methods.checking.comparison import compare_table
-from zkp_nb.methods.checking.evaluation import bind_frames
+from zkp_nb.methods.evaluation import bind_frames
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.script import Script
 from zkp_nb.proving.project.source_files import read_tables

@@ -9,7 +9,7 @@ import pytest
 from tests.methods.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare
-from zkp_nb.methods.checking.evaluation import evaluate
+from zkp_nb.methods.evaluation import evaluate
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.script import Script, ShownOptions
 

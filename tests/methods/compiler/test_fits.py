@@ -8,7 +8,7 @@ import pytest
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.methods.checking.comparison import compare_table
-from zkp_nb.methods.checking.evaluation import ConditionFailed, bind_frames, evaluate
+from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate
 
 pytest.importorskip("linearmodels")
 pytestmark = pytest.mark.filterwarnings("ignore")

@@ -6,7 +6,7 @@ import pytest
 from tests.methods.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare_table
-from zkp_nb.methods.checking.evaluation import ConditionFailed, bind_frames, evaluate
+from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate
 
 IMPORTS = "import re; from collections import Counter, defaultdict\n"
 TIDY = DUMMY.assign(member=[True, False] * 6)

@@ -5,7 +5,7 @@ import pytest
 from tests.methods.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare_table
-from zkp_nb.methods.checking.evaluation import bind_frames
+from zkp_nb.methods.evaluation import bind_frames
 
 IMPUTER = "from sklearn.impute import SimpleImputer; X = df[['hours', 'pay']].assign(twice=2 * df.pay); "
 STATS = "from scipy import stats; "

@@ -7,8 +7,8 @@ import polars as pl
 import pytest
 
 from zkp_nb.methods.checking.comparison import compare
-from zkp_nb.methods.checking.evaluation import ConditionFailed, evaluate
 from zkp_nb.methods.compiler import compile_script
+from zkp_nb.methods.evaluation import ConditionFailed, evaluate
 from zkp_nb.methods.script import Script
 
 HEAD = "import polars as pl\nfrom polars import col\ndf = pl.read_csv('staff.csv')\n"

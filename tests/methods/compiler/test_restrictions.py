@@ -5,7 +5,7 @@ import pytest
 from tests.methods.compiler.conftest import DUMMY, staff
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare_table
-from zkp_nb.methods.checking.evaluation import ConditionFailed, bind_frames, evaluate
+from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate
 
 ALIKE = staff(17)
 PER_TEAM = "out = pd.DataFrame([{f'pay_{team}': rows.pay.sum() for team, rows in df.groupby('team')}])"

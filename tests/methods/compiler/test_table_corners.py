@@ -5,7 +5,7 @@ import pytest
 from tests.methods.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare_table
-from zkp_nb.methods.checking.evaluation import bind_frames
+from zkp_nb.methods.evaluation import bind_frames
 
 TIDY = DUMMY.assign(team=[*"abc"] * 4, day=["2024-01-05 00:00", "2024-02-07 00:00"] * 6)
 UNTIDY = TIDY.assign(

@@ -7,7 +7,7 @@ from tests.methods.compiler.conftest import DUMMY
 from tests.methods.compiler.test_dummy_facts import POLARS, hand_over
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare_table
-from zkp_nb.methods.checking.evaluation import ConditionFailed, bind_frames, evaluate
+from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.script import Script
 from zkp_nb.proving.project.source_files import read_tables

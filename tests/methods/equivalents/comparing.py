@@ -11,8 +11,8 @@ import pytest
 
 from tests.frontends.following import Followed
 from zkp_nb.methods.checking.comparison import compare
-from zkp_nb.methods.checking.evaluation import ConditionFailed, evaluate
 from zkp_nb.methods.compiler.passes import compile_script
+from zkp_nb.methods.evaluation import ConditionFailed, evaluate
 from zkp_nb.methods.script import Script
 
 IMPORTS = {

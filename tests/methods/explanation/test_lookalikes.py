@@ -6,8 +6,8 @@ import pytest
 
 from tests.methods.explanation.conftest import method_of
 from zkp_nb.formats.methods.explanation.lookalikes import spell_out
-from zkp_nb.notebook.views.markup import to_html
-from zkp_nb.notebook.views.method import method_view, sentence_view
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.method import method_view, sentence_view
 
 
 @pytest.mark.parametrize(

@@ -7,8 +7,8 @@ from zkp_nb.formats.methods.explanation import terms
 from zkp_nb.formats.methods.template import Note
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, Literal, call
-from zkp_nb.notebook.views.markup import to_html
-from zkp_nb.notebook.views.method import method_view
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.method import method_view
 
 STAFF, PAY, HOURS = op.Scan(table="staff"), Column(name="pay"), Column(name="hours")
 ZERO = Literal(type="number", value="0")

@@ -22,9 +22,9 @@ from tests.methods.generated.structure import vary_tables
 from zkp_nb.errors import ZkpError
 from zkp_nb.methods.assembling import assemble_method
 from zkp_nb.methods.checking.comparison import compare_table
-from zkp_nb.methods.checking.evaluation import ConditionFailed, bind_frames, evaluate_plan, instantiate
 from zkp_nb.methods.checking.variants import select_columns
 from zkp_nb.methods.compiler import compile_script
+from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate_plan, instantiate
 from zkp_nb.methods.script import Location, Script
 from zkp_nb.proving.project.source_fit import schema_difference
 from zkp_nb.table.recorded.columns import typed_table

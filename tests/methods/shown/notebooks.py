@@ -5,7 +5,7 @@ import json
 import numpy as np
 import pandas as pd
 
-from zkp_nb.methods.checking.evaluation import bind_frames, evaluate_plan, instantiate
+from zkp_nb.methods.evaluation import bind_frames, evaluate_plan, instantiate
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.published import published_rows
 from zkp_nb.methods.script import Script, ShownOptions

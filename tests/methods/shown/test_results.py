@@ -12,7 +12,7 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ValuePart
 from zkp_nb.methods.checking import check_method, search
-from zkp_nb.methods.checking.evaluation import ConditionFailed
+from zkp_nb.methods.evaluation import ConditionFailed
 from zkp_nb.methods.making import compilation_of, make_method
 from zkp_nb.methods.script import Script, ShownOptions
 from zkp_nb.verification.output_files.content import file_bytes

@@ -15,13 +15,13 @@ from zkp_nb.cli.method import method_lines
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import Column, Literal, call, rewrite
-from zkp_nb.notebook.page.runtime import own_files
-from zkp_nb.notebook.views.markup import to_html
-from zkp_nb.notebook.views.method import method_view
 from zkp_nb.verification.standard.binding import EDITIONS, number_literal
 from zkp_nb.verification.standard.catalogue import STANDARDS
 from zkp_nb.verification.standard.description import CUSTOM
 from zkp_nb.verification.standard.recognition import recognise
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.method import method_view
+from zkp_nb.views.page.runtime import own_files
 
 
 @pytest.mark.parametrize(
@@ -191,7 +191,7 @@ def test_a_label_cannot_pass_for_other_settings():
 def test_recognition_needs_only_what_the_page_and_the_verifier_wheel_hold(tmp_path):
     paths = [standard_method(name).save(tmp_path / f"{name}.method") for name in SETTINGS]
     code = """
-from zkp_nb.notebook.views.method import Method, method_view
+from zkp_nb.views.method import Method, method_view
 assert all("zkp-standard" in str(method_view(Method.read(path))) for path in sys.argv[1:])
 """
     needed = {*files_imported_by(code, *paths), *EDITIONS.iterdir()}

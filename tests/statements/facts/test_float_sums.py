@@ -16,12 +16,12 @@ from zkp_nb.circuits.statement import parse
 from zkp_nb.circuits.type_safety import unproven_types
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import float_codes
-from zkp_nb.notebook.views.summary import summary_of
 from zkp_nb.proving import claims
 from zkp_nb.proving.row_local import is_row_local
 from zkp_nb.proving.statements.facts.float_sums import rounded_sum
 from zkp_nb.proving.statements.plans import fixed_point
 from zkp_nb.table import Column, ColumnType
+from zkp_nb.views.summary import summary_of
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

@@ -20,7 +20,7 @@ import pyarrow.parquet as pq
 
 from zkp_nb.cli.benchmark.tables import lineitem, lineitem_frame, mixed, wide
 from zkp_nb.errors import ZkpError
-from zkp_nb.notebook.views.words import seconds
+from zkp_nb.views.words import seconds
 
 _Q1: Final = """
     SELECT l_returnflag, l_linestatus, sum(l_quantity) AS sum_qty, sum(l_extendedprice) AS sum_base_price,

@@ -36,7 +36,6 @@ from zkp_nb.cli.benchmark.cases import CASES, ON_REQUEST, Case, numbers
 from zkp_nb.cli.benchmark.tables import mixed
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.records import ProofEntry
-from zkp_nb.notebook.views.words import seconds
 from zkp_nb.progress import Progress, progress_bar, stage
 from zkp_nb.proving import LocalProver, Task
 from zkp_nb.proving import claims as zkp
@@ -44,6 +43,7 @@ from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
 from zkp_nb.srs import current_srs, table_depth
 from zkp_nb.verification.verdict import verify
+from zkp_nb.views.words import seconds
 
 VERIFY_RUNS: Final = 5
 

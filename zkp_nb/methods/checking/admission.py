@@ -13,10 +13,10 @@ from typing import Final, NamedTuple
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checking.cases import Case
-from zkp_nb.methods.checking.evaluation import ConditionFailed
 from zkp_nb.methods.checking.method_run import MethodRun
 from zkp_nb.methods.checking.report import Outcome
 from zkp_nb.methods.checking.variants import Variant
+from zkp_nb.methods.evaluation import ConditionFailed
 
 _MIN_PROBES: Final = 10
 """How many parts of a refused case may be tried. Each output allows one more, as a probe evaluates only few of them."""

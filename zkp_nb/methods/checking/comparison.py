@@ -22,7 +22,10 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.estimate_columns import estimate_columns
 from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
 from zkp_nb.methods.checking.cells import Cell
-from zkp_nb.methods.checking.evaluation import (
+from zkp_nb.methods.checking.float32 import TOLERANCE
+from zkp_nb.methods.checking.float_ties import nudged_plans
+from zkp_nb.methods.checking.variants import column_names
+from zkp_nb.methods.evaluation import (
     ConditionFailed,
     Result,
     Tables,
@@ -30,9 +33,6 @@ from zkp_nb.methods.checking.evaluation import (
     evaluate_plan,
     instantiate,
 )
-from zkp_nb.methods.checking.float32 import TOLERANCE
-from zkp_nb.methods.checking.float_ties import nudged_plans
-from zkp_nb.methods.checking.variants import column_names
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project.committed_tables import inherited_types
 from zkp_nb.proving.project.string_types import with_default_encodings

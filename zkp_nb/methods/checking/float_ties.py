@@ -8,7 +8,7 @@ from typing import Final
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, call
-from zkp_nb.methods.checking.evaluation import Tables
+from zkp_nb.methods.evaluation import Tables
 from zkp_nb.table.cell_texts import cell_texts
 
 _NUDGES: Final = (

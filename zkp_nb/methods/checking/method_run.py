@@ -10,7 +10,9 @@ from zkp_nb.errors import TableError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan.operators import Project
 from zkp_nb.methods.checking.comparison import Mismatch, first_mismatch, mismatch_with
-from zkp_nb.methods.checking.evaluation import (
+from zkp_nb.methods.checking.float32 import tolerance_for
+from zkp_nb.methods.checking.variants import Variant, column_names, select_columns
+from zkp_nb.methods.evaluation import (
     ConditionFailed,
     Result,
     Tables,
@@ -18,8 +20,6 @@ from zkp_nb.methods.checking.evaluation import (
     evaluate_plan,
     instantiate,
 )
-from zkp_nb.methods.checking.float32 import tolerance_for
-from zkp_nb.methods.checking.variants import Variant, column_names, select_columns
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.proving.project.source_fit import schema_difference
 from zkp_nb.table.index import index_columns

@@ -16,16 +16,16 @@ from zkp_nb.formats.plan.operators import Plan, tables_of
 from zkp_nb.formats.published import Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.methods.checking.comparison import typed_like_sources
-from zkp_nb.methods.checking.evaluation import (
+from zkp_nb.methods.checking.report import DUMMY, CheckReport, Difference, condition_cause
+from zkp_nb.methods.checking.variants import select_columns
+from zkp_nb.methods.compilation import Compilation
+from zkp_nb.methods.evaluation import (
     ConditionFailed,
     Tables,
     bind_frames,
     evaluate_plan,
     instantiate,
 )
-from zkp_nb.methods.checking.report import DUMMY, CheckReport, Difference, condition_cause
-from zkp_nb.methods.checking.variants import select_columns
-from zkp_nb.methods.compilation import Compilation
 from zkp_nb.methods.output_files import files_of, rehearse_writing
 from zkp_nb.methods.output_rules import check_together
 from zkp_nb.methods.published import published_rows

@@ -15,15 +15,15 @@ from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.errors import MethodError, StatementError, ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.methods.checking.columns import SQL_TABLE
-from zkp_nb.methods.checking.evaluation import (
-    ConditionFailed,
-)
 from zkp_nb.methods.checking.method_run import MethodRun
 from zkp_nb.methods.checking.report import Outcome, condition_cause
 from zkp_nb.methods.checking.shown import ShownFrames, ShownResults
 from zkp_nb.methods.checking.shown_frames import ShownDifferently
 from zkp_nb.methods.checking.variants import column_names
 from zkp_nb.methods.compilation import Compilation
+from zkp_nb.methods.evaluation import (
+    ConditionFailed,
+)
 from zkp_nb.methods.running.capture import Captured, ReadCall
 from zkp_nb.methods.running.reads import calls_by_source, merge_patterns, rehearse_reading
 from zkp_nb.methods.running.runs import Failure, Request, Run, Worker

@@ -19,9 +19,9 @@ from zkp_nb.formats.plan.expressions import Literal, Unsupported
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.methods.checking.cells import Cell
-from zkp_nb.methods.checking.evaluation import Tables, bind_frames, evaluate_plan
 from zkp_nb.methods.compilation import Compilation, SourceFile
 from zkp_nb.methods.compiler.values import Value, parts_of
+from zkp_nb.methods.evaluation import Tables, bind_frames, evaluate_plan
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Location, Script
 from zkp_nb.proving.planner.sources import Layout, general_source

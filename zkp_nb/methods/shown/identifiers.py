@@ -9,7 +9,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.plan.ranges import find_ranges
-from zkp_nb.methods.checking.evaluation import Tables, evaluate_plan
+from zkp_nb.methods.evaluation import Tables, evaluate_plan
 from zkp_nb.proving.planner.rewriting import pruned
 from zkp_nb.table import Table
 from zkp_nb.table.cell_texts import cell_texts

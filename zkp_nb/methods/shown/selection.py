@@ -23,10 +23,10 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.plan.sharing import to_shared
 from zkp_nb.formats.published import output_name
-from zkp_nb.methods.checking.evaluation import bind_frames, instantiate
 from zkp_nb.methods.choosing import joined_files
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, CompiledResult, ShownSite
 from zkp_nb.methods.compiler.layouts import relative_path
+from zkp_nb.methods.evaluation import bind_frames, instantiate
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.shown.cells import removed_cells
 from zkp_nb.methods.shown.identifiers import Identifiers

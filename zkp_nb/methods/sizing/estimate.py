@@ -21,8 +21,8 @@ from zkp_nb.formats.methods.template import Template, stated_categories
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import Call, Column, walk
-from zkp_nb.methods.checking.evaluation import Tables, evaluate_plan, instantiate
 from zkp_nb.methods.checking.origins import step_text
+from zkp_nb.methods.evaluation import Tables, evaluate_plan, instantiate
 from zkp_nb.methods.sizing.growth import SAMPLE_ROWS, grown_tables
 
 _MEDIUM: Final = 2 * SAMPLE_ROWS + 1

@@ -14,7 +14,7 @@ from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import to_ints
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.lineage import lineage_of
-from zkp_nb.methods.checking.evaluation import Tables, bind_frames
+from zkp_nb.methods.evaluation import Tables, bind_frames
 from zkp_nb.table import Table, from_frame
 from zkp_nb.util.shared_work import shared_by
 

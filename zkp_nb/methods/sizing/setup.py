@@ -9,8 +9,8 @@ from typing import Final, NamedTuple
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.methods.checking.evaluation import Tables
 from zkp_nb.methods.checking.report import Difference
+from zkp_nb.methods.evaluation import Tables
 from zkp_nb.methods.sizing.estimate import OutputSize
 from zkp_nb.srs import MAX_ROWS, MAX_SMALL_ROWS
 from zkp_nb.util.shared_work import shared_by

@@ -10,11 +10,6 @@ from urllib.parse import urlencode
 from zkp_nb.circuits.naming import fence
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.register import RegisterEntry, RegisterError, ResultEvent, WithdrawalEvent
-from zkp_nb.notebook.views.cards import quiet, warnings
-from zkp_nb.notebook.views.frontpage import has_more_values, published_values
-from zkp_nb.notebook.views.markup import Content, Element, element, folded, prose, table, to_html
-from zkp_nb.notebook.views.method import method_view
-from zkp_nb.notebook.views.report import all_published
 from zkp_nb.server.cache import Cache
 from zkp_nb.server.register.layout import badge
 from zkp_nb.server.register.list_page import agreements_table
@@ -22,6 +17,11 @@ from zkp_nb.server.register.service import Register, audit_result
 from zkp_nb.server.register.tables import Progress, listed, progress_of
 from zkp_nb.verification.register.rules import AgreementState
 from zkp_nb.verification.register.wording import event_sentence, minute_text
+from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.frontpage import has_more_values, published_values
+from zkp_nb.views.markup import Content, Element, element, folded, prose, table, to_html
+from zkp_nb.views.method import method_view
+from zkp_nb.views.report import all_published
 
 _MAX_RIVALS: Final = 10
 _rendering: Final = Lock()

@@ -11,9 +11,9 @@ from typing import Final
 
 from fastapi.responses import HTMLResponse
 
-from zkp_nb.notebook.views.markup import Element, element, minified, to_html
-from zkp_nb.notebook.views.report import report_style
 from zkp_nb.server.register.tables import Progress
+from zkp_nb.views.markup import Element, element, minified, to_html
+from zkp_nb.views.report import report_style
 
 # None is green, because only the reader's own check confirms a result.
 _BADGES: Final[Mapping[Progress, tuple[str, str]]] = {

@@ -6,12 +6,12 @@ from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 from urllib.parse import urlencode
 
-from zkp_nb.notebook.views.cards import quiet, warnings
-from zkp_nb.notebook.views.markup import Content, Element, element, table, to_html
 from zkp_nb.server.register.layout import badge
 from zkp_nb.server.register.service import Register
 from zkp_nb.server.register.tables import Listed, PeriodCount, Selection
 from zkp_nb.verification.handovers import signer_name
+from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.markup import Content, Element, element, table, to_html
 
 PAGE_ROWS: Final = 50
 _OFFERED_PERIODS: Final = 100

@@ -20,8 +20,6 @@ from zkp_nb.formats.documents import sha256_hex
 from zkp_nb.formats.methods.document import file_stem
 from zkp_nb.formats.methods.ids import AGREED, reference_of
 from zkp_nb.formats.register import REFERENCE, AgreementEvent, ResultEvent
-from zkp_nb.notebook.page.writing import page_html
-from zkp_nb.notebook.views.markup import element, prose, to_html
 from zkp_nb.server.http import node_of
 from zkp_nb.server.problems import Problem, of_error
 from zkp_nb.server.register.access import ReadableRegister, count_anonymous
@@ -29,6 +27,8 @@ from zkp_nb.server.register.agreement_page import AgreementPage
 from zkp_nb.server.register.layout import page_response
 from zkp_nb.server.register.list_page import Search, list_html
 from zkp_nb.verification.result_check import parse_id
+from zkp_nb.views.markup import element, prose, to_html
+from zkp_nb.views.page.writing import page_html
 
 
 class _PageRoute(APIRoute):

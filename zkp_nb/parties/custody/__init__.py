@@ -1,0 +1,1 @@
+"""The handover: a custodian inspects, reviews and signs tables, and an analyst adopts them."""

@@ -1,0 +1,84 @@
+"""`zkp.handover` and `zkp.adopt`, in the session's project."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from os import PathLike
+
+from zkp_nb.formats.methods.document import AnyMethod
+from zkp_nb.notebook import session
+from zkp_nb.parties.custody.handover import Handover, adopt_file, hand_over
+from zkp_nb.receipt import Dataset
+
+
+def handover(
+    path: str | PathLike[str],
+    *,
+    name: str | None = None,
+    method: AnyMethod | None = None,
+    organisation: str = "",
+    period: str = "",
+    any_method: bool = False,
+    correction: str | None = None,
+    accept: str | Sequence[str] = (),
+    quiet: bool = False,
+) -> Handover:
+    """Commits and signs the table in a file, and returns the two files that an analyst needs beside it.
+
+    Args:
+        path: the file, or a `DataFile` with options for reading it.
+        name: the table's public name; by default the file's.
+        method: a method that has the table as a source. The file is read as it says, and its conditions are checked.
+        organisation, period: what you state that the table covers; by default what the method requires.
+        any_method: do not limit the handover to `method`.
+        correction: the public reason why this table replaces one that you signed for the same terms.
+        accept: the findings on the file to sign it in spite of, as a refusal names them. Readers are told of each.
+        quiet: show no progress bar.
+
+    Raises:
+        LedgerError: you have no signing key.
+        TableError, MethodError: the file cannot be read, or does not fit the method.
+
+    Examples:
+        >>> pd.DataFrame({"id": [7, 8], "pay": [3100, 2900]}).to_csv("payroll.csv", index=False)
+        >>> zkp.handover("payroll.csv").receipt.name
+        'payroll.signed.zkp'
+    """
+    from zkp_nb.parties.custody.preflight import check_sources  # It imports pandas.
+
+    with session.watched(quiet) as progress:
+        return hand_over(
+            session.project(),
+            path,
+            name,
+            method,
+            progress,
+            check_sources,
+            organisation=organisation,
+            period=period,
+            any_method=any_method,
+            correction=correction,
+            accept=accept,
+        )
+
+
+def adopt(path: str | PathLike[str], *, custodian: str | None = None) -> Dataset:
+    """Adopts a table that a custodian handed over, and returns its dataset. Later receipts carry their signature.
+
+    Args:
+        path: the table's file, with the two files of `handover` beside it. If several of its sheets are signed,
+            all are adopted, and the first is returned.
+        custodian: the public key that must have signed it.
+
+    Raises:
+        ReceiptError: the file is not the signed table, or that key did not sign it.
+        SetupError: the custodian used another trusted setup.
+
+    Examples:
+        >>> pd.DataFrame({"id": [7, 8], "pay": [3100, 2900]}).to_csv("payroll.csv", index=False)
+        >>> signed = zkp.handover("payroll.csv")
+        >>> zkp.adopt("payroll.csv").id == signed.dataset.id
+        True
+    """
+    with session.lock:
+        return adopt_file(session.project(), path, custodian)[0][0]

@@ -1,0 +1,262 @@
+"""Reads a custodian's files for a method, and collects everything that is wrong with them before it refuses any."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cache, partial
+from itertools import chain
+from pathlib import Path
+from typing import NamedTuple
+
+import numpy as np
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.errors import MethodError, TableError, ZkpError
+from zkp_nb.formats.handovers import AcceptedFinding
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.heading_rules import READER
+from zkp_nb.parties.custody.files.findings import BadRow, DataRefused, Finding, parse_accepted
+from zkp_nb.parties.custody.files.located import LocatedFile, LocatedTable
+from zkp_nb.parties.custody.files.raw import Mask, Positions
+from zkp_nb.parties.custody.files.structure import (
+    layout_findings,
+    lone_text_rows,
+    row_findings,
+    sheet_findings,
+    unread_sheets,
+)
+from zkp_nb.parties.custody.files.values import (
+    infinity_findings,
+    label_findings,
+    null_word_notes,
+    number_findings,
+)
+from zkp_nb.parties.custody.label_uses import label_uses
+from zkp_nb.proving.project.source_files import ReadTable, read_checked_source, read_tables
+from zkp_nb.table import DataFile, Table
+from zkp_nb.table.readers.sheet_xml import is_xlsx
+
+
+class SourceCells(NamedTuple):
+    """Some columns of a source, in the rows at these positions."""
+
+    source: str
+    columns: tuple[str, ...]
+    rows: Positions
+
+
+class Violation(NamedTuple):
+    """A condition of a method that the data do not meet, and the cells at fault if it can be traced to any."""
+
+    sentence: str
+    cells: Sequence[SourceCells]
+
+
+class UnmetConditions(MethodError):
+    """The data do not meet some conditions of a method."""
+
+    def __init__(self, violations: Sequence[Violation], todo: str) -> None:
+        self.violations = violations
+        why = " ".join(violation.sentence for violation in violations)
+        super().__init__("The data do not fit the method, so nothing is signed.", why=why, todo=todo)
+
+
+@dataclass
+class InspectedSource:
+    """A table to sign, with the findings on its file.
+
+    Attributes:
+        cells: what the conditions are tested on. In it, the `unfit` cells, which the method cannot read, are null.
+        sheet: the sheet that was read, or "".
+    """
+
+    file: DataFile
+    table: ReadTable
+    cells: Table
+    findings: list[Finding] = field(default_factory=list)
+    unfit: dict[str, Mask] = field(default_factory=dict)
+    sheet: str = ""
+
+    @property
+    def accepted(self) -> tuple[AcceptedFinding, ...]:
+        """What its statement says, once the inspection has passed."""
+        names = sorted({(finding.kind, finding.column) for finding in self.findings})
+        return tuple(AcceptedFinding(kind=kind, column=column) for kind, column in names)
+
+    def locate(self) -> LocatedTable:
+        """Reads the raw cells of its file. They are not kept, since they take as much memory as the table."""
+        return LocatedTable(self.file, self.table.reading, self.table.frame)
+
+
+class Inspection:
+    """The sources of one handover.
+
+    Args:
+        method: without one, our own reader reads the file, and refuses what is ambiguous.
+        accept: the values of `--accept`.
+    """
+
+    def __init__(self, method: Method | None, accept: str | Iterable[str] = ()) -> None:
+        self.method = method
+        self.sources: dict[str, InspectedSource] = {}
+        self._accepted = parse_accepted(accept)
+        if self._accepted and method is None:
+            raise MethodError(
+                "Findings can be accepted only in a handover for a method.",
+                todo="Give the method, or the reading option that the refusal names.",
+            )
+
+    def add(self, file: DataFile, name: str | None) -> list[str]:
+        """Reads and inspects a file, and returns the names of its sources. Raises if it cannot be read at all."""
+        tables = read_tables(file, name, self.method, self._read_source)
+        for source, table in tables.items():
+            self.sources.setdefault(source, InspectedSource(file, table, table.cells))
+        if self.method:
+            located = {source: self.sources[source].locate() for source in tables}
+            sheets = {source: _sheet_of(table) for source, table in located.items()}
+            agreed = [source.reading.part for source in self.method.sources.values() if source.reading]
+            for source, cells in located.items():
+                self.sources[source].sheet = sheets[source]
+                self._inspect(self.method, source, cells, [*sheets.values(), *agreed])
+        return [*tables]
+
+    def conclude(self, check: Callable[[Mapping[str, Table]], list[str]]) -> list[str]:
+        """Runs a check of the method's conditions on all sources, and returns its notes.
+
+        Raises:
+            DataRefused: with all findings that are not accepted, and all unmet conditions.
+        """
+        every = [finding for source in self.sources.values() for finding in source.findings]
+        findings = [finding for finding in every if not finding.is_accepted_by(self._accepted)]
+        try:
+            notes = check({name: source.cells for name, source in self.sources.items()})
+        except UnmetConditions as error:
+            raise DataRefused(
+                [*findings, *self._condition_findings(error.violations)],
+                error.todo,
+                reading_notes(self.sources),
+            ) from None
+        except ZkpError as error:
+            if "infinite" in error.why:
+                parts = (part for source in self.sources.values() for part in source.locate().parts)
+                findings += [
+                    replace(finding, advice=error.why)
+                    for part in parts
+                    for finding in infinity_findings(part)
+                ]
+            if not findings:
+                raise
+        if findings:
+            raise DataRefused(findings, notes=reading_notes(self.sources))
+        unused = [
+            name for name in self._accepted if not any(finding.is_accepted_by([name]) for finding in every)
+        ]
+        return notes + [f"There is no finding {fence(name)} to accept." for name in sorted(unused)]
+
+    def _read_source(self, file: DataFile, method: Method, name: str) -> ReadTable:
+        if name in self.sources:
+            raise MethodError(f"Two files are given for the source {fence(name)}.", todo="Leave one out.")
+        try:
+            return read_checked_source(file, method, name)
+        except (TableError, MethodError) as error:
+            from zkp_nb.parties.custody.unfit_sources import diagnose  # Only a refusal needs it.
+
+            self.sources[name] = diagnose(file, method, name, error)
+            return self.sources[name].table
+
+    def _inspect(self, method: Method, name: str, table: LocatedTable, read_sheets: Sequence[str]) -> None:
+        findings = self.sources[name].findings
+        notes = self.sources[name].table.notes
+        uses = label_uses(method, name)
+        known_labels = {label for use in uses.values() for label in use.constants}
+        for part in table.parts:
+            findings += sheet_findings(part, read_sheets)
+            findings += layout_findings(part)
+            findings += row_findings(part, known_labels)
+            findings += number_findings(part)
+            if not self.sources[name].unfit:  # Otherwise the errors are already listed.
+                findings += _error_cell_findings(part)
+            notes += null_word_notes(part)
+            if not part.options.reader:
+                continue  # The reader of `zkp commit` has made its own notes.
+            if unread := [fence(sheet.name) for sheet in unread_sheets(part, read_sheets)]:
+                notes.append(f"These sheets are not read: {listed(first_few(unread, 10))}.")
+            if part.failure or (part.raw and part.grid_rows is None):
+                notes.append(
+                    f"Only the values that the method read could be inspected. {part.failure}".strip()
+                )
+        for column, use in uses.items():
+            if column in table.frame.names:
+                findings += label_findings(table, column, use)
+
+    def _condition_findings(self, violations: Sequence[Violation]) -> Iterable[Finding]:
+        locate = cache(lambda name: self.sources[name].locate())
+
+        def list_rows(parts: Sequence[SourceCells]) -> Iterable[BadRow]:
+            return chain.from_iterable(
+                locate(part.source).bad_rows(part.rows, part.columns) for part in parts
+            )
+
+        has_unfit_cells = any(
+            mask.any() for source in self.sources.values() for mask in source.unfit.values()
+        )
+        blamed = [cells for violation in violations for cells in violation.cells]
+        text_rows = {}
+        for name in dict.fromkeys(cells.source for cells in blamed):
+            failing = np.concatenate([cells.rows for cells in blamed if cells.source == name])
+            text_rows[name] = _text_rows_among(locate(name), failing)
+            if len(text_rows[name]):
+                yield Finding(
+                    "Rows with text in only one cell look like subheadings or footnotes.",
+                    "Delete such rows from the file. If one is a person, fill in its other cells.",
+                    rows=partial(list_rows, [SourceCells(name, (), text_rows[name])]),
+                    count=len(text_rows[name]),
+                )
+        for violation in violations:
+            parts = [*map(self._without_unfit, violation.cells)]
+            has_rows = any(len(part.rows) for part in parts)
+            parts = [
+                part._replace(rows=part.rows[~np.isin(part.rows, text_rows[part.source])]) for part in parts
+            ]
+            count = sum(len(part.rows) for part in parts)
+            # A condition may fail only because the unfit cells were left empty, or only in the rows of text.
+            if count or not (has_unfit_cells or has_rows):
+                yield Finding(violation.sentence, rows=partial(list_rows, parts), count=count)
+
+    def _without_unfit(self, cells: SourceCells) -> SourceCells:
+        rows = cells.rows
+        for column, is_unfit in self.sources[cells.source].unfit.items():
+            if column in cells.columns:
+                rows = rows[~is_unfit[rows]]
+        return cells._replace(rows=rows)
+
+
+def reading_notes(sources: Mapping[str, InspectedSource]) -> list[str]:
+    """What was left out or assumed in reading the sources, each sentence with its file."""
+    notes = (f"{source.file.name}: {note}" for source in sources.values() for note in source.table.notes)
+    return [*dict.fromkeys(notes)]
+
+
+def _text_rows_among(table: LocatedTable, rows: Positions) -> Positions:
+    """Those that look like subheadings or footnotes in the file of a standard method."""
+    if len(table.parts) > 1 or table.parts[0].options.reader != READER:
+        return rows[:0]
+    return np.unique(rows[lone_text_rows(table.parts[0])[rows]])
+
+
+def _error_cell_findings(part: LocatedFile) -> list[Finding]:
+    """Errors such as #N/A that a library read as empty cells. Those of .xlsx files are refused while reading."""
+    is_workbook = part.raw and part.raw.sheet
+    if not is_workbook or not part.options.is_library or is_xlsx(Path(part.file)):
+        return []
+    from zkp_nb.parties.custody.files.unfit import unfit_cells  # It imports pandas.
+
+    columns = unfit_cells(part, mistyped=())
+    return [finding for column in columns.values() for finding in column.findings]
+
+
+def _sheet_of(table: LocatedTable) -> str:
+    raw = table.parts[0].raw
+    return raw.sheet.name if raw and raw.sheet else ""

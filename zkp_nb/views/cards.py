@@ -1,0 +1,301 @@
+"""Renders receipts, datasets, verdicts and the log as cards, one MIME bundle each.
+
+A card has a status, a headline with figures, caveats, and collapsed details. The bundle has plain text (the sentence
+and the status, with nothing salted, so that a rerun gives the same output), HTML and, if there is a receipt, the
+receipt itself as `application/vnd.zkp.receipt+json`.
+
+The HTML has no script and no SVG, which untrusted notebooks drop; if they also drop the style sheet, a plain table
+remains. Colours come from the notebook's theme, or else from the reader's light or dark preference. A status is shown
+by a word and a shape as well as by colour.
+"""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import cache
+from importlib.resources import files
+from typing import TYPE_CHECKING, Any, Final
+
+from zkp_nb.formats.records import AssertedEntry, DatasetEntry, ProofEntry
+from zkp_nb.ledger.log import AnyEntry
+from zkp_nb.receipt import Dataset, Receipt, Timings
+from zkp_nb.srs import known_key, setups_folder
+from zkp_nb.util.text import printable
+from zkp_nb.verification.entries import assumes_types
+from zkp_nb.verification.outcome import why_no_proof
+from zkp_nb.verification.verdict import Verdict, output_ids, shape_of
+from zkp_nb.views.markup import Content, Element, element, folded, minified, prose, table, to_html
+from zkp_nb.views.published import receipt_summary
+from zkp_nb.views.summary import Summary
+from zkp_nb.views.words import (
+    OWN_SETUP,
+    SHAPES,
+    badge_words,
+    grade_of,
+    grade_of_line,
+    grade_of_verdict,
+    grade_words,
+    limits,
+    origin_words,
+    privacy_notes,
+    seconds,
+    type_words,
+)
+
+if TYPE_CHECKING:
+    from zkp_nb.formats.receipt import ReceiptFile
+    from zkp_nb.proving.project import LogLine
+    from zkp_nb.verification.disclosure.report import Disclosure
+
+RECEIPT_TYPE: Final = "application/vnd.zkp.receipt+json"
+"""MIME type of a receipt document."""
+
+NOTES_TYPE: Final = "application/vnd.zkp.notes+json"
+"""MIME type of the owner's notes beside a receipt, such as why a column is not proven. No receipt holds them."""
+
+MAX_COLUMNS: Final = 40
+"""A card lists this many columns of a dataset, and says how many more there are."""
+
+Bundle = dict[str, Any]
+
+
+@cache
+def style() -> str:
+    """Returns the style sheet of cards, without comments."""
+    return minified((files(__package__) / "card.css").read_text("utf-8"))
+
+
+@dataclass(frozen=True)
+class LogView:
+    """The last entries of the log, to be shown."""
+
+    lines: Sequence[LogLine]
+
+    def __str__(self) -> str:
+        if not self.lines:
+            return "The log is empty."
+        width = len(f"{max(line.index for line in self.lines):,}")
+        return "\n".join(
+            f"{line.index:>{width},}  {SHAPES[grade]} {line.text} [{grade_words(grade)}]"
+            for line, grade in zip(self.lines, map(grade_of_line, self.lines), strict=True)
+        )
+
+
+def receipt_bundle(receipt: Receipt) -> Bundle:
+    """A receipt's card."""
+    summary = receipt_summary(receipt.results, receipt.sentence, receipt.published, receipt.file)
+    html = card(
+        head(grade_of(receipt), card_origin(receipt.file, receipt.origin), summary.headline),
+        warnings(receipt.notes.unproven),
+        summary.body,
+        _notes(receipt),
+        _disclosed(receipt),
+        folded("Details", _sentence(summary, receipt.sentence), table("Receipt", (), receipt_facts(receipt))),
+    )
+    return {"text/plain": str(receipt), "text/html": html, **_documents(receipt)}
+
+
+def _documents(receipt: Receipt) -> Bundle:
+    """What the JupyterLab extension draws its card from."""
+    notes = [*map(printable, (*receipt.notes.unproven, *receipt.notes.withheld))]
+    additions: Bundle = {"notes": notes} if notes else {}
+    if server := _server_of(receipt):
+        additions["server"] = server
+    return {RECEIPT_TYPE: json.loads(receipt.to_bytes())} | ({NOTES_TYPE: additions} if additions else {})
+
+
+def _server_of(receipt: Receipt) -> str:
+    """The address of this session's server, if the receipt is logged there. A reader may have no session."""
+    session = sys.modules.get("zkp_nb.notebook.session")
+    url: str = session.server_url() if session else ""
+    return url if session and url and session.project().ledger_id == receipt.ledger_id else ""
+
+
+def card_origin(file: ReceiptFile, origin: str) -> str:
+    """The origin of a receipt's setup, or `OWN_SETUP` if it is this user's development setup."""
+    setups = {record.srs_id for record in file.records().values()}
+    # An installed setup is known too, but it came from somebody else.
+    is_own = all(known_key(setup) and not (setups_folder() / setup).exists() for setup in setups)
+    return OWN_SETUP if origin == "dev" and is_own else origin
+
+
+def receipt_facts(receipt: Receipt) -> list[tuple[str, str]]:
+    """What a card says about a receipt: a label and a value in each row."""
+    rows = [(record.name, shape_of(record)) for record in receipt.file.shown_records()]
+    if receipt.proofs:
+        number = len(receipt.proofs)
+        rows.append(
+            ("Proof", f"{len(receipt.proof):,} bytes" + (f" in {number} proofs" if number > 1 else ""))
+        )
+    return rows + _timing_rows(receipt.timings) + _log_rows(receipt)
+
+
+def caveats(entry: AnyEntry, origin: str) -> list[str]:
+    """The caveats of a receipt: what it does not prove, and the setup that it relies on.
+
+    Args:
+        origin: the origin of its setup; "" if it has none.
+    """
+    words = []
+    if isinstance(entry, AssertedEntry):
+        words = why_no_proof(entry.reason)
+    elif isinstance(entry, DatasetEntry):
+        words = ["The table is fixed. Nothing is said about its content or its origin."]
+    if origin == OWN_SETUP:
+        if isinstance(entry, ProofEntry):
+            words.append(
+                "A draft uses a development setup: its maker could forge proofs, so it convinces nobody else."
+            )
+    elif origin:
+        words = [*words, f"Setup {origin_words(origin)}."]
+    return words
+
+
+def next_steps(file: ReceiptFile, origin: str) -> list[str]:
+    """What to do with a receipt in a notebook, given its `card_origin`."""
+    if isinstance(file.entry, DatasetEntry):
+        return ["Next: derive a frame from it, and call `.zkp.prove()` on that frame."]
+    if not isinstance(file.entry, ProofEntry):
+        return []
+    sending = "send the saved receipt, which a reader checks with `zkp verify FILE`."
+    if not file.values_by_table() and output_ids(file.entry):
+        sending += " To send the values too, use `.zkp.publish()`."
+    if origin == OWN_SETUP:
+        return [f"Next: run `zkp setup public`, restart and run this again. Then {sending}"]
+    if origin == "dev":
+        return ["Next: ask whoever runs the prover to use `zkp setup public`, and have it proven again."]
+    return [f"Next: {sending}"]
+
+
+def dataset_bundle(dataset: Dataset) -> Bundle:
+    """The card of a committed frame: its receipt's, with the columns."""
+    record, receipt = dataset.record, dataset.receipt
+    rows = [
+        ("Rows", "at most " * record.is_padded + f"{record.n_rows:,}"),
+        ("Columns", f"{len(record.data_columns):,}"),
+        *_timing_rows(receipt.timings),
+        *_log_rows(receipt),
+        ("Dataset id", f"{record.id[:16]}…"),
+    ]
+    shown = record.data_columns[:MAX_COLUMNS]
+    columns = [(column.name, type_words(column.type, column.nullable)) for column in shown]
+    more = len(record.data_columns) - len(shown)
+    if more:
+        columns.append(("…", f"and {more:,} more"))
+    html = card(
+        head(receipt.status, receipt.origin, prose(receipt.sentence)),
+        _notes(receipt),
+        warnings([dataset.omitted] if dataset.omitted else []),
+        _disclosed(receipt),
+        folded(
+            "Details",
+            table("Commitment", (), rows),
+            table("Columns, as everybody may see them", ("Column", "Type"), columns),
+        ),
+    )
+    return {"text/plain": str(dataset), "text/html": html, **_documents(receipt)}
+
+
+def verdict_bundle(verdict: Verdict) -> Bundle:
+    """A verdict's card, with each check."""
+    sentence = verdict.sentence if verdict.ok else printable(verdict.failure)
+    summary = receipt_summary(verdict.results, sentence, verdict.published)
+    checks = [(each.name, "✓ holds" if each.ok else "✗ fails", prose(each.detail)) for each in verdict.checks]
+    details = [
+        _sentence(summary, sentence),
+        table("Checks", ("Check", "Result", "What was seen"), checks),
+        table("Tables", ("Name", "Id"), verdict.tables.items()) if verdict.tables else None,
+    ]
+    asked = [each.detail for each in verdict.checks if each.name in ("table", "query", "pin")]
+    setup = [f"Setup {origin_words(verdict.origin)}."] if verdict.origin else []
+    html = card(
+        head(grade_of_verdict(verdict), verdict.origin, summary.headline),
+        summary.body,
+        [
+            warnings(limits(verdict.weaknesses, verdict.assumptions)),
+            quiet(why_no_proof(verdict.reason) + asked + setup),
+        ]
+        if verdict.ok
+        else (),
+        folded("Details", details) if verdict.ok else details,
+    )
+    return {"text/plain": str(verdict), "text/html": html}
+
+
+def log_bundle(view: LogView) -> Bundle:
+    """The log as a table."""
+    rows = [
+        (f"{line.index:,}", line.when, f"{SHAPES[grade]} {grade_words(grade)}", prose(line.text))
+        for line, grade in zip(view.lines, map(grade_of_line, view.lines), strict=True)
+    ]
+    html = card(table("Log, newest entries", ("Entry", "When", "Status", "What it says"), rows, "zkp-log"))
+    return {"text/plain": str(view), "text/html": html}
+
+
+def _timing_rows(timings: Timings) -> list[tuple[str, str]]:
+    named = (("Committed in", timings.commit), ("Proven in", timings.prove), ("Verified in", timings.verify))
+    return [(label, seconds(value)) for label, value in named if value is not None]
+
+
+def _log_rows(receipt: Receipt) -> list[tuple[str, str]]:
+    return [
+        ("Log entry", f"{receipt.index:,} of {receipt.ledger_id}"),
+        ("Receipt", f"{len(receipt.to_bytes()):,} bytes"),
+    ]
+
+
+def card(*content: Content) -> str:
+    """Returns the HTML of a card, with its style sheet."""
+    return f'<div class="zkp-card"><style>{style()}</style>{to_html(content)}</div>'
+
+
+def badge(grade: str, origin: str) -> Element:
+    """Returns a status as a shape, words and a colour. `origin` is that of the setup."""
+    label, tone = badge_words(grade, origin)
+    classes = " ".join(f"zkp-{each}" for each in dict.fromkeys(("badge", grade, tone)))
+    return element("span", element("span", SHAPES[grade], aria_hidden="true"), f" {label}", class_=classes)
+
+
+def head(grade: str, origin: str, headline: Content) -> Element:
+    """Returns a headline after its badge."""
+    return element("p", badge(grade, origin), " ", headline, class_="zkp-line")
+
+
+def warnings(lines: Sequence[str]) -> list[Element]:
+    """Returns sentences that a reader must not miss."""
+    return [element("p", prose(printable(each)), class_="zkp-warning") for each in lines]
+
+
+def quiet(lines: Sequence[str]) -> list[Element]:
+    """Returns sentences in small print."""
+    return [element("p", prose(printable(each)), class_="zkp-quiet") for each in lines]
+
+
+def _sentence(summary: Summary, sentence: str) -> Element | None:
+    return None if summary.complete else element("p", prose(sentence), class_="zkp-sentence")
+
+
+def _notes(receipt: Receipt) -> list[Element]:
+    origin = "" if receipt.status == "asserted" else card_origin(receipt.file, receipt.origin)
+    assumptions = receipt.verify().assumptions if assumes_types(receipt.file) else ()
+    lines = limits(receipt.weaknesses, assumptions) + privacy_notes(receipt.disclosed)
+    remarks = caveats(receipt.file.entry, origin) + next_steps(receipt.file, origin)
+    if server := _server_of(receipt):
+        remarks.append(f"Logged on {server}")
+    return warnings(lines) + quiet(remarks)
+
+
+def disclosed_rows(disclosed: Disclosure) -> list[tuple[str, Content]]:
+    """Returns what is public, as rows of a table. What was withheld is not among them."""
+    return [
+        (label, element("span", text if label == "code" else prose(text), class_="zkp-lines"))
+        for label, text in disclosed.rows()
+        if label != "withheld"
+    ]
+
+
+def _disclosed(receipt: Receipt) -> Element:
+    return folded("What this receipt discloses", table("Public", (), disclosed_rows(receipt.disclosed)))

@@ -1,0 +1,371 @@
+"""The first page of a report, which answers a reader's questions by itself, and the verdict of an audit's card."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from textwrap import shorten
+from typing import Final, Literal, TypeAlias
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
+from zkp_nb.formats.methods.explanation.shown_results import without_ticks
+from zkp_nb.util.text import printable
+from zkp_nb.verification.auditing import Audit, Endorsement, Finding
+from zkp_nb.verification.auditing.conclusions import (
+    Outcome,
+    follows_method,
+    origin_and_caveat,
+    outcomes,
+    proof_gaps,
+    risks,
+    source_signers,
+)
+from zkp_nb.verification.auditing.findings import MARKS, Status, Unconfirmed
+from zkp_nb.verification.auditing.versions import split_version
+from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.provenance import Table, Trace
+from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.markup import Content, Element, bullets, element, prose, table
+from zkp_nb.views.published import first_values, is_cut, key_line, source_lines
+from zkp_nb.views.standard import standard_view
+from zkp_nb.views.summary import key_figures
+
+# Limits that keep the page to one sheet. The later sections have the rest.
+_MAX_REASONS: Final = 3
+_MAX_RESULTS: Final = 12
+_MAX_PUBLISHED: Final = 4
+_MAX_SOURCES: Final = 6
+_MAX_GAPS: Final = 5
+_MAX_LENGTH: Final = 240
+
+
+Medium: TypeAlias = Literal["card", "page", "viewer", "report"]
+"""Where a verdict is read. The reader of the page has no command line, and that of a report did not run the audit."""
+
+_VALUE_MARKS: Final = {
+    "unconfirmed": element("span", " ? not confirmed", class_="zkp-mark-waived"),
+    "failed": element("span", " ✗ audit failed", class_="zkp-mark-false"),
+}
+
+
+def banner(status: Status, headline: str, *content: Content, is_waived: bool = False) -> Element:
+    """Returns a verdict as a shape, words and a colour."""
+    tone, shape = ("waived", "!") if is_waived and status == "confirmed" else (status, MARKS[status])
+    line = element("p", element("b", f"{shape} ", prose(headline)))
+    return element("div", line, content, class_=f"zkp-banner zkp-banner-{tone}", data_status=status)
+
+
+def next_steps(missing: Sequence[Unconfirmed], medium: Medium) -> Content:
+    """Returns what the reader should do to confirm a result."""
+    action = {"page": "add it under step 2", "viewer": "enter it above"}.get(medium)
+    steps = (f"{item.next_step} Then {action}." if action and item.command else str(item) for item in missing)
+    return [element("p", element("strong", "Next: "), prose(step)) for step in dict.fromkeys(steps)]
+
+
+def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool = True) -> Element:
+    """Returns the verdict of an audit, and why. Only a confirmed one without exceptions or open risks is green."""
+    reasons = [finding for finding in audit.failures if finding.status == "failed"] or [
+        finding
+        for finding in audit.findings
+        if finding.waived or not finding.ok or finding.rule == "unchecked"
+    ]
+    if audit.standing and audit.status != "failed":  # The headline says it.
+        reasons = [finding for finding in reasons if finding.rule != "ledger"]
+    lines: list[Content] = [_reasons(reasons)] if reasons and has_reasons else []
+    headline = audit.summary
+    if audit.status == "unconfirmed" and medium == "report":
+        headline = audit.headline("the report's writer has")
+    elif audit.status == "unconfirmed":
+        headline = audit.headline()
+        lines.append(next_steps(audit.unconfirmed, medium))
+    elif audit.status == "confirmed" and medium == "report":
+        headline = headline.replace("Confirmed", "Confirmed by the report's writer", 1)
+    if audit.status == "confirmed" and medium in ("page", "viewer"):
+        lines += quiet([f"Setup: {risk.sentence}" for risk in risks(audit) if risk.topic == "Setup"])
+    is_waived = bool(audit.unaccounted) or any(finding.waived for finding in reasons)
+    if audit.standing:
+        is_waived |= not audit.standing.is_online
+        if audit.standing.page:
+            link = element(
+                "a", "Open this agreement in the register", href=audit.standing.page, rel="noreferrer"
+            )
+            lines.append(element("p", link))
+    return banner(audit.status, headline, lines, is_waived=is_waived)
+
+
+def _reasons(findings: Sequence[Finding]) -> Element:
+    # A departure from the method must not be cut off. Outputs often share it, so only the first is drawn.
+    departure = next(filter(agreed_and_actual, findings), None)
+    sentences = [
+        f"{'Allowed by the policy: ' * finding.waived}{_short(finding.detail.partition(' Its id is ')[0])}"
+        for finding in findings
+        if finding is not departure
+    ]
+    others = [sentence.removesuffix(" The first step that differs:") for sentence in sentences]
+    first = element("li", prose(departure.detail), agreed_and_actual(departure)) if departure else None
+    return element("ul", first, bullets(_cut(others, _MAX_REASONS, "Checks")).children)
+
+
+def agreed_and_actual(finding: Finding) -> Element | None:
+    """Returns the step of a method beside the step that was taken, if the finding has them."""
+    steps = [step.partition(": ") for step in finding.steps]
+    if finding.rule != "method" or [label for label, _, _ in steps] != ["agreed", "actual"]:
+        return None
+    sides = (element("p", element("strong", f"{label.title()} "), text) for label, _, text in steps)
+    return element("div", sides, class_="zkp-difference")
+
+
+def report_title(audit: Audit) -> str:
+    """The subject, the organisation and the period, as far as they are known."""
+    method = audit.method
+    if method is None:
+        tables = published_tables(audit) or [outcome.table for outcome in outcomes(audit.trace)]
+        subject = listed(first_few([output.name for output in tables], _MAX_PUBLISHED)) if tables else ""
+    elif audit.standard and method.name == audit.standard.settings.standard.name:
+        subject = audit.standard.settings.standard.title
+    else:
+        subject = method.name
+    if not subject:
+        return "Audit report"
+    terms = [method.organisation] if method else []
+    terms += (handover.organisation for handover in audit.handovers.values())
+    terms += [method.period] if method else []
+    terms += (handover.period for handover in audit.handovers.values())
+    coverage = ", ".join(dict.fromkeys(filter(None, terms)))
+    # The sender may have chosen these names, so they must not pass for a verdict.
+    return printable(without_ticks(f"Report on {subject}" + (f": {coverage}" if coverage else "")))
+
+
+def subject_line(audit: Audit) -> Content:
+    """Returns the organisation, the period and the date that the custodians state."""
+    dates = defaultdict[str, set[str]](set)
+    for handover in audit.handovers.values():
+        dates[", ".join(filter(None, (handover.organisation, handover.period)))].add(
+            handover.date.partition("T")[0]
+        )
+    return [
+        element(
+            "p",
+            [element("b", subject), " · "] if subject else None,
+            f"Data handed over on {listed(sorted(days))}",
+            class_="zkp-subject",
+        )
+        for subject, days in dates.items()
+    ]
+
+
+def overview(trace: Trace) -> str:
+    """The numbers of tables, steps and facts. A step counts as exact only if all of it is."""
+    if trace.published:  # A count of steps would not match those of the method.
+        return f"{count_of(len(trace.published), 'published table')} · {count_of(len(trace.receipts), 'receipt')}"
+    grades = Counter(map(_grade, trace.order.changes))
+    steps = count_of(grades.total(), "step")
+    if grades:
+        steps += f" ({', '.join(f'{number:,} {grade}' for grade, number in grades.most_common())})"
+    counts = [
+        count_of(len(trace.tables) - len(trace.models), "table"),
+        *([count_of(len(trace.models), "model")] if trace.models else []),
+        steps,
+        count_of(sum(fact.proven for fact in trace.order.facts), "proven fact"),
+        count_of(len(trace.receipts), "receipt"),
+    ]
+    return " · ".join(counts)
+
+
+def _grade(step: ProvenanceEdge) -> str:
+    if not step.proven:
+        return "unproven"
+    return "with unproven columns" if step.unproven else "exact" if step.exact else "weak"
+
+
+def published_tables(audit: Audit) -> list[Table]:
+    """The tables with published values, in the order of the method if there is one."""
+    order = {name: position for position, name in enumerate(audit.method.outputs if audit.method else ())}
+    tables = (output for output in audit.trace.tables if output.id in audit.trace.published)
+    return sorted(tables, key=lambda output: order.get(split_version(output.record.name)[0], len(order)))
+
+
+def has_more_values(audit: Audit) -> bool:
+    """Whether the first page leaves out some published values, or shows them only as a notebook formats them."""
+    published = audit.trace.published
+    return bool(audit._shown) or len(published) > _MAX_PUBLISHED or any(map(is_cut, published.values()))
+
+
+def published_values(audit: Audit, *, is_readers_check: bool = True) -> Content:
+    """Returns the method's notebook, or else the published tables side by side.
+
+    Each table is marked unless confirmed, in case it is copied alone. If the reader did not choose the
+    agreement, as on a server's page, a notebook's results are marked as proven, and not as confirmed.
+    """
+    if audit.method and audit._shown:
+        # Imported on first use: most audits need no Markdown parser.
+        from zkp_nb.verification.shown_text import CONFIRMED, PROVEN, UNCONFIRMED
+        from zkp_nb.views.shown_notebook import NotebookView
+
+        passed = CONFIRMED if is_readers_check else PROVEN
+        verdict = passed if audit.status == "confirmed" else UNCONFIRMED
+        return NotebookView(audit.method, verdict).whole(audit._shown)
+    trace, blocks = audit.trace, []
+    for output in published_tables(audit)[:_MAX_PUBLISHED]:
+        _, caveat = origin_and_caveat(trace, output)
+        rules = (rule for rule in audit.findings if (rule.rule, rule.table) == ("output", output.id))
+        mark = _VALUE_MARKS.get(audit.status)
+        blocks.append(
+            element(
+                "div",
+                element("p", element("b", output.name), mark),
+                first_values(trace.published[output.id]),
+                [element("p", prose(rule.detail)) for rule in rules],
+                element("p", element("span", prose(caveat), class_="zkp-caveat")) if caveat else None,
+            )
+        )
+    return [
+        element("div", blocks, class_="zkp-published" + " zkp-unreliable" * (audit.status == "failed")),
+        quiet(["The rest is under All published values."] if has_more_values(audit) else []),
+    ]
+
+
+def data_and_method(audit: Audit) -> Element:
+    """Returns the sources with their signers, and the method with its approvals."""
+    trace = audit.trace
+    sources = [
+        source_lines(
+            name_of(trace.names, source.id),
+            source.record,
+            source_signers(audit, source),
+            is_pinned=source.id in audit.policy.pinned_ids,
+        )
+        for source in trace.sources[:_MAX_SOURCES]
+    ]
+    if (more := len(trace.sources) - _MAX_SOURCES) > 0:
+        sources.append(quiet([f"And {more:,} more, under Who and when."]))
+    return table(
+        "", (), [("Data", sources or "No source is shown."), ("Method", _method(audit))], "zkp-basis"
+    )
+
+
+def _method(audit: Audit) -> Content:
+    if (method := audit.method) is None:
+        return "None was agreed. The author chose the steps."
+    # An agreement needs no signature: its readers confirm it by its id.
+    unsigned = None if method.setup else element("p", "Nobody has signed or dated it.")
+    outcome = (
+        "The results follow its steps, and no others."
+        if follows_method(audit)
+        else element("span", "✗ The receipts do not pass its checks.", class_="zkp-mark-false")
+    )
+    return [
+        element(
+            "p",
+            element("b", method.name),
+            None if method.setup else [", id ", element("code", method.id)],
+            ". ",
+            outcome,
+        ),
+        [*map(_approval, audit.method_endorsements)] or unsigned,
+        None if audit.status == "failed" else standard_view(audit.standard),
+    ]
+
+
+def _approval(endorsement: Endorsement) -> Element:
+    if endorsement.kind != "signature":
+        return element("p", prose(str(endorsement)))
+    name = element("b", endorsement.name)
+    caveat = element(
+        "em", "Anyone can sign under any name. To be sure who signed, ask them whether this is their key."
+    )
+    words: Content = (
+        ["Approved by ", name, ", as required."]
+        if endorsement.trusted
+        else ["Approved as ", name, ". ", caveat]
+    )
+    return element("p", words, key_line(endorsement.key))
+
+
+def has_basis(audit: Audit) -> bool:
+    """Whether `data_and_method` adds to what the results and the risks say."""
+    trace = audit.trace
+    return bool(trace.published or audit.method) or any(
+        source_signers(audit, source) for source in trace.sources
+    )
+
+
+def audit_answer(audit: Audit, *, has_reasons: bool = True) -> Content:
+    """Returns the first page in short, for a card."""
+    verdict = verdict_banner(audit, has_reasons=has_reasons)
+    values = published_values(audit) if audit.trace.published else None
+    return [
+        subject_line(audit),
+        [values, verdict] if audit.status == "confirmed" and not audit._shown else [verdict, values],
+        warnings([risk.sentence for risk in audit.unaccounted]),
+        proven_results(audit.trace),
+        data_and_method(audit) if has_basis(audit) else None,
+    ]
+
+
+def proven_results(trace: Trace) -> Content:
+    """Returns the key figures of each table, beside the data that it came from. Published values are not repeated."""
+    rows: list[Sequence[Content]] = []
+    room, left_out = _MAX_RESULTS, 0
+    found = [
+        outcome for outcome in outcomes(trace) if outcome.facts or outcome.table.id not in trace.published
+    ]
+    for position, outcome in enumerate(found):
+        claims = _claims(trace, outcome)
+        # Later tables keep a line each, so that one table with many facts does not displace them.
+        shown = claims[: max(room - (len(found) - position - 1), min(room, 1))]
+        room, left_out = room - len(shown), left_out + len(claims) - len(shown)
+        if shown:
+            caveat = element("span", " ", prose(outcome.caveat), class_="zkp-caveat")
+            origin = [prose(outcome.origin), caveat if outcome.caveat else None]
+            rows.append((prose(fence(outcome.table.name)), [element("p", it) for it in shown], origin))
+    if not rows:
+        return None if trace.published else element("p", "No fact and no result is proven.")
+    return [
+        table("", ("Table", "Result", "From which data"), rows, "zkp-ruled zkp-results"),
+        quiet([f"And {left_out:,} more, under Claims and results."] if left_out else []),
+    ]
+
+
+def _claims(trace: Trace, outcome: Outcome) -> list[Content]:
+    statements = [fact.statement for fact in outcome.facts if fact.statement]
+    if statements:
+        return [key_figures(statement, trace.records, trace.names) for statement in statements]
+    return [prose(_short(" ".join(action for step in outcome.table.steps for action in step.actions)))]
+
+
+def not_proven(audit: Audit) -> Content:
+    """Returns the gaps in the proofs."""
+    *others, last = [*map(_short, proof_gaps(audit))] or [""]
+    selection = (
+        "That the method answers your question: see Steps of the method."
+        if follows_method(audit)
+        else "That nothing was left out: the author chose which receipts to include."
+    )
+    return bullets([*_cut(others, _MAX_GAPS, "Claims and results"), *filter(None, [last]), selection])
+
+
+def who_could_cheat(audit: Audit) -> Content:
+    """Returns the ways to cheat that remain, and those that are ruled out."""
+    rows = [
+        (
+            element(
+                "span",
+                f"{'!' if risk.is_open else '✓'} {risk.topic}",
+                class_="zkp-mark-waived" if risk.is_open else "zkp-mark-true",
+            ),
+            prose(shorten(risk.sentence, 2 * _MAX_LENGTH, placeholder=" …")),
+        )
+        for risk in risks(audit)
+    ]
+    return table("", (), rows, "zkp-findings zkp-risks") if rows else element("p", "No receipt verifies.")
+
+
+def _cut(sentences: Sequence[str], limit: int, section: str) -> list[str]:
+    more = len(sentences) - limit
+    return [*sentences[:limit], f"And {more:,} more, under {section}."] if more > 1 else [*sentences]
+
+
+def _short(text: str) -> str:
+    return shorten(text, _MAX_LENGTH, placeholder=" …")

@@ -1,0 +1,184 @@
+"""Displays the provenance graph as one MIME bundle: a live widget, a picture, a table and text.
+
+The widget shows the picture, and a node's details on click. The HTML is for viewers that run no scripts and drop inline
+SVG, as untrusted notebooks do: it has the picture as an image, and the same content as a table.
+"""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Callable
+from dataclasses import dataclass
+from itertools import groupby
+from typing import Any, Final
+
+from zkp_nb.util.modules import imported
+from zkp_nb.views.cards import Bundle, card
+from zkp_nb.views.folding import FOLD_ABOVE, folded_graph, opening_graph
+from zkp_nb.views.graph import Graph, Node
+from zkp_nb.views.markup import Content, Element, bullets, element, folded, prose, table
+from zkp_nb.views.picture import chain_words, graph_svg, legend
+from zkp_nb.views.saved_graph import SavedGraph
+from zkp_nb.views.words import SHAPES
+
+GRAPH_TYPE: Final = "application/vnd.zkp.graph+json"
+"""MIME type by which the Jupyter extension knows a graph, to show the saved picture once the widget is gone."""
+
+WIDGET_TYPE: Final = "application/vnd.jupyter.widget-view+json"
+
+
+@dataclass(frozen=True, eq=False)
+class GraphView:
+    """A graph to be shown.
+
+    Attributes:
+        read: gives the graph as it is now.
+        receipt: gives the `.zkp` file of an entry of the ledger.
+        watch: subscribes to changes and returns a function that unsubscribes; None for a static graph.
+    """
+
+    read: Callable[[], Graph]
+    receipt: Callable[[int], bytes]
+    watch: Callable[[Callable[[], None]], Callable[[], None]] | None = None
+
+    def __str__(self) -> str:
+        return graph_text(self.read())
+
+    def to_json(self) -> dict[str, Any]:
+        """What `showGraph` of static/graph.js draws."""
+        return graph_json(self.read())
+
+    def _repr_mimebundle_(self, **_: object) -> Bundle:
+        return graph_bundle(self)
+
+    def _ipython_display_(self) -> None:
+        ipython = imported("IPython")
+        shell = ipython and ipython.get_ipython()
+        if self.watch is None or getattr(shell, "kernel", None) is None:
+            raise NotImplementedError  # IPython then shows the MIME bundle
+        widget = _widget_bundle(self)
+        self.watch(SavedGraph(shell, self.read, lambda graph: _static_bundle(graph) | widget).update)
+
+
+def graph_bundle(view: GraphView) -> Bundle:
+    """All forms of a graph; the picture only where QuickJS is installed, the widget where anywidget is too."""
+    return _static_bundle(view.read()) | _widget_bundle(view)
+
+
+def _static_bundle(graph: Graph) -> Bundle:
+    bundle: Bundle = {"text/plain": graph_text(graph)}
+    try:
+        picture = graph_svg(opening_graph(graph))
+    except ImportError:
+        return bundle | {"text/html": graph_html(graph)}
+    return bundle | {"text/html": graph_html(graph, picture), "image/svg+xml": picture}
+
+
+def _widget_bundle(view: GraphView) -> Bundle:
+    try:
+        from zkp_nb.views.graphwidget import GraphWidget
+
+        shown = GraphWidget(view)._repr_mimebundle_()
+    except ImportError:  # of anywidget or QuickJS
+        return {}
+    return {} if shown is None else dict.fromkeys((WIDGET_TYPE, GRAPH_TYPE), shown[0][WIDGET_TYPE])
+
+
+def graph_text(graph: Graph) -> str:
+    """One line for each node: its shape, name, state and sentence."""
+    if not graph.nodes:
+        return graph.note or "Nothing is committed yet."
+    lines = [
+        f"{SHAPES[node.state]} {node.name} [{node.standing_words}] {node.sentence}" for node in graph.nodes
+    ]
+    return "\n".join(filter(None, (*lines, graph.note)))
+
+
+def graph_html(graph: Graph, picture: str = "") -> str:
+    """The graph as a table, below its picture where there is one."""
+    return card(graph_parts(graph, picture))
+
+
+def graph_parts(graph: Graph, picture: str = "") -> Content:
+    """The content of `graph_html`, for embedding in another card."""
+    if not graph.nodes:
+        return element("p", graph_text(graph))
+    names = {node.id: node.name for node in graph.nodes}
+    rows: list[tuple[Content, ...]] = [
+        (
+            node.name,
+            node.standing,
+            ", ".join(names[each] for each in node.parents if each in names) or "–",
+            [_outline(node), prose(" ".join(node.facts))]
+            if node.outline
+            else prose(" ".join((node.sentence, *node.facts))),
+        )
+        for node in graph.nodes
+    ]
+    listing = table("Where the frames came from", ("Frame", "State", "Made from", "What is said"), rows)
+    note = element("p", graph.note) if graph.note else None
+    if not picture:
+        return listing, note
+    # SVG in an image cannot run scripts, and untrusted notebooks allow data: URLs.
+    data = base64.b64encode(picture.encode()).decode()
+    alt = "Where the frames came from; the table says the same"
+    image = element("img", alt=alt, src=f"data:image/svg+xml;base64,{data}")
+    return (
+        element("div", image, class_="zkp-wide"),
+        legend(graph),
+        note,
+        folded("The same as a table", listing),
+    )
+
+
+def graph_json(graph: Graph, down: bool = False) -> dict[str, Any]:
+    """The input of static/graph.js: the picture, and the details of each node.
+
+    `folded` is the same for the folded graph, or None if nothing folds; `opens_folded` says which is shown first.
+    """
+
+    def drawn(each: Graph) -> dict[str, Any]:
+        return {"svg": graph_svg(each, down), "nodes": [_details(node, each) for node in each.nodes]}
+
+    shorter = folded_graph(graph)
+    return drawn(graph) | {
+        "folded": drawn(shorter) if len(shorter.nodes) < len(graph.nodes) else None,
+        "opens_folded": len(graph.nodes) > FOLD_ABOVE,
+        "legend": legend(graph),
+        "note": graph.note,
+    }
+
+
+def _details(node: Node, graph: Graph) -> dict[str, Any]:
+    chain = graph.chains.get(node.id)
+    notes = [chain_words(node, chain)] if chain else []
+    notes += [f"Folded into it: {'; '.join(node.absorbed)}."] if node.absorbed else []
+    return {
+        "id": node.id,
+        "name": node.name,
+        "state": node.standing,
+        "mark": [node.state, SHAPES[node.state]],
+        "caveat": {"broken": "after an asserted step", "partial": "not exact for every column"}.get(
+            chain or ""
+        ),
+        "rows": None if node.rows is None else "at most " * node.is_padded + f"{node.rows:,}",
+        "operations": node.kind,
+        "parents": list(node.parents),
+        "absorbed": list(node.absorbed),
+        "text": [
+            *(_outline(node) if node.outline else [element("p", prose(node.sentence))]),
+            *(element("p", prose(fact)) for fact in node.facts),
+            *(element("p", prose(each), class_="zkp-graph-quiet") for each in notes),
+        ],
+        "columns": [list(each) for each in node.columns],
+        "entry": node.entry,
+    }
+
+
+def _outline(node: Node) -> list[Element]:
+    """The actions of a node's steps, with their queries under Details."""
+    parts: list[Element] = []
+    for is_list, group in groupby(node.outline, lambda line: line.startswith("- ")):
+        lines = [line.removeprefix("- ") for line in group]
+        parts.append(bullets(lines) if is_list else element("p", prose(" ".join(lines))))
+    return [*parts, folded("Details", element("p", prose(node.sentence)))]

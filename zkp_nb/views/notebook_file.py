@@ -1,0 +1,185 @@
+"""Writes a confirmed notebook as an .ipynb file. The format is plain JSON, so a verifier needs no Jupyter."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Final, TypeAlias
+
+from zkp_nb.errors import ReceiptError
+from zkp_nb.util.files import save
+from zkp_nb.verification.auditing import Audit
+from zkp_nb.verification.shown_cells import Passage, ShownNotebook, fill_notebook
+from zkp_nb.verification.shown_text import CONFIRMED, passage_lines, safe_line, safe_text
+from zkp_nb.views.author_text import NO_MATH
+from zkp_nb.views.frontpage import (
+    data_and_method,
+    not_proven,
+    subject_line,
+    verdict_banner,
+    who_could_cheat,
+)
+from zkp_nb.views.markup import Element, element, folded, prose, to_html
+from zkp_nb.views.report import for_others
+from zkp_nb.views.shown_notebook import NotebookView, problem_view
+
+_JsonObject: TypeAlias = dict[str, object]
+
+_SUFFIX: Final = ".ipynb"
+_NO_CODE: Final = "# The code is not part of the agreement."
+_CODE_LABEL: Final = "%%not_run  # Author's code, not checked"
+"""IPython runs nothing in a cell whose magic it does not know. So Shift+Enter cannot run a stranger's code."""
+
+_CHECK_IT_YOURSELF: Final = (
+    "Anyone can edit a notebook. If somebody sent you this one, write your own with "
+    "`zkp check RESULT --method ID --notebook FILE`."
+)
+
+# Jupyter strips style sheets from an untrusted notebook, but keeps simple inline styles. These suit light and dark.
+_BADGE: Final = "color: #fff; font-weight: 600; padding: 1px 8px; border-radius: 10px; background-color: "
+_STYLES: Final = {
+    "zkp-figure": "color: #0a3018; font-weight: 700; background-color: #b4ecc2",
+    "zkp-is-confirmed": _BADGE + "#1a7f37",
+    "zkp-is-withheld": _BADGE + "#59636e",
+    "zkp-is-unconfirmed": _BADGE + "#9a6700",
+    "zkp-quiet": "margin: 0px 0px 4px 0px",
+    "zkp-author": "margin: 0px; overflow: hidden",
+}
+
+
+def write_confirmed_notebook(audit: Audit, path: str | os.PathLike[str] = "confirmed.ipynb") -> Path:
+    """Writes the agreed notebook with the confirmed figures as its outputs, and returns its path.
+
+    No code is run. A method without a notebook gives a notebook of its output tables.
+
+    Args:
+        audit: what `zkp_nb.check_result` returned.
+        path: the file. An existing one is replaced only if it is a confirmed notebook too.
+
+    Raises:
+        ReceiptError: the result is not confirmed, or the file cannot be written.
+
+    Examples:
+        >>> zkp.write_confirmed_notebook(zkp.check_result("total.result", agreement.id)).name
+        'confirmed.ipynb'
+    """
+    if not isinstance(audit, Audit):
+        raise ReceiptError(
+            "A confirmed notebook is written from a check.", todo="Pass `zkp.check_result(...)`."
+        )
+    target = notebook_path(path)
+    if audit.status != "confirmed":
+        raise ReceiptError(f"{target} was not written, since the result is not confirmed.", why=audit.summary)
+    shown = fill_notebook(audit.method, audit.trace, audit.method_tables) if audit.method else None
+    if audit.method is None or shown is None:
+        raise ReceiptError(
+            f"{target} was not written, since the audit has no method with published values.",
+            todo="Check the file that `zkp prove` wrote.",
+        )
+    view = NotebookView(audit.method, CONFIRMED)
+    cells = [_markdown_cell(_header(for_others(audit), view)), *_cells(shown, view)]
+    notebook = {
+        "cells": [cell | {"id": f"cell-{number}"} for number, cell in enumerate(cells)],
+        "metadata": {
+            "kernelspec": {"name": "python3", "display_name": "Python 3", "language": "python"},
+            "language_info": {"name": "python"},
+            "zkp": {"method": audit.method.id},
+        },
+        "nbformat": 4,
+        "nbformat_minor": 5,
+    }
+    return save(target, _SUFFIX, f"{json.dumps(notebook, indent=1)}\n".encode(), "The notebook")
+
+
+def notebook_path(path: str | os.PathLike[str]) -> Path:
+    """The file to write. Raises `ReceiptError` if that would destroy another file, such as the analysis itself."""
+    target = Path(path)
+    if not target.name or target.suffix not in ("", _SUFFIX):
+        raise ReceiptError(
+            f"The notebook cannot be saved as {target}.", todo=f"Use a name that ends in {_SUFFIX}."
+        )
+    target = target.with_suffix(_SUFFIX)
+    if os.path.exists(target) and not _is_confirmed_notebook(target):
+        raise ReceiptError(
+            f"{target} exists already, and is not a confirmed notebook.",
+            todo="Choose another name, or remove it.",
+        )
+    return target
+
+
+def _is_confirmed_notebook(path: Path) -> bool:
+    try:
+        return path.is_file() and "method" in json.loads(path.read_bytes())["metadata"]["zkp"]
+    except (OSError, ValueError, LookupError, TypeError, RecursionError):
+        return False
+
+
+def _header(audit: Audit, view: NotebookView) -> Element:
+    return element(
+        "div",
+        subject_line(audit),
+        verdict_banner(audit),
+        element("p", prose(_CHECK_IT_YOURSELF), class_="zkp-quiet"),
+        view.legend(),
+        folded("Which data, which method", data_and_method(audit)),
+        folded("What is not proven, and what this relies on", not_proven(audit), who_could_cheat(audit)),
+        class_=f"zkp-card {NO_MATH}",
+    )
+
+
+def _cells(shown: ShownNotebook, view: NotebookView) -> Iterator[_JsonObject]:
+    for cell, passages, problem in shown.cells:
+        if cell.kind == "markdown":
+            yield _markdown_cell(view.markdown(cell.source))
+            continue
+        outputs = [_passage_output(passage, view) for passage in passages]
+        if problem:
+            left_out = Passage([result.name for result in cell.results], "text", "unconfirmed")
+            outputs.append(_output(left_out, safe_line(problem), problem_view(problem)))
+        yield _code_cell(f"{_CODE_LABEL}\n{safe_text(cell.source)}" if cell.source else _NO_CODE, outputs)
+    for passage in shown.others:
+        yield _code_cell("# An output table of the method.", [_passage_output(passage, view)])
+
+
+def _markdown_cell(content: Element) -> _JsonObject:
+    """One line of HTML, in which no viewer finds Markdown, a formula or an address to link."""
+
+    def encode_signs(text: re.Match[str]) -> str:
+        return re.sub(r"[\n$\\`*_~\[\]{}@:|]", lambda sign: f"&#{ord(sign[0])};", text[0])
+
+    html = re.sub(r">[^<]+", encode_signs, to_html(_with_styles(content)))
+    return {"cell_type": "markdown", "metadata": {"editable": False}, "source": html}
+
+
+def _code_cell(source: str, outputs: Sequence[_JsonObject]) -> _JsonObject:
+    return {
+        "cell_type": "code",
+        "execution_count": None,
+        "metadata": {"editable": False, "jupyter": {"source_hidden": source.startswith("#")}},
+        "source": source,
+        "outputs": outputs,
+    }
+
+
+def _passage_output(passage: Passage, view: NotebookView) -> _JsonObject:
+    return _output(passage, "\n".join(passage_lines(passage, CONFIRMED)), view.passage(passage))
+
+
+def _output(passage: Passage, text: str, content: Element) -> _JsonObject:
+    about = {"name": passage.names[0], "names": passage.names, "status": passage.status, "kind": passage.kind}
+    return {
+        "output_type": "display_data",
+        "data": {"text/plain": text, "text/html": to_html(_with_styles(content))},
+        "metadata": {"zkp": about},
+    }
+
+
+def _with_styles(node: Element) -> Element:
+    style = _STYLES.get(node.attributes.get("class", "").partition(" ")[0])
+    if node.tag == "pre":
+        style = "margin: 4px 0px"
+    children = (child if isinstance(child, str) else _with_styles(child) for child in node.children)
+    return Element(node.tag, node.attributes | ({"style": style} if style else {}), tuple(children))

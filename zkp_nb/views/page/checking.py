@@ -1,0 +1,163 @@
+"""Checks the files that a reader gave to the page, with the code of `zkp check` and `zkp slip check`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import chdir
+from dataclasses import replace
+from pathlib import Path, PurePosixPath
+from tempfile import TemporaryDirectory
+from typing import Final, NamedTuple
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.errors import MethodError, ZkpError
+from zkp_nb.formats.bundles import bundle_kind
+from zkp_nb.formats.embedded import is_html
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.receipt import SUFFIX
+from zkp_nb.formats.slips import SUFFIX as SLIP
+from zkp_nb.formats.slips import SlipFile
+from zkp_nb.verification.auditing import Audit, AuditPolicy, PolicyError
+from zkp_nb.verification.auditing.conclusions import trace_as_trusted
+from zkp_nb.verification.register.standing import Fetch, with_standing
+from zkp_nb.verification.result_check import METHOD_SUFFIXES, check_result, parse_id
+from zkp_nb.verification.slips import check_slip
+from zkp_nb.views.cards import warnings
+from zkp_nb.views.frontpage import Medium, banner
+from zkp_nb.views.markup import Content, element, prose
+from zkp_nb.views.method import method_view
+from zkp_nb.views.verdicts import audit_view, slip_view
+
+# The sender's files are never in the working directory itself, from which Python may import.
+_RECEIVED: Final = Path("result")
+_OWN: Final = Path("own")
+
+
+class Confirmations(NamedTuple):
+    """What the reader has from others than the sender. `files` are a method, a policy, or both."""
+
+    files: Mapping[str, bytes]
+    method_id: str = ""
+    custodian: str = ""
+    log: str = ""
+
+
+def check_files(
+    received: Mapping[str, bytes], own: Confirmations, fetch: Fetch | None = None
+) -> tuple[Content, Audit | None]:
+    """Returns the verdicts on a result and on slips, and the audit if there was a result.
+
+    Args:
+        fetch: asks the register that serves the page for a history. A page on a disk has none.
+
+    Raises:
+        ZkpError: nothing was checked, because of a mistake of the reader's.
+    """
+    slips = [data for name, data in received.items() if name.endswith(SLIP)]
+    with TemporaryDirectory() as folder, chdir(folder):
+        method, policy = _read_confirmations(own)
+        loose_slips = {name for name in received if name.endswith(SLIP) and "/" not in name}
+        files = _write(_RECEIVED, {name: data for name, data in received.items() if name not in loose_slips})
+        enclosed = [file for file in files if file.suffix in METHOD_SUFFIXES]
+        audit, view = None, list[Content]()
+        if paths := _result_paths(files):
+            try:
+                audit = check_result(paths, method, policy, online=False)
+                if fetch and audit.standing:
+                    carried = audit.standing.history
+                    audit = with_standing(audit, carried.canonical() if carried else None, fetch=fetch)
+                audit = replace(audit, trace=trace_as_trusted(audit))
+                view.append(audit_view(audit))
+            except (MethodError, PolicyError):
+                raise
+            except ZkpError as error:
+                view.append(failure_banner("The audit", error))
+        elif not slips:
+            methods = [*map(Method.read, enclosed), *([policy.method.file] if policy.method else [])]
+            view.append(element("p", "There is nothing to check yet: add a result under step 1."))
+            view += ([element("h3", "The method"), method_view(shown)] for shown in methods)
+    note = "is under step 1, so it confirms nothing. If it is your own copy, add it under step 2."
+    notes = warnings([] if method or policy.method else [f"{fence(file.name)} {note}" for file in enclosed])
+    return [notes, [slip_verdict(data, own.custodian, policy, audit) for data in slips], view], audit
+
+
+def _write(folder: Path, files: Mapping[str, bytes]) -> list[Path]:
+    paths = []
+    for name, data in files.items():
+        if (relative := PurePosixPath(name)).is_absolute() or ".." in relative.parts:
+            raise ZkpError(f"{fence(name)} is not the name of a file.", todo="Rename it.")
+        paths.append(path := folder / relative)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(data)
+    return paths
+
+
+def _read_confirmations(own: Confirmations) -> tuple[str | None, AuditPolicy]:
+    """The method's id, and a policy with all else."""
+    files = _write(_OWN, own.files)
+    policies = [file for file in files if file.suffix == ".toml"]
+    methods = [file for file in files if file not in policies]
+    if len(policies) > 1 or len(methods) > 1:
+        raise ZkpError("Step 2 takes one method and one policy.", todo="Remove the other files.")
+    method_id = parse_id(own.method_id) or None
+    if own.method_id and method_id is None:
+        raise MethodError("That is not the id of a method.", todo="Enter all of it, with its hyphens.")
+    try:
+        policy = AuditPolicy.read(policies[0] if policies else {})
+    except ImportError:
+        raise PolicyError(
+            "This page cannot check timestamps.", todo="Use `zkp audit` for this policy."
+        ) from None
+    if own.log:
+        logs = AuditPolicy.read({"trust": {"logs": own.log}}).trust.logs
+        policy = policy.model_copy(update={"trust": policy.trust.model_copy(update={"logs": logs})})
+    return method_id, policy.with_method(methods[0] if methods else None)
+
+
+def _result_paths(received: Sequence[Path]) -> list[Path]:
+    """What the command line would be given: single receipts, the folder with the reports beside it, or one file."""
+    files = [file for file in received if file.suffix not in (*METHOD_SUFFIXES, SLIP)]
+    if files and all(file.suffix == SUFFIX and file.parent == _RECEIVED for file in files):
+        return [*received]
+    if any(file.suffix == SUFFIX for file in files):
+        return [_RECEIVED, *(file for file in files if _is_report(file) and file.parent == _RECEIVED)]
+    visible = [file for file in files if not file.name.startswith(".")]
+    results = [file for file in visible if _is_report(file) or bundle_kind(file)]
+    names = listed(first_few([fence(file.name) for file in visible], 4)) if visible else ""
+    if visible and not results:
+        raise ZkpError(
+            f"No proof came with {names}.", todo=f"Add the files that end with {SUFFIX} or .result."
+        )
+    if len(visible) > 1:  # A verdict on one would seem to cover the others.
+        raise ZkpError(f"{names} are not one result.", todo=f"Add {fence(results[0].name)} alone.")
+    return results
+
+
+def _is_report(file: Path) -> bool:
+    """A method may also write a table as HTML."""
+    return is_html(file) and b' data-receipt="' in file.read_bytes()
+
+
+def slip_verdict(
+    data: bytes, custodian: str, policy: AuditPolicy, audit: Audit | None, medium: Medium = "page"
+) -> Content:
+    """Checks a slip, against the result of an audit unless that failed."""
+    heading = element("h3", "Your slip")
+    valid = audit if audit is not None and audit.status != "failed" else None
+    try:
+        file = SlipFile.read(data)
+        agreed = [key for rule in policy.tables.values() for key in rule.signed_by]
+        signed = [signature.key for signature in file.signatures if signature.key in agreed]
+        # A result ties the slip to its very table, whose signer the audit has checked.
+        required = custodian or (next(iter(signed or agreed), None) if valid is None else None)
+        slip = check_slip(data, custodian=required, receipts=None if valid is None else valid.trace)
+    except ZkpError as error:
+        return [heading, failure_banner("The slip", error)]
+    missing = valid.unconfirmed if valid is not None and valid.method else slip.unconfirmed
+    return [heading, slip_view(slip, missing, medium)]
+
+
+def failure_banner(subject: str, error: ZkpError) -> Content:
+    """Returns the verdict on a file that was refused."""
+    return banner("failed", f"{subject} FAILED.", element("p", prose(str(error))))

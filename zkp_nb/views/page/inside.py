@@ -1,0 +1,144 @@
+"""What runs in the page: the package's own verifier in plain Python, in a browser.
+
+The page has neither data libraries nor OpenSSL. A verifier needs neither: the data libraries are never
+loaded, and another library checks signatures.
+"""
+
+from __future__ import annotations
+
+import gc
+import json
+import os
+import sys
+from collections.abc import Callable, Iterable
+from functools import partial
+from tempfile import mkdtemp
+from types import ModuleType
+from typing import Any, Protocol
+
+from zkp_nb.errors import LedgerError
+from zkp_nb.util.shared_work import sharing_work
+
+
+class Buffer(Protocol):
+    """A JavaScript `Uint8Array`."""
+
+    def to_bytes(self) -> bytes:
+        """Returns its content."""
+
+
+def preload() -> None:
+    """Imports what every check needs, while the page starts."""
+    gc.set_threshold(1_000_000)  # Nearly all objects of a check stay alive until its end.
+
+
+def signatures_by(ecdsa: Any) -> None:
+    """Has the library `ecdsa` check Ed25519 signatures under the names that `zkp_nb.ledger` knows."""
+
+    class Ed25519PublicKey:
+        def __init__(self, key: Any) -> None:
+            self._key = key
+
+        @classmethod
+        def from_public_bytes(cls, data: bytes) -> Ed25519PublicKey:
+            return cls(ecdsa.VerifyingKey.from_string(data, curve=ecdsa.Ed25519))
+
+        def verify(self, signature: bytes, data: bytes) -> None:
+            self._key.verify(signature, data)
+
+    base = "cryptography"
+    _module(base)
+    _module(f"{base}.exceptions", InvalidSignature=ecdsa.BadSignatureError)
+    _module(f"{base}.hazmat")
+    _module(f"{base}.hazmat.primitives", hashes=None, serialization=None)
+    _module(f"{base}.hazmat.primitives.kdf")
+    _module(f"{base}.hazmat.primitives.kdf.hkdf", HKDF=None)
+    _module(f"{base}.hazmat.primitives.asymmetric")
+    _module(
+        f"{base}.hazmat.primitives.asymmetric.ed25519",
+        Ed25519PublicKey=Ed25519PublicKey,
+        Ed25519PrivateKey=None,
+    )
+
+
+def graphs_by(layout: Callable[[str], str]) -> None:
+    """Has the browser's own JavaScript place the nodes of a graph, as QuickJS does elsewhere."""
+
+    class Context:
+        def eval(self, source: str) -> None:
+            """The page has these sources already."""
+
+        def get(self, _: str) -> Callable[[str], str]:
+            return layout
+
+    _module("quickjs", Context=Context)
+
+
+def _module(name: str, **content: object) -> None:
+    module = ModuleType(name)
+    module.__path__ = []
+    vars(module).update(content)
+    sys.modules[name] = module
+
+
+def _trust_only(contribution: str) -> None:
+    """Has the reader trust whoever made this contribution to a setup, by its id in hex, and nobody else.
+
+    Raises:
+        SetupError: it is no id.
+    """
+    from zkp_nb.verification import trust
+
+    os.environ["ZKP_NB_DATA"] = mkdtemp()  # where the list of those whom a reader trusts is
+    if contribution:
+        trust.trust_contribution(contribution, f"the maker of contribution {contribution[:8]}")
+
+
+def _fetch(
+    ask_register: Callable[[str], tuple[int, str]], _: str, reference: str, challenge: str
+) -> tuple[int, bytes]:
+    """Asks the page's own server, whatever address the agreement names. The signature shows who answered."""
+    status, text = ask_register(f"{reference}/history?challenge={challenge}")
+    if not status:
+        raise LedgerError("The ledger cannot be reached.")
+    return status, text.encode(errors="replace")
+
+
+@sharing_work()
+def check(
+    received: Iterable[tuple[str, Buffer]],
+    own: Iterable[tuple[str, Buffer]],
+    entered: str,
+    ask_register: Callable[[str], tuple[int, str]] | None = None,
+) -> str:
+    """Returns what page.js draws, as JSON, for the files of both steps and the JSON of the text fields."""
+    from zkp_nb.verification.provenance.words import remarks, result_origins
+    from zkp_nb.views.graphview import graph_json
+    from zkp_nb.views.markup import element
+    from zkp_nb.views.page.checking import Confirmations, check_files
+    from zkp_nb.views.receiptview import verdict_view
+    from zkp_nb.views.traceview import trace_graph
+
+    fields = json.loads(entered)
+    _trust_only(fields.pop("contribution", ""))
+    confirmations = Confirmations({name: data.to_bytes() for name, data in own}, **fields)
+    content, audit = check_files(
+        {name: data.to_bytes() for name, data in received},
+        confirmations,
+        partial(_fetch, ask_register) if ask_register else None,
+    )
+    receipts = () if audit is None else audit.trace.receipts
+    answer: dict[str, object] = {
+        "verdict": element("div", content),
+        "receipts": [
+            (receipt.name, verdict_view(receipt.verdict, receipt.file, "in this page"))
+            for receipt in receipts
+        ],
+    }
+    if audit is not None and len(receipts) > 1:
+        origins = [origin.sentence for origin in result_origins(audit.trace)]
+        answer |= {
+            "origins": [*origins, *remarks(audit.trace)],
+            "graph": graph_json(trace_graph(audit.trace)),
+        }
+    return json.dumps(answer)

@@ -1,0 +1,76 @@
+// Runs Python beside the page, out of what the page holds. It fetches no code.
+
+const module = (source) => import(URL.createObjectURL(new Blob([source], { type: "text/javascript" })));
+let inside;
+
+const tasks = {
+  async start(parts) {
+    // Pyodide wants to run in a module, which browsers do not start from a file. This is how it tells.
+    globalThis.importScripts = undefined;
+    const files = Object.assign(...(await Promise.all(Object.values(parts).map(unpacked))));
+    const text = (name) => new TextDecoder().decode(files[name]);
+    globalThis.fetch = async (url) =>
+      new Response(files[String(url).split("/").pop()], { headers: { "Content-Type": "application/wasm" } });
+    const { loadPyodide } = await module(text("pyodide.mjs"));
+    const python = await loadPyodide({
+      indexURL: "https://page.invalid/",
+      createPyodideModule: (await module(text("pyodide.asm.mjs"))).default,
+      lockFileContents: { ...JSON.parse(text("pyodide-lock.json")), packages: {} },
+    });
+    for (const [name, data] of Object.entries(files)) {
+      if (!name.startsWith("page/")) continue;
+      python.FS.mkdirTree(`/${name.slice(0, name.lastIndexOf("/"))}`);
+      python.FS.writeFile(`/${name}`, data, { canOwn: true });
+    }
+    python.runPython("import sys; sys.path.insert(0, '/page'); sys.dont_write_bytecode = True");
+    inside = python.pyimport("zkp_nb.views.page.inside");
+    inside.signatures_by(python.pyimport("ecdsa"));
+    const scripts = ["dagre.min.js", "layout.js"].map((name) => text(`page/zkp_nb/views/static/${name}`));
+    inside.graphs_by((await module(`${scripts.join(";")}; export { layout };`)).layout);
+    inside.preload();
+  },
+  async check(received, own, entered, register) {
+    const askRegister = register && ((path) => getSynchronously(new URL(path, register)));
+    return JSON.parse(inside.check(await contents(received), await contents(own), JSON.stringify(entered), askRegister));
+  },
+};
+
+// [status, text] of a response, with the status 0 if there is none. Python cannot wait for a promise.
+function getSynchronously(url) {
+  const request = new XMLHttpRequest();
+  try {
+    request.open("GET", url, false);
+    request.timeout = 30_000;
+    request.send();
+    return [request.status, request.responseText];
+  } catch {
+    return [0, ""];
+  }
+}
+
+const contents = (files) => Promise.all(files.map(async ([path, file]) => [path, new Uint8Array(await file.arrayBuffer())]));
+
+// The files of a .tar.gz in the ustar format, by their paths.
+async function unpacked(archive) {
+  const stream = new Blob([archive]).stream().pipeThrough(new DecompressionStream("gzip"));
+  const tar = new Uint8Array(await new Response(stream).arrayBuffer());
+  const files = {};
+  for (let at = 0; tar[at]; ) {
+    const field = (from, size) => new TextDecoder().decode(tar.subarray(at + from, at + from + size)).replace(/\0.*/s, "");
+    const size = parseInt(field(124, 12), 8);
+    files[[field(345, 155), field(0, 100)].filter(Boolean).join("/")] = tar.subarray(at + 512, at + 512 + size);
+    at += 512 * (1 + Math.ceil(size / 512));
+  }
+  return files;
+}
+
+let last = Promise.resolve();
+onmessage = ({ data: [task, ...given] }) => {
+  last = last.then(async () => {
+    try {
+      postMessage({ answer: await tasks[task](...given) });
+    } catch (error) {
+      postMessage({ error: String(error.message ?? error).trim().split("\n").pop().replace(/^[\w.]+: /, "") });
+    }
+  });
+};

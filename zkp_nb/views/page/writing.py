@@ -1,0 +1,140 @@
+"""Assembles the page."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+from collections.abc import Iterable
+from html import escape
+from importlib.resources import files
+from pathlib import Path
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.srs import cache_folder
+from zkp_nb.util.files import save
+from zkp_nb.util.version import package_version
+from zkp_nb.views.page.runtime import (
+    Part,
+    Runtime,
+    assemble,
+    own_files,
+    parts,
+    read_bundle,
+    source_key,
+    tarred,
+)
+
+_PRIVACY = "This page works offline, and nothing that you give it leaves your device."
+_SERVED_PRIVACY = (
+    "Your files stay on your device. "
+    'This page only asks <a href="./">this register</a> whether a result is current.'
+)
+
+
+class PageError(ZkpError):
+    """The page cannot be put together."""
+
+
+def write_page(path: Path, receipts: Iterable[tuple[str, bytes]] = ()) -> tuple[Path, str]:
+    """Writes the page.
+
+    Its runtime comes with the package. An installation that was built without it fetches the parts once, and keeps
+    them in the user's cache folder.
+
+    Args:
+        receipts: names and contents of files that the page holds, and checks when it is opened.
+
+    Returns:
+        Where it is, and the SHA-256 of it in hex.
+
+    Raises:
+        PageError: a part cannot be fetched, or is another one than was published.
+        ReceiptError: the page cannot be written.
+    """
+    html = page_html(receipts).encode()
+    return save(path, ".html", html, "The page"), hashlib.sha256(html).hexdigest()
+
+
+def page_html(receipts: Iterable[tuple[str, bytes]] = (), *, is_served: bool = False) -> str:
+    """Returns the text of the page; see `write_page`. One that a register serves may contact that server."""
+    here, static = files(__package__), files("zkp_nb.views") / "static"
+    runtime = read_bundle() or assemble(_fetched)
+    held = {"runtime": runtime.archive, "zkp_nb": _own_archive(runtime)}
+    script = (here / "page.js").read_text("utf-8")
+    texts = [here / "worker.js", static / "receipt.js", static / "graph.js"]
+    views = files("zkp_nb.views")
+    styles = [views / "card.css", views / "report.css", static / "panel.css", here / "page.css"]
+    filled = {
+        "policy": _policy(script) + ("; connect-src 'self'" if is_served else ""),
+        "served": str(is_served).lower(),
+        "privacy": _SERVED_PRIVACY if is_served else _PRIVACY,
+        "style": "".join(each.read_text("utf-8") for each in styles),
+        "version": package_version(),
+        "contents": escape(", ".join(each.name for each in parts())),
+        "parts": "\n".join(
+            [
+                *(_text(each.name, each.read_text("utf-8")) for each in texts),
+                *(_data("part", name, data) for name, data in held.items()),
+                *(_data("receipt", name, data) for name, data in receipts),
+            ]
+        ),
+        "script": script,
+    }
+    html = (here / "page.html").read_text("utf-8")
+    for name, text in filled.items():
+        html = html.replace(f"{{{{{name}}}}}", text)
+    return html
+
+
+def _policy(script: str) -> str:
+    """Nothing is fetched or sent, and no script runs but the page's own and what it makes of its parts."""
+    digest = base64.b64encode(hashlib.sha256(script.encode()).digest()).decode()
+    return (
+        f"default-src 'none'; script-src 'sha256-{digest}' blob: 'wasm-unsafe-eval'; worker-src blob:; "
+        "style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
+    )
+
+
+def _text(name: str, text: str) -> str:
+    return f'<script type="text/plain" id="{name}">{text}</script>'
+
+
+def _data(kind: str, name: str, data: bytes) -> str:
+    return (
+        f'<script type="text/plain" data-{kind}="{escape(name)}">{base64.b64encode(data).decode()}</script>'
+    )
+
+
+def _fetched(part: Part) -> bytes:
+    import httpx
+
+    from zkp_nb.ledger.connections import client_for
+
+    folder = cache_folder() / "page"
+    kept = folder / part.file
+    if kept.is_file() and part.matches(data := kept.read_bytes()):
+        return data
+    try:
+        with client_for(part.url, follow_redirects=True, timeout=60) as client:
+            answer = client.get(part.url).raise_for_status()
+    except httpx.HTTPError as error:
+        raise PageError(
+            f"{part.name}, a part of the page, cannot be fetched.",
+            why=f"{error}.",
+            todo=f"Try again with a network, or put {part.file} from {part.url} into {folder}.",
+        ) from error
+    if not part.matches(answer.content):
+        raise PageError(f"{part.url} gave another file than the one that was published.")
+    folder.mkdir(parents=True, exist_ok=True)
+    save(kept, "", answer.content, "A part of the page")
+    return answer.content
+
+
+def _own_archive(runtime: Runtime) -> bytes:
+    """This package: each module as bytecode if the runtime has that of its current source."""
+    metadata = f"Metadata-Version: 2.1\nName: zkp-nb\nVersion: {package_version()}\n"
+    held = {f"page/zkp_nb-{package_version()}.dist-info/METADATA": metadata.encode()}
+    for name, source in own_files().items():
+        bytecode = runtime.bytecode.get(source_key(name, source))
+        held |= {name: source} if bytecode is None else {f"{name}c": bytecode}
+    return tarred(held)

@@ -1,0 +1,85 @@
+"""Draws an audit or a slip for a reader who has just checked it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed, rows_text, value_text
+from zkp_nb.verification.auditing import Audit
+from zkp_nb.verification.auditing.findings import Unconfirmed, unconfirmed_sentence
+from zkp_nb.verification.handovers import PLAIN_SIGNATURE, handover_sentence
+from zkp_nb.verification.slips import Slip
+from zkp_nb.views.frontpage import (
+    Medium,
+    banner,
+    data_and_method,
+    has_basis,
+    has_more_values,
+    next_steps,
+    not_proven,
+    proven_results,
+    published_values,
+    subject_line,
+    verdict_banner,
+    who_could_cheat,
+)
+from zkp_nb.views.markup import Content, element, folded, prose, table
+from zkp_nb.views.method import method_view
+from zkp_nb.views.published import key_line
+from zkp_nb.views.report import all_published, checks_table, claims_and_results
+
+
+def audit_view(audit: Audit, medium: Medium = "page") -> Content:
+    """Returns the verdict, the values and their origin. The other sections of a report are folded."""
+    trace = audit.trace
+    sections = {
+        "All published values": all_published(audit) if has_more_values(audit) else None,
+        "Steps of the method": method_view(audit.method) if audit.method else None,
+        "What is not proven": not_proven(audit),
+        "What this relies on": who_could_cheat(audit),
+        "Checks": checks_table(audit),
+        "Claims and results": None if audit.method else claims_and_results(trace),
+    }
+    return [
+        element("h3", "The result"),
+        verdict_banner(audit, medium),
+        subject_line(audit),
+        published_values(audit) if trace.published else None,
+        proven_results(trace),
+        data_and_method(audit) if has_basis(audit) else None,
+        [folded(heading, content) for heading, content in sections.items() if content],
+    ]
+
+
+def slip_view(slip: Slip, missing: Sequence[Unconfirmed], medium: Medium) -> Content:
+    """Returns the verdict on a valid slip, and its row. A card is saved with its notebook, so it omits the row."""
+    record, position = slip.record, "One" if medium == "card" else f"Row {slip.row + 1:,}"
+    cells = (
+        (
+            name,
+            element("i", "null") if value is None else value if isinstance(value, str) else value_text(value),
+        )
+        for name, value in slip.values.items()
+    )
+    use = (
+        f"It is the table behind {listed(map(fence, slip.results))}."
+        if slip.results
+        else "To see whether your row was used, add a valid result and its agreement id."
+    )
+    if slip.other_sources:
+        use += f" The result also reads {listed(map(fence, slip.other_sources))}."
+    return [
+        banner("unconfirmed", unconfirmed_sentence(missing), next_steps(missing, medium))
+        if missing
+        else banner("confirmed", "Confirmed. This row is in the signed table."),
+        element("p", prose(f"{position} of the {rows_text(record)} of {fence(record.name)}. {use}")),
+        None if medium == "card" else table("", (), cells, "zkp-values zkp-row"),
+        element(
+            "p",
+            prose(handover_sentence(slip.handover, names_method=False))
+            if slip.handover
+            else f"The table is signed. {PLAIN_SIGNATURE}",
+            map(key_line, slip.signers),
+        ),
+    ]
