@@ -60,6 +60,7 @@ class Script:
     Attributes:
         variables: those that are outputs, with the values that they have at its end.
         public: the paths of files that are part of the method, and so are no sources.
+        is_copy: `path` is a copy of a file in `folder`, whose modules it imports.
     """
 
     path: str
@@ -70,6 +71,7 @@ class Script:
     variables: tuple[str, ...] = ()
     public: tuple[str, ...] = ()
     shown: ShownOptions = field(default_factory=ShownOptions)
+    is_copy: bool = False
 
     @property
     def is_query(self) -> bool:

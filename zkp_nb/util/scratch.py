@@ -23,23 +23,29 @@ _STOP_SIGNALS: Final = [number for number in signal.Signals if number.name in ("
 
 @contextmanager
 def confidential_folder() -> Iterator[Path]:
-    """Yields a private folder, and deletes it afterwards, also after SIGTERM or SIGHUP.
+    """Yields a private folder, and deletes it afterwards, also after SIGTERM or SIGHUP."""
+    with _unwinding_before_exit(), private_folder() as folder:
+        yield folder
+
+
+@contextmanager
+def private_folder() -> Iterator[Path]:
+    """As `confidential_folder`, but it leaves the signal handlers alone.
 
     A killed process cannot clean up, so each call first deletes the folders whose process has ended.
     """
     _delete_abandoned_folders()
-    with _unwinding_before_exit():
-        folder = Path(tempfile.mkdtemp(prefix=_PREFIX))
+    folder = Path(tempfile.mkdtemp(prefix=_PREFIX))
+    try:
+        with file_lock(folder / _CONTENT):
+            (folder / _CONTENT).mkdir()
+            yield folder / _CONTENT
+    finally:
         try:
-            with file_lock(folder / _CONTENT):
-                (folder / _CONTENT).mkdir()
-                yield folder / _CONTENT
-        finally:
-            try:
-                shutil.rmtree(folder, ignore_errors=True)
-            except KeyboardInterrupt:
-                shutil.rmtree(folder, ignore_errors=True)
-                raise
+            shutil.rmtree(folder, ignore_errors=True)
+        except KeyboardInterrupt:
+            shutil.rmtree(folder, ignore_errors=True)
+            raise
 
 
 def _delete_abandoned_folders() -> None:

@@ -73,7 +73,7 @@ def _run_main() -> None:
     session, script = current(), current().script
     if not script.is_module:
         path = Path(os.path.abspath(script.path))
-        session.search_path.append(str(path.resolve().parent))
+        session.search_path.append(str(script.folder if script.is_copy else path.resolve().parent))
         run_module("__main__", ModuleSpec("__main__", None, origin=str(path)))
         return
     session.search_path.append(str(script.folder))

@@ -136,7 +136,7 @@ class ShownCapture:
         """The run goes on after an error in a statement that only shows something, so that later ones are compared."""
         if error is not None and (failure := self._describe(error)).is_error:
             self.run.statements[self._statement] = failure
-        return isinstance(error, Exception) and not self._may_have_changed
+        return isinstance(error, Exception) and (self._request.is_repeat or not self._may_have_changed)
 
     def display(self, value: object) -> None:
         """The value of a cell."""

@@ -23,10 +23,12 @@ class ShownRequest(NamedTuple):
     Attributes:
         last: the last top-level statement to run. Its file is the script's main one.
         draws: whether to make the plotting calls whose results are not used. They take most of a notebook's time.
+        is_repeat: the user has run it on the same data. It then has no network, and goes on after any error.
     """
 
     last: Location
     draws: bool = False
+    is_repeat: bool = False
 
 
 class RealShowing(NamedTuple):

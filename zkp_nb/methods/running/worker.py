@@ -28,6 +28,7 @@ from polars.exceptions import ColumnNotFoundError
 
 from zkp_nb.methods.running.capture import Capture
 from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
+from zkp_nb.methods.running.offline import go_offline
 from zkp_nb.methods.running.overlay import Overlay
 from zkp_nb.methods.running.reports import write_variables
 from zkp_nb.methods.running.runs import Failure, Request, Run
@@ -78,6 +79,8 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
     script, start, failure = request.script, time.process_time(), None
     capture, modules = Capture(request.replacements, overlay.original, request.files), {*sys.modules}
     overlay.reset(script.folder)
+    if request.shown and request.shown.is_repeat:
+        go_offline()
     _source.cache_clear()
     _location.cache_clear()
     files = [] if script.is_module else [os.path.abspath(script.folder / script.path)]
@@ -116,7 +119,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
 def _execute(script: Script, files: list[str], shown: ShownCapture | None) -> dict[str, object]:
     """Runs the script as `__main__`, and returns its variables. The file of a module is added to `files`."""
     path = Path(os.path.abspath(script.folder / script.path))
-    first = script.folder if script.is_module else path.resolve().parent
+    first = script.folder if script.is_module or script.is_copy else path.resolve().parent
     main, runner = ModuleType("__main__"), sys.modules["__main__"]
     with patch.multiple(sys, argv=[script.path, *script.arguments], path=[str(first), *sys.path]):
         if script.is_module:

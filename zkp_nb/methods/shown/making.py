@@ -37,7 +37,7 @@ class ShownMaker:
 
     def make(self, *, check: bool, progress: Progress | None, rows: int | None) -> MadeMethod:
         """Raises `ScriptRefused` if no result is left."""
-        method = self._assemble()
+        method = self.assemble()
         if rows and check:
             oversized = oversized_outputs(method, dummy_tables(method, self.compilation, self.renames), rows)
             method = self._without(method, CheckReport(tuple(oversized)), "Its proof would be too large.")
@@ -57,7 +57,8 @@ class ShownMaker:
         lines = [*(f"Note: {note}" for note in notes), *self._left_out_lines(), *self._summary(report)]
         return MadeMethod(method, lines, dummy_tables(method, self.compilation, self.renames))
 
-    def _assemble(self) -> Method:
+    def assemble(self) -> Method:
+        """The method of the results that are selected now. Raises as `make`."""
         selection = self.selection
         if not selection.outputs or selection.refused_files:
             raise ScriptRefused(
@@ -85,7 +86,7 @@ class ShownMaker:
                 todo="Change the script, or leave out a result with --without NAME.",
             )
         self.selection.drop(causes, reason)
-        return self._assemble() if causes else method
+        return self.assemble() if causes else method
 
     def _left_out_lines(self) -> Iterator[str]:
         by_cause: dict[str, list[str]] = {}

@@ -24,7 +24,7 @@ from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.plan.sharing import to_shared
 from zkp_nb.formats.published import output_name
 from zkp_nb.methods.choosing import joined_files
-from zkp_nb.methods.compilation import Compilation, CompiledOutput, CompiledResult, ShownSite
+from zkp_nb.methods.compilation import Compilation, CompiledOutput, CompiledResult, Problem, ShownSite
 from zkp_nb.methods.compiler.layouts import relative_path
 from zkp_nb.methods.evaluation import bind_frames, instantiate
 from zkp_nb.methods.script import Script
@@ -50,6 +50,7 @@ class ShownSelection:
 
     Attributes:
         details: for the name of an unconfirmed result, what only the maker of the method may see.
+        problems: for the name of a result that does not compile, the first cause.
 
     Raises:
         MethodError: an option names no result.
@@ -61,6 +62,7 @@ class ShownSelection:
         self._results = {compiled.result.name: compiled for compiled in compilation.shown}
         self._named_files: set[str] = set()
         self.details: dict[str, str] = {}
+        self.problems: dict[str, Problem] = {}
         self._add_files(patterns)
         options = script.shown
         if unknown := {*options.with_rows, *options.without} - self._results.keys():
@@ -88,6 +90,11 @@ class ShownSelection:
         return [it for it in self._results.values() if it.result.outputs or not it.outputs]
 
     @property
+    def all_results(self) -> list[CompiledResult]:
+        """`results`, and one for each table file that is published."""
+        return [*self._results.values()]
+
+    @property
     def refused_files(self) -> list[str]:
         """The results that stand for files which the user asked for, and which are not confirmed."""
         return sorted(name for name in self._named_files if not self._results[name].outputs)
@@ -96,7 +103,7 @@ class ShownSelection:
         """Lists the results with one of these outputs as not confirmed. Only `reason` goes into the method."""
         for name, compiled in self._results.items():
             if own := [causes[output] for output in map(output_name, compiled.outputs) if output in causes]:
-                self._leave_out(name, "unconfirmed", reason)
+                self.leave_out(name, "unconfirmed", reason)
                 self.details[name] = own[0]
 
     def files(self) -> tuple[OutputFile, ...]:
@@ -136,23 +143,24 @@ class ShownSelection:
         problems = [*compiled.problems, *(problem for output in outputs for problem in output.problems)]
         is_removed = compiled.site.statement.cell in self._removed_cells and not compiled.result.file
         if name in self._script.shown.without or is_removed:
-            self._leave_out(name, "unconfirmed", "It was left out when the method was made.")
+            self.leave_out(name, "unconfirmed", "It was left out when the method was made.")
         elif problems:
             cause = _ERROR_MESSAGE.sub(".", problems[0].cause)
-            self._leave_out(name, "unconfirmed", f"{problems[0].location}: {cause}")
+            self.leave_out(name, "unconfirmed", f"{problems[0].location}: {cause}")
             self.details[name] = str(problems[0])
+            self.problems[name] = problems[0]
         elif name not in (*self._script.shown.with_rows, *self._named_files):
             try:
                 if any(map(self._shows_rows, outputs)):
-                    self._leave_out(name, "withheld")
+                    self.leave_out(name, "withheld")
                 elif any(output.lists_rare_category for output in outputs):
                     # One unexpected category would fail the handover, and with it all other results.
-                    self._leave_out(name, "unconfirmed", _RARE_CATEGORY)
+                    self.leave_out(name, "unconfirmed", _RARE_CATEGORY)
                     self.details[name] = (
                         f"{_RARE_CATEGORY} Give each category ten dummy rows, or use `groupby`."
                     )
             except ZkpError as error:
-                self._leave_out(name, "unconfirmed", FAILS_ON_DUMMY)
+                self.leave_out(name, "unconfirmed", FAILS_ON_DUMMY)
                 self.details[name] = str(error)
 
     def _shows_rows(self, output: CompiledOutput) -> bool:
@@ -162,7 +170,8 @@ class ShownSelection:
         plans = [*categories, instantiate(output.template, self._tables)]
         return any(shows_rows(plan, self._identifiers) for plan in plans)
 
-    def _leave_out(self, name: str, status: Status, reason: str = "") -> None:
+    def leave_out(self, name: str, status: Status, reason: str = "") -> None:
+        """Gives a result this status, and removes its outputs."""
         compiled = self._results[name]
         kind = compiled.result.kind
         result = ShownResult(
