@@ -1,0 +1,139 @@
+"""The marks of a notebook, and the method that goes with them."""
+
+import socket
+from contextlib import closing
+
+import pandas as pd
+import pytest
+
+from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
+from zkp_nb.errors import ZkpError
+from zkp_nb.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.methods.running.runs import Worker
+from zkp_nb.methods.script import ShownOptions
+
+LAYOUTS = [
+    "staff.groupby('desk').pay.mean()",
+    "staff.groupby(['sex', 'desk']).pay.agg(['mean', 'count'])",
+    "print(staff.groupby('desk')[['pay', 'age']].agg(['mean', 'sum', 'count']))",
+    "print(f'{len(staff)} people earn ${staff.pay.sum():,}; {(staff.age > 40).mean():.3%} are over 40.')",
+    "staff.pay.mean() / 7",
+    "staff.shape",
+    "staff.desk.value_counts().to_dict()",
+    "staff.groupby('desk').age.mean().values",
+    "staff.sex.unique()",
+    "staff.groupby('sex').pay.mean() * 1234567.1",
+    "staff.groupby('sex').age.mean() / 1e9",
+    "staff.groupby(pd.to_datetime(staff.hired)).age.sum()",
+    "staff.groupby(pd.cut(staff.age, [20, 40, 70]), observed=True).pay.sum()",
+    "staff.groupby('sex')[['pay']].mean().style.format('${:,.0f}')",
+    "for sex, group in staff.groupby('sex'):\n    print(sex, group.pay.sum(), end='; ')",
+    "staff.info()",
+    "from IPython.display import Markdown\nMarkdown(f'**{staff.age.sum()}** years')",
+    "import polars as pl\npl.read_csv('staff.csv').group_by('desk').agg(pl.col('pay').mean())",
+    "print(pl.read_csv('staff.csv').group_by('desk').agg(pl.col('age').mean()))",
+    "import statsmodels.formula.api as smf\nsmf.ols('pay ~ age', staff).fit().summary()",
+    "print(smf.ols('pay ~ age', staff).fit().summary())",
+]
+
+
+@pytest.fixture(scope="module")
+def editing(tmp_path_factory):
+    with closing(Worker(tmp_path_factory.mktemp("worker"))) as worker:
+        yield Editing(worker)
+
+
+def states(marked):
+    """By cell. The method must confirm exactly the results that are marked so."""
+    results = marked.method.notebook.results() if marked.method else ()
+    confirmed = {result.name for result in results if result.status == "confirmed"}
+    assert confirmed == {
+        mark.name for mark in marked.marks if mark.state == "confirmable" and mark.kind != "file"
+    }
+    return {mark.cell: mark.state for mark in marked.marks}
+
+
+def test_each_result_gets_its_mark(tmp_path, editing):
+    (tmp_path / "local_limit.py").write_text("AGE = 40")
+    cells = [
+        READ + "\nsome = staff.sample(frac=0.5)",
+        "staff.head()",
+        "staff.groupby('sex').pay.mean()",
+        "some.pay.mean()",
+        "print('The end')",
+        "pass",
+        "staff.groupby('sex').age.sum().to_csv('ages.csv')",
+        "pass",
+    ]
+    path = run_notebook(tmp_path, cells)
+    edit_cells(path, {6: "staff.pay.sum(", 8: "from local_limit import AGE\n(staff.age > AGE).sum()"})
+    marked = mark_notebook(path, editing=editing)
+    assert states(marked) == {
+        2: "withheld", 3: "confirmable", 4: "unconfirmed", 5: "constant", 6: "unconfirmed", 7: "confirmable",
+        8: "confirmable",
+    }  # fmt: skip
+    assert marked.marks[2].cause == (1, 3)
+    assert marked.sources == {"staff": tmp_path / "staff.csv"}
+
+
+def test_a_result_that_differs_from_its_cell_is_left_out(tmp_path, editing):
+    swapped = "staff.groupby(staff.sex.map({'F': 'M', 'M': 'F'})).pay.sum()"
+    path = run_notebook(tmp_path, [READ, "print('Total', staff.pay.sum() + 1)", swapped, "len(staff)"])
+    edit_cells(path, {2: "print('Total', staff.pay.sum())", 3: "staff.groupby('sex').pay.sum()"})
+    marked = mark_notebook(path, editing=editing)
+    total = staff_table().pay.sum()
+    assert states(marked) == {2: "different", 3: "different", 4: "confirmable"}
+    assert f"shows `Total {total + 1}`, but the method gives `Total {total}`" in marked.marks[0].detail
+    assert str(total).encode() not in marked.method.to_bytes()
+    assert states(mark_notebook(path, editing=editing._replace(edited=[2, 3])))[2] == "pending"
+
+
+def test_a_last_digit_at_an_exact_tie_is_explained_and_published(tmp_path, editing):
+    # The mean is 2.675, whose nearest float is a little less.
+    pd.DataFrame({"days": [3] * 27 + [2] * 13}).to_csv(tmp_path / "staff.csv", index=False)
+    path = run_notebook(tmp_path, [READ, "print(f'{staff.days.mean():.2f}')"])
+    marked = mark_notebook(path, editing=editing)
+    assert states(marked) == {2: "confirmable"}
+    assert "exact tie: Python's floats round to 2.67, and 2.68 is published" in marked.marks[0].detail
+
+
+def test_a_committed_frame_is_a_source_and_zkp_calls_are_ignored(tmp_path, editing):
+    path = run_notebook(tmp_path, [READ, "pass", "staff.groupby('sex').pay.mean()"])
+    staff_table().to_parquet(tmp_path / "staff.parquet")
+    with socket.create_server(("127.0.0.1", 0)) as database:
+        query = f"import socket\nstaff = socket.create_connection({database.getsockname()})"
+        calls = "import zkp_nb as zkp\nmade = %zkp_commit staff\nstaff.zkp.prove(\n    zkp.sum('pay'))\nmade"
+        edit_cells(path, {1: query, 2: calls})
+        frames = {"staff": tmp_path / "staff.parquet"}
+        marked = mark_notebook(path, frames=frames, shown=ShownOptions(with_code=True), editing=editing)
+        database.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            database.accept()
+    assert states(marked) == {3: "confirmable"}
+    assert marked.sources == frames
+    assert marked.method.notebook.cells[1].source == calls
+    assert str(tmp_path).encode() not in marked.method.to_bytes()
+
+
+def test_a_notebook_without_aggregates_has_marks_but_no_method(tmp_path, editing):
+    marked = mark_notebook(run_notebook(tmp_path, [READ, "staff.head()"]), editing=editing)
+    assert states(marked) == {2: "withheld"}
+    assert marked.method is None
+
+
+@pytest.mark.parametrize("content", [b"", b"[]", b'{"worksheets": []}', b'{"cells": [1]}', b"\xff\xfe"])
+def test_a_file_that_is_no_notebook_is_refused(tmp_path, content):
+    with pytest.raises(ZkpError, match="is not a notebook"):
+        mark_notebook(tmp_path / "pay.ipynb", content=content)
+
+
+@pytest.mark.slow("methods")
+def test_every_layout_matches_until_the_data_change(tmp_path, editing):
+    path = run_notebook(tmp_path, [READ, *LAYOUTS])
+    marks = mark_notebook(path, editing=editing).marks
+    assert [str(mark) for mark in marks if mark.state != "confirmable"] == []
+    assert len(marks) == len(LAYOUTS)
+    staff_table()[1:].replace({"F": "W"}).to_csv(tmp_path / "staff.csv", index=False)
+    assert [
+        str(mark) for mark in mark_notebook(path, editing=editing).marks if mark.state != "different"
+    ] == []

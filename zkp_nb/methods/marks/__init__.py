@@ -1,0 +1,6 @@
+"""Says of each result in an author's notebook whether a reader can get it confirmed.
+
+`marking` compiles the notebook on its real files, after `analysis` has removed its zkp calls. The method's figures
+are then compared twice: `rerun` runs the code again, which covers charts, files and every label, and `saved_outputs`
+looks for them in what the cells show, which finds cells that were edited or run out of order.
+"""

@@ -1,0 +1,73 @@
+"""The parts of a notebook file that marks read."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Annotated, TypeAlias
+
+from pydantic import BaseModel, BeforeValidator, Field, ValidationError
+
+from zkp_nb.errors import ZkpError
+
+
+def _join_lines(text: object) -> object:
+    return "".join(map(str, text)) if isinstance(text, list) else text
+
+
+_Text: TypeAlias = Annotated[str, BeforeValidator(_join_lines)]
+
+
+class DisplayData(BaseModel):
+    """The textual forms of a displayed value."""
+
+    plain: _Text = Field("", alias="text/plain")
+    html: _Text = Field("", alias="text/html")
+    markdown: _Text = Field("", alias="text/markdown")
+
+
+class Output(BaseModel):
+    """An output of a cell. A stream has a `name` and a `text`, and a displayed value has `data`."""
+
+    name: str = ""
+    text: _Text = ""
+    data: DisplayData | None = None
+
+
+class Cell(BaseModel):
+    """A cell of any type."""
+
+    cell_type: str
+    source: _Text
+    metadata: dict[str, object] = {}
+    outputs: list[Output] = Field([], exclude=True)
+
+
+class Document(BaseModel):
+    """A notebook."""
+
+    cells: list[Cell]
+
+    @property
+    def code_cells(self) -> dict[int, Cell]:
+        """By their numbers, from 1."""
+        return dict(enumerate((cell for cell in self.cells if cell.cell_type == "code"), 1))
+
+    def write(self, path: Path) -> None:
+        """Writes the cells without their outputs."""
+        path.write_text(self.model_dump_json(), "utf-8")
+
+
+def read_document(path: Path, content: bytes | None = None) -> Document:
+    """Reads a notebook, or `content` in the place of its file. Raises `ZkpError` if it is none."""
+    try:
+        text = path.read_bytes() if content is None else content
+        return Document.model_validate_json(text.removeprefix(b"\xef\xbb\xbf"))
+    except OSError as error:
+        raise ZkpError(
+            f"{path.name} cannot be read.", why=f"{error.strerror}.", todo="Check the path."
+        ) from None
+    except ValidationError:
+        raise ZkpError(
+            f"{path.name} is not a notebook of format 4.",
+            todo="Check that it is whole, and save it with Jupyter.",
+        ) from None

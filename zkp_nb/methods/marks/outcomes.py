@@ -1,0 +1,109 @@
+"""Decides from both comparisons whether each compiled result may be published."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Collection, Mapping, Sequence
+from typing import Final, NamedTuple
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.formats.methods.notebook import ShownResult
+from zkp_nb.methods.checking.method_run import MethodRun
+from zkp_nb.methods.compilation import Compilation, CompiledResult
+from zkp_nb.methods.marks.document import Document, Output
+from zkp_nb.methods.marks.mark import State
+from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_with_run, tie_sentence
+from zkp_nb.methods.marks.saved_outputs import SavedOutputs
+from zkp_nb.methods.published import published_rows
+from zkp_nb.methods.running.runs import Worker
+from zkp_nb.methods.script import Script
+from zkp_nb.proving.bound_table import uncommitted
+from zkp_nb.table import from_frame
+from zkp_nb.verification.output_files.shown import showings_of
+
+_RUN_AGAIN: Final = "It is not published. Run all cells from the top."
+
+
+class Outcome(NamedTuple):
+    """The state and the detail of a mark."""
+
+    state: State
+    detail: str = ""
+
+
+def compare_results(
+    method: Method,
+    script: Script,
+    compilation: Compilation,
+    results: Sequence[CompiledResult],
+    document: Document,
+    worker: Worker,
+    edited: Collection[int] = (),
+) -> dict[str, Outcome]:
+    """The outcome of each result that has outputs, by its name. The run ends before the first edited cell."""
+    frames = {name: source.frame for name, source in compilation.sources.items() if source.frame is not None}
+    method_run = MethodRun(method, frames)
+    first_edited = min(edited, default=sys.maxsize)
+    by_output = compare_with_run(method, script, compilation, method_run, worker, first_edited - 1)
+    comparisons = {
+        compiled.result.name: _combine([by_output[output_name(path)] for path in compiled.outputs])
+        for compiled in results
+    }
+    saved: dict[str, str] = {}
+    for number, cell in document.code_cells.items():
+        if cell.outputs:
+            own = [compiled.result for compiled in results if compiled.site.statement.cell == number]
+            saved |= _compare_cell(own, cell.outputs, method, method_run, comparisons)
+
+    def decide(name: str, cell: int) -> Outcome:
+        comparison = comparisons[name]
+        if comparison.difference:
+            return Outcome("different", f"{comparison.difference} It is not published.")
+        if cell >= first_edited and saved.get(name) != "":
+            return Outcome(
+                "pending", "Run this cell." if cell == first_edited else "Run the cells up to here."
+            )
+        if saved.get(name):
+            return Outcome("different", f"{saved[name]} {_RUN_AGAIN}")
+        if comparison.failure and name not in saved:
+            return Outcome(
+                "unconfirmed", f"It cannot be compared: when run from the top, {comparison.failure}."
+            )
+        return Outcome("confirmable", tie_sentence(comparison.ties))
+
+    return {
+        compiled.result.name: decide(compiled.result.name, compiled.site.statement.cell)
+        for compiled in results
+        if compiled.outputs
+    }
+
+
+def _combine(comparisons: Sequence[Comparison]) -> Comparison:
+    ties: list[Tie] = [tie for comparison in comparisons for tie in comparison.ties]
+    problems = (comparison for comparison in comparisons if comparison.difference or comparison.failure)
+    return next(problems, Comparison(ties=tuple(ties)))
+
+
+def _compare_cell(
+    results: Sequence[ShownResult],
+    outputs: Sequence[Output],
+    method: Method,
+    method_run: MethodRun,
+    comparisons: Mapping[str, Comparison],
+) -> dict[str, str]:
+    """For each printed or displayed result, how the cell's outputs differ from it, or ""."""
+    results = [result for result in results if result.outputs and result.kind in ("text", "value")]
+    differences = {result.name: "" for result in results}
+    saved = SavedOutputs(outputs, {table.output: table for file in method.files for table in file.tables})
+    try:
+        published = {}
+        for output in (output for result in results for output in result.outputs):
+            table = from_frame(method_run.result_of(output).table)
+            published[output] = uncommitted(table, output).record, published_rows(table, output)
+        for showing in showings_of(results, method.files, published):
+            name = showing.result.name
+            differences[name] = differences[name] or saved.difference_from(showing, comparisons[name].ties)
+    except ZkpError as error:
+        return dict.fromkeys(differences, error.what)
+    return differences

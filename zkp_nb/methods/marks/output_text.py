@@ -1,0 +1,56 @@
+"""The outputs of a cell as lines of text, with each row of a table on one line."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from html.parser import HTMLParser
+from itertools import zip_longest
+
+from zkp_nb.methods.marks.document import Output
+
+
+def output_lines(outputs: Sequence[Output]) -> list[str]:
+    """What a cell has printed and displayed, without its errors and warnings."""
+    texts = []
+    for output in outputs:
+        if output.name == "stdout":
+            texts.append(output.text)
+        elif data := output.data:
+            is_source = data.plain == "<IPython.core.display.HTML object>"  # A method shows its source text.
+            html = data.html if is_source else _HtmlText(data.html).text.strip()
+            texts.append(f"\n{data.markdown or html or data.plain}\n")
+    return [*_unwrap_tables("".join(texts).splitlines())]
+
+
+class _HtmlText(HTMLParser):
+    def __init__(self, html: str) -> None:
+        super().__init__()
+        self._pieces: list[str] = []
+        self.feed(html)
+        self.close()
+        self.text = "".join(self._pieces)
+
+    def handle_endtag(self, tag: str) -> None:
+        self._pieces.append(" " if tag in ("td", "th") else "\n")
+
+    def handle_data(self, data: str) -> None:
+        if self.lasttag not in ("style", "script"):
+            self._pieces.append(re.sub(r"\s+", " ", data))
+
+
+def _unwrap_tables(lines: list[str]) -> Iterator[str]:
+    """pandas prints a wide table in blocks of equal height. A backslash says that another block follows."""
+    start = 0
+    while start < len(lines):
+        if not lines[start].endswith("  \\") or "" not in lines[start:]:
+            yield lines[start]
+            start += 1
+            continue
+        height = lines.index("", start) - start
+        blocks = [lines[start : start + height]]
+        while blocks[-1] and blocks[-1][0].endswith("  \\"):
+            start += height + 1
+            blocks.append(lines[start : start + height])
+        start += height
+        yield from map(" ".join, zip_longest(*blocks, fillvalue=""))

@@ -1,0 +1,120 @@
+"""Compares the outputs of a method with a plain run of its script on the same data."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator, Sequence
+from decimal import Decimal, InvalidOperation
+from typing import Final, NamedTuple
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.methods.checking.comparison import Mismatch, find_mismatches, with_text_like
+from zkp_nb.methods.checking.method_run import MethodRun
+from zkp_nb.methods.checking.shown import ShownFrames, ShownResults
+from zkp_nb.methods.checking.shown_frames import ShownDifferently
+from zkp_nb.methods.compilation import Compilation
+from zkp_nb.methods.running.runs import Request, Worker
+from zkp_nb.methods.running.shown_records import ShownRequest
+from zkp_nb.methods.running.written import Frame
+from zkp_nb.methods.script import Location, Script, read_source
+from zkp_nb.table import from_frame
+
+_TIME_LIMIT: Final = 600
+"""Seconds for the plain run."""
+
+
+class Tie(NamedTuple):
+    """A figure that lies exactly between two roundings, as Python and as the method round it."""
+
+    python: Decimal
+    method: Decimal
+
+
+class Comparison(NamedTuple):
+    """The outcome for one output. `failure` says why the run did not give it."""
+
+    difference: str = ""
+    ties: tuple[Tie, ...] = ()
+    failure: str = ""
+
+
+def compare_with_run(
+    method: Method,
+    script: Script,
+    compilation: Compilation,
+    method_run: MethodRun,
+    worker: Worker,
+    last_cell: int = sys.maxsize,
+) -> dict[str, Comparison]:
+    """Runs a script on the files in its folder, up to a cell, and compares each output of the method."""
+    shown = ShownResults(method, compilation)
+    end = Location(read_source(script.folder / script.path, script.folder).name, sys.maxsize, last_cell)
+    request = shown.request() or ShownRequest(end)
+    request = request._replace(last=end if request.last.cell > last_cell else request.last, is_repeat=True)
+    run = worker.run(Request(script, files=method.files, shown=request), _TIME_LIMIT)
+    shown_frames = ShownFrames(shown, run.shown, method_run)
+    failure = next(filter(None, run.shown.statements.values()), run.failure)
+    comparisons = {}
+    for output in method.outputs:
+        frames: Sequence[Frame]
+        try:
+            if output in shown.by_output:
+                frames = shown_frames.frames_of(output)
+            else:
+                frames = [frame for path, frame in run.frames.written.items() if output_name(path) == output]
+            if frames:
+                comparisons[output] = _compare_frames(output, frames, method_run)
+            else:
+                comparisons[output] = Comparison(failure=str(failure or "the script does not give it"))
+        except (ShownDifferently, ZkpError) as error:
+            comparisons[output] = Comparison(
+                f"The method differs from plain Python: {str(error).rstrip('.')}."
+            )
+    return comparisons
+
+
+def tie_sentence(ties: Sequence[Tie]) -> str:
+    """Explains the ties of a result. Empty if it has none."""
+    if not ties:
+        return ""
+    figures = "one figure" if len(ties) == 1 else f"{len(ties):,} figures"
+    return (
+        f"Only the last digit of {figures} differs, at an exact tie: "
+        f"Python's floats round to {ties[0].python:f}, and {ties[0].method:f} is published."
+    )
+
+
+def _compare_frames(output: str, frames: Sequence[Frame], method_run: MethodRun) -> Comparison:
+    ties: list[Tie | None] = []
+    for frame in frames:
+        mismatch = method_run.mismatch_with(output, frame)
+        if mismatch and not mismatch.is_tie:
+            return Comparison(f"The method differs from plain Python in {mismatch}.")
+        ties = [*map(_as_tie, _unequal_cells(output, frame, method_run))]
+        if mismatch and not all(ties):
+            return Comparison(
+                f"Rounding errors of floats decide {mismatch}. Round the values before you compare them."
+            )
+    return Comparison(ties=tuple(filter(None, ties)) if all(ties) else ())
+
+
+def _unequal_cells(output: str, frame: Frame, method_run: MethodRun) -> Iterator[Mismatch]:
+    result = method_run.result_of(output)
+    if result.rows:
+        table = from_frame(with_text_like(result, frame))
+        if {*table.names} == {*result.columns}:
+            yield from find_mismatches(result, table.select(result.columns))
+
+
+def _as_tie(mismatch: Mismatch) -> Tie | None:
+    """None unless the two numbers are one unit of their last digit apart."""
+    try:
+        python, method = (
+            Decimal(text.strip("'%$£€").replace(",", "")) for text in (mismatch.script, mismatch.method)
+        )
+        unit = abs(python - method).normalize()
+        is_last_digit = unit.as_tuple().digits == (1,) and python % unit == 0
+    except InvalidOperation:
+        return None
+    return Tie(python, method) if is_last_digit else None

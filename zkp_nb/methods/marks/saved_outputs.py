@@ -1,0 +1,159 @@
+"""Looks for a method's figures in what a cell shows.
+
+Libraries lay out the same figures in many ways, so both sides are reduced to words and numbers. Those of each line
+or table row of the method must stand on one line of the cell, in their order. Nothing in the cell is matched twice.
+For example, the row `F  41.50` is found in `│ "F" ┆ 41.5 │`, but not in `M  41.5` or in `F  41.52`.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from decimal import Decimal
+from textwrap import shorten
+from typing import Final, NamedTuple, TypeAlias
+
+from zkp_nb.formats.methods.files import FileTable
+from zkp_nb.formats.methods.notebook import TablePart
+from zkp_nb.methods.marks.document import Output
+from zkp_nb.methods.marks.output_text import output_lines
+from zkp_nb.methods.marks.rerun import Tie
+from zkp_nb.verification.output_files.shown import Showing
+from zkp_nb.verification.output_files.shown_tables import ShownTable
+
+_Token: TypeAlias = str | Decimal
+
+_TOKEN: Final = re.compile(
+    r"((?:(?<!\w)-)?[0-9]+(?:[,_][0-9]{3}(?![0-9]))*(?:\.[0-9]*)?(?:e[-+]?[0-9]{1,3})?)|\w+"
+)
+_NOISE: Final = re.compile(
+    r"\x1b\[[0-9;]*m|[ t]00:00:00(\.0+)?(?![.0-9])|\b(nan|nat|none|null)\b|<na>|\\[nrt]|np\.\w+"
+)
+_UNCUT_WIDTH: Final = 28
+"""Libraries may cut a longer string in a table."""
+
+_LIBRARY_DECIMALS: Final = 3
+"""A number with at least so many decimals may have been rounded by the library that shows it."""
+
+_QUOTE_WIDTH: Final = 120
+
+
+class _Scientific(Decimal):
+    """A number that is written with an exponent, and so may lack digits before the point too."""
+
+
+class _Expected(NamedTuple):
+    """A line of the method. The items of a container may be sorted differently and wrapped over several lines."""
+
+    text: str
+    is_container: bool = False
+
+
+class SavedOutputs:
+    """The outputs of one cell, less what has been matched.
+
+    Args:
+        layouts: of the method's tables, by their outputs.
+    """
+
+    def __init__(self, outputs: Sequence[Output], layouts: Mapping[str, FileTable]) -> None:
+        self._layouts = layouts
+        self._lines = [line for line in output_lines(outputs) if line.strip()]
+        self._unmatched = [*map(_tokenize, self._lines)]
+        self._position = 0
+
+    def difference_from(self, showing: Showing, ties: Sequence[Tie]) -> str:
+        """A sentence on the first of its lines that the cell lacks, or ""."""
+        missing = [line.text for line in self._expected_lines(showing) if not self._match(line, ties)]
+        if not missing:
+            return ""
+        wanted = {*_tokenize(missing[0])}
+        scores = {number: len(wanted & {*tokens}) for number, tokens in enumerate(self._unmatched) if tokens}
+        expected = shorten(missing[0], _QUOTE_WIDTH, placeholder=" …")
+        if len(scores) != 1 and not any(scores.values()):
+            return f"The method gives `{expected}`, which the cell does not show."
+        nearest = shorten(self._lines[max(scores, key=scores.__getitem__)], _QUOTE_WIDTH, placeholder=" …")
+        return f"The cell shows `{nearest}`, but the method gives `{expected}`."
+
+    def _expected_lines(self, showing: Showing) -> Iterator[_Expected]:
+        text = ""
+        for part, block in zip(showing.result.parts, showing.blocks, strict=True):
+            if isinstance(part, TablePart) and isinstance(block, ShownTable) and not block.is_inline:
+                yield from _text_lines(text)
+                text = ""
+                # pandas leaves out outer labels that repeat, and the numbers of tied rows are arbitrary.
+                layout = self._layouts.get(part.output)
+                start = block.labels if layout and layout.row_numbers else max(block.labels - 1, 0)
+                yield from (_Expected(" ".join(map(_uncut_part, row[start:]))) for row in block.rows)
+            else:
+                text += block if isinstance(block, str) else block.text
+        yield from _text_lines(text)
+
+    def _match(self, expected: _Expected, ties: Sequence[Tie]) -> bool:
+        tokens = _tokenize(expected.text)
+        if not tokens or self._take(tokens, ties):
+            return True
+        items = map(_tokenize, expected.text.split(", "))
+        return expected.is_container and all(self._take(item, ties) for item in items if item)
+
+    def _take(self, tokens: Sequence[_Token], ties: Sequence[Tie]) -> bool:
+        """Removes them from the line that has the fewest others. The search starts at the last match."""
+        rests = {}
+        for number in (*range(self._position, len(self._lines)), *range(self._position)):
+            rest = _without(self._unmatched[number], tokens, ties)
+            if rest is not None:
+                rests[number] = rest
+            if rest == []:
+                break
+        if rests:
+            self._position = min(rests, key=lambda number: len(rests[number]))
+            self._unmatched[self._position] = rests[self._position]
+        return bool(rests)
+
+
+def _text_lines(text: str) -> Iterator[_Expected]:
+    for line in text.splitlines():
+        yield _Expected(line, is_container=line.startswith("(") or "[" in line or "{" in line)
+
+
+def _uncut_part(cell: str) -> str:
+    if len(cell) <= _UNCUT_WIDTH or not re.search(r"[^\W\d]", cell):
+        return cell
+    return re.sub(r"[\w.,]*$", "", cell[:_UNCUT_WIDTH]) + "…"
+
+
+def _tokenize(text: str) -> list[_Token]:
+    matches = _TOKEN.finditer(_NOISE.sub(" ", text.lower()))
+    return [_parse_number(match[1]) if match[1] else match[0] for match in matches]
+
+
+def _parse_number(text: str) -> Decimal:
+    return (_Scientific if "e" in text else Decimal)(text.replace(",", ""))
+
+
+def _without(line: Sequence[_Token], tokens: Sequence[_Token], ties: Sequence[Tie]) -> list[_Token] | None:
+    """The rest of a line, or None if the tokens are no subsequence of it."""
+    rest = []
+    matched = 0
+    for shown in line:
+        if matched < len(tokens) and _is_same(shown, tokens[matched], ties):
+            matched += 1
+        else:
+            rest.append(shown)
+    return rest if matched == len(tokens) else None
+
+
+def _is_same(shown: _Token, expected: _Token, ties: Sequence[Tie]) -> bool:
+    if shown == expected or isinstance(shown, str) or isinstance(expected, str):
+        return shown == expected
+    if ties and ((shown, expected) in ties or (shown / 100, expected / 100) in ties):
+        return True
+    shown_exponent = int(shown.as_tuple().exponent)
+    expected_exponent = int(expected.as_tuple().exponent)
+    coarser = max(shown_exponent, expected_exponent)
+    is_rounded = isinstance(shown, _Scientific) or coarser <= -_LIBRARY_DECIMALS
+    if is_rounded and abs(shown - expected) <= Decimal(5).scaleb(coarser - 1):
+        return True
+    has_float_noise = min(shown_exponent, expected_exponent) < -_LIBRARY_DECIMALS
+    return has_float_noise and math.isclose(shown, expected, rel_tol=1e-9, abs_tol=1e-9)
