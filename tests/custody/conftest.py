@@ -6,8 +6,10 @@ import pytest
 
 from tests.notebook.conftest import notebook  # noqa: F401
 from zkp_nb import Project
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import create_key
-from zkp_nb.parties.custody.handover import hand_over
+from zkp_nb.parties.custody.driver import HandoverOptions, hand_over
+from zkp_nb.table.files import data_file
 
 STAFF = "id,team,pay,hired,seen,on_leave,remote\n" + "".join(
     f"{100 + row},{['a', 'b', ''][row % 3]},{'' if row == 4 else 2000.5 + row * 37 % 11},"
@@ -32,7 +34,10 @@ def sign(file, text=None, method=None):
         patch.setenv("ZKP_NB_DATA", str(file.parent / "custodian"))
         key = create_key("hr@example.org")
         with closing(Project(file.parent / "custodian" / "project")) as project:
-            return Signed(file, key, hand_over(project, file, None, method, None).dataset.id)
+            outcome = hand_over(
+                project, [(data_file(file), None)], method and Method.read(method), HandoverOptions()
+            )
+            return Signed(file, key, outcome.of_single_file().dataset.id)
 
 
 @pytest.fixture(scope="session")

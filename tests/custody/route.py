@@ -12,9 +12,10 @@ from zkp_nb.methods.making import make_method
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.sources import MethodSources, adopted_frames
 from zkp_nb.notebook.publishing.plain_run import plain_run
-from zkp_nb.parties.custody.handover import adopt_file, hand_over
-from zkp_nb.parties.custody.preflight import check_sources
+from zkp_nb.parties.custody.driver import HandoverOptions, hand_over
+from zkp_nb.parties.custody.handover import adopt_file
 from zkp_nb.proving.project.outputs import OutputStep
+from zkp_nb.table.files import data_file
 
 HEAD = "import glob, io, os, sqlite3, numpy as np, pandas as pd, polars as pl\n"
 TOTAL = (
@@ -51,7 +52,9 @@ class Route:
 
     def sign(self, file, method, name=None, **terms):
         with chdir(self.folder / "custodian"), self.project("custodian") as project:
-            return hand_over(project, file, name, method, None, check_sources, **terms)
+            return hand_over(
+                project, [(data_file(file), name)], method, HandoverOptions(**terms)
+            ).of_single_file()
 
     def adopt(self, file):
         shutil.copytree(self.folder / "custodian", self.folder / "analyst", dirs_exist_ok=True)

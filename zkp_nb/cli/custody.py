@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -16,7 +15,7 @@ from zkp_nb.cli.parties import withdraw
 from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
 
 if TYPE_CHECKING:
-    from zkp_nb.parties.custody.preview import HandoverPreview
+    from zkp_nb.parties.custody.driver import HandoverOptions
     from zkp_nb.table import DataFile
 
 _custodian_option = click.option(
@@ -89,8 +88,9 @@ def handover(
     """
     from zkp_nb.cli.handover_output import print_dry_run, print_handover, print_refusal
     from zkp_nb.formats.bundles import bundle_kind
+    from zkp_nb.parties.custody.driver import HandoverOptions
     from zkp_nb.parties.custody.files.findings import DataRefused
-    from zkp_nb.parties.handover import HandoverFile, make_handover
+    from zkp_nb.parties.handover import HandoverFile, write_handover
     from zkp_nb.progress import progress_bar
 
     if withdrawal is not None:
@@ -104,6 +104,7 @@ def handover(
     if dry_run and method is None:
         raise click.UsageError("--dry-run shows the figures of a method, so it needs --method.")
     sources = [reading.file(file, files) for file in files]
+    options = HandoverOptions(organisation, period, any_method, correction, accept, dry_run)
     try:
         if not (method and bundle_kind(method)):
             if to:
@@ -115,34 +116,19 @@ def handover(
                 name,
                 method,
                 folder,
-                organisation=organisation,
-                period=period,
-                any_method=any_method,
-                correction=correction,
+                options,
                 outputs_only=outputs_only,
-                accept=accept,
-                dry_run=dry_run,
                 details=details,
                 quiet=quiet,
             )
             return 0
         if any_method or (name and len(files) > 1):
             raise click.UsageError("An agreement excludes --any-method, and --name needs a single FILE.")
-        run = partial(
-            make_handover,
-            {name: sources[0]} if name else sources,
-            method,
-            organisation=organisation,
-            period=period,
-            outputs_only=outputs_only,
-            out=out,
-            project=folder,
-            correction=correction,
-            to=to,
-            accept=accept,
-        )
+        tables = {name: sources[0]} if name else sources
         with progress_bar(quiet) as progress:
-            outcome: HandoverFile | HandoverPreview = run(dry_run=dry_run, progress=progress)
+            outcome = write_handover(
+                tables, method, options, progress, outputs_only=outputs_only, out=out, project=folder, to=to
+            )
     except DataRefused as refusal:
         print_refusal(refusal, details=details)
         return 1
@@ -158,14 +144,9 @@ def _sign_beside_file(
     name: str | None,
     method_path: Path | None,
     folder: Path,
+    options: HandoverOptions,
     *,
-    organisation: str,
-    period: str,
-    any_method: bool,
-    correction: str | None,
     outputs_only: bool,
-    accept: Sequence[str],
-    dry_run: bool,
     details: bool,
     quiet: bool,
 ) -> None:
@@ -173,33 +154,24 @@ def _sign_beside_file(
     from zkp_nb.cli.handover_output import print_dry_run, print_preview, print_signed_tables
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.ledger.keys import required_signer
-    from zkp_nb.parties.custody.corrections import StatementSigner
-    from zkp_nb.parties.custody.handover import HandoverDraft
-    from zkp_nb.parties.custody.preflight import check_sources
-    from zkp_nb.parties.custody.preview import CountedResult, make_preview
+    from zkp_nb.parties.custody.driver import hand_over
     from zkp_nb.progress import progress_bar
-    from zkp_nb.proving.project.handover_terms import terms_for
 
     required_signer()
     project = open_project(folder)
     if outputs_only:
         project.policy = replace(project.policy, outputs_only=True)
     method = Method.read(method_path) if method_path else None
-    terms = terms_for(method, organisation, period, any_method)
-    signer = StatementSigner(project.endorser, method, correction)
-    results: dict[str, CountedResult] = {}
-    check = partial(check_sources, results=results)
-    draft = HandoverDraft(project, [(file, name)], method, terms, signer, check, accept)
-    if method:
-        preview = make_preview(method, draft.sources, results, draft.notes, is_correction=bool(correction))
-        if dry_run:
+    with progress_bar(quiet) as progress:
+        outcome = hand_over(project, [(file, name)], method, options, progress)
+    if preview := outcome.preview:
+        if options.dry_run:
             print_dry_run(preview, details=details)
             return
         # The other notes are printed with the signed tables.
         warning = preview._privacy_warning()
         print_preview(replace(preview, notes=(warning,) if warning else ()), details=details)
-    with progress_bar(quiet) as progress:
-        first = draft.sign_single_file(progress)
+    first = outcome.of_single_file()
     print_signed_tables([first, *first.others], file.name)
 
 

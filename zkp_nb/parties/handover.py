@@ -6,7 +6,6 @@ import os
 from collections.abc import Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
-from functools import partial
 from pathlib import Path
 from typing import Final, Literal, overload
 
@@ -17,19 +16,15 @@ from zkp_nb.formats.bundles import FILES, METHOD, NOTICE, SETUP, bundle_path, op
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.parties.custody.corrections import StatementSigner
-from zkp_nb.parties.custody.handover import HandoverDraft
-from zkp_nb.parties.custody.preflight import check_sources
-from zkp_nb.parties.custody.preview import CountedResult, HandoverPreview, make_preview
+from zkp_nb.parties.custody.driver import HandoverOptions, hand_over
+from zkp_nb.parties.custody.preview import HandoverPreview
 from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path, restored_on_failure
 from zkp_nb.parties.encryption import check_stays_encrypted, parse_recipients, write_encrypted
-from zkp_nb.parties.register import file_handovers, filed_state
+from zkp_nb.parties.register import filed_state
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
-from zkp_nb.proving.project.handover_terms import terms_for
 from zkp_nb.proving.project.signed_files import default_name
-from zkp_nb.table import Table
 from zkp_nb.table.files import data_file
 from zkp_nb.util.scratch import confidential_folder
 
@@ -141,48 +136,63 @@ def make_handover(
         >>> zkp.make_handover(payroll, "total.agreement", organisation="Acme Ltd").path.name
         'payroll.handover'
     """
+    options = HandoverOptions(organisation, period, correction=correction, accept=accept, dry_run=dry_run)
+    return write_handover(
+        tables, agreement, options, progress, outputs_only=outputs_only, out=out, project=project, to=to
+    )
+
+
+def write_handover(
+    tables: object,
+    agreement: str | os.PathLike[str],
+    options: HandoverOptions,
+    progress: Progress | None,
+    *,
+    outputs_only: bool,
+    out: str | os.PathLike[str] | None,
+    project: str | Path | None,
+    to: str | Sequence[str],
+) -> HandoverFile | HandoverPreview:
+    """See `make_handover`."""
     recipients = parse_recipients(to)
     with open_bundle(agreement, "agreement") as bundle, confidential_folder() as scratch:
-        method, target = Method.in_bundle(bundle), bundle_path(out, "handover") if out else None
-        named = _named_tables(tables, _own_sources(method))
+        method = Method.in_bundle(bundle)
+        target = bundle_path(out, "handover") if out else None
+        own_sources = _own_sources(method)
+        named = _named_tables(tables, own_sources)
         setup = bundle.extract(SETUP, scratch)
-        members: dict[str, Path | bytes] = {
-            NOTICE: f"{CONFIDENTIAL}\n".encode(),
-            METHOD: method.to_bytes(),
-            setup.name: setup,
-        }
-        statements: list[HandoverStatement] = []
-        results: dict[str, CountedResult] = {}
         filed = filed_state(method)
         with (
             under_setup(setup, method, progress),
             closing(_open_project(project, may_upload=not (method.ledger or recipients))) as opened,
             restored_on_failure(opened.folder / "frames" / method.id, scratch / "frames") as frames,
         ):
-            signer = StatementSigner(opened.endorser, method, correction, filed.latest if filed else None)
             opened.policy = replace(opened.policy, outputs_only=outputs_only or opened.policy.outputs_only)
-            folder = scratch / "unsigned" if dry_run else frames
+            folder = scratch / "unsigned" if options.dry_run else frames
             files = [data_file(file_of(table, name, folder)) for name, table in named]
             contents = [*map(enclosed_files, files)]
-            terms = terms_for(method, organisation, period, False)
-            sources = [(file, name) for file, (name, _) in zip(files, named, strict=True)]
-            draft = HandoverDraft(opened, sources, method, terms, signer, partial(_check, results), accept)
-            preview = make_preview(
-                method, draft.sources, results, draft.notes, is_correction=bool(correction)
-            )
             target = target or bundle_path(default_name(files[0]), "handover")
             check_stays_encrypted(target, recipients)
-            if dry_run:
-                return preview
-            for number, (handovers, content) in enumerate(zip(draft.sign(progress), contents, strict=True)):
-                for signed in handovers:
-                    assert signed.statement
-                    statements.append(signed.statement)
-                    content.update({path.name: path for path in (signed.receipt, signed.opening)})
-                members.update({f"{FILES}/{number}/{place}": path for place, path in content.items()})
-            if filed:
-                file_handovers(method, statements)
-            signer.remember()
+            sources = [(file, name) for file, (name, _) in zip(files, named, strict=True)]
+            outcome = hand_over(
+                opened, sources, method, options, progress, own_sources=own_sources, filed=filed
+            )
+        preview = outcome.preview
+        assert preview
+        if options.dry_run:
+            return preview
+        members: dict[str, Path | bytes] = {
+            NOTICE: f"{CONFIDENTIAL}\n".encode(),
+            METHOD: method.to_bytes(),
+            setup.name: setup,
+        }
+        statements: list[HandoverStatement] = []
+        for number, (handovers, content) in enumerate(zip(outcome.signed, contents, strict=True)):
+            for signed in handovers:
+                assert signed.statement
+                statements.append(signed.statement)
+                content.update({path.name: path for path in (signed.receipt, signed.opening)})
+            members.update({f"{FILES}/{number}/{place}": path for place, path in content.items()})
         plain = scratch / target.name if recipients else target
         write_bundle(
             plain,
@@ -236,18 +246,3 @@ def _named_tables(tables: object, sources: Sequence[str]) -> list[tuple[str | No
         f"The tables do not match your sources, {listed(map(fence, sources))}.",
         todo="Give at most one file for each, or in Python a dict with those names.",
     )
-
-
-def _check(
-    results: dict[str, CountedResult],
-    method: Method,
-    tables: Mapping[str, Table],
-    earlier: Mapping[str, Table],
-    pads: bool,
-) -> list[str]:
-    if foreign := tables.keys() - {*_own_sources(method)}:
-        raise MethodError(
-            f"The source {fence(min(foreign))} has another custodian.",
-            todo="Leave its file out, or choose your source with --name.",
-        )
-    return check_sources(method, tables, earlier, pads, results=results)

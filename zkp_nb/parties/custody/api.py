@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from os import PathLike
 
-from zkp_nb.formats.methods.document import AnyMethod
+from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.notebook import session
-from zkp_nb.parties.custody.handover import Handover, adopt_file, hand_over
+from zkp_nb.parties.custody.handover import Handover, adopt_file
 from zkp_nb.receipt import Dataset
+from zkp_nb.table.files import data_file
 
 
 def handover(
@@ -44,22 +45,14 @@ def handover(
         >>> zkp.handover("payroll.csv").receipt.name
         'payroll.signed.zkp'
     """
-    from zkp_nb.parties.custody.preflight import check_sources  # It imports pandas.
+    from zkp_nb.parties.custody.driver import HandoverOptions, hand_over  # It imports pandas.
 
+    agreed = None if method is None else Method.read(method)
+    options = HandoverOptions(organisation, period, any_method, correction, accept)
     with session.watched(quiet) as progress:
         return hand_over(
-            session.project(),
-            path,
-            name,
-            method,
-            progress,
-            check_sources,
-            organisation=organisation,
-            period=period,
-            any_method=any_method,
-            correction=correction,
-            accept=accept,
-        )
+            session.project(), [(data_file(path), name)], agreed, options, progress
+        ).of_single_file()
 
 
 def adopt(path: str | PathLike[str], *, custodian: str | None = None) -> Dataset:
