@@ -83,7 +83,7 @@ def test_the_approver_supplies_the_keys_and_the_verdict_names_the_one_that_signe
     proposal = job.agreement.method.with_custodians({"payroll": (job.key, own)})
     options = {"by": "Union", "setup": job.agreement, "out": "approved"}
     with party("union"):
-        with pytest.raises(zkp.ZkpError, match="needs a custodian"):
+        with pytest.raises(zkp.ZkpError, match="two keys under one name"):
             zkp.agree(proposal, **options)
         with pytest.raises(zkp.ZkpError, match=own.split("+")[1]):
             zkp.agree(proposal, custodians=job.key, **options)
@@ -92,6 +92,18 @@ def test_the_approver_supplies_the_keys_and_the_verdict_names_the_one_that_signe
         verdict = str(zkp.check_result(zkp.prove_result(zkp.make_handover(RAISED, agreement)), agreement.id))
     assert own.split("+")[1] in verdict
     assert job.key.split("+")[1] not in verdict
+
+
+def test_a_proposal_is_approved_without_keys_and_with_a_warning(job):
+    with party("union"):
+        unconfirmed = zkp.agree(job.agreement, by="Union")
+        confirmed = zkp.agree(job.agreement, by="Union", custodians=job.key)
+        with pytest.raises(zkp.ZkpError, match="needs a custodian"):
+            zkp.agree(job.agreement, by="Union", custodians="")
+    assert unconfirmed.id == confirmed.id
+    warning = " ".join(note for note in unconfirmed.notes if note not in confirmed.notes)
+    assert "have not confirmed" in warning
+    assert job.key in warning
 
 
 def test_accepting_a_finding_in_a_table_of_an_earlier_release_is_no_correction(job, monkeypatch):
