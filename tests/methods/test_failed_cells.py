@@ -14,7 +14,7 @@ from zkp_nb.table.recorded.failed_cells import refuse_failed_cells
 def read_payroll(folder, column, cell):
     table = people(16).astype(object)
     table.loc[3, column] = cell
-    table.to_excel(path := folder / "people.xlsx", index=False)
+    table.to_excel(path := folder / "people.xlsx", index=False, engine="openpyxl")
     (read,) = read_tables(DataFile(path), None, standard_method(UK, file=path.name, edition=1)).values()
     return read.frame
 
@@ -34,7 +34,7 @@ def test_a_column_that_the_method_does_not_read_may_have_one(tmp_path):
 
 @pytest.mark.parametrize("engine", ["openpyxl", "calamine"])
 def test_only_the_sheet_and_the_rows_that_are_read_count(tmp_path, engine):
-    with pd.ExcelWriter(tmp_path / "pay-1.xlsx") as workbook:
+    with pd.ExcelWriter(tmp_path / "pay-1.xlsx", engine="openpyxl") as workbook:
         pd.DataFrame({"pay": [1, 2]}).to_excel(workbook, sheet_name="clean")
         pd.DataFrame({"pay": [1, 2, "#N/A"]}).to_excel(workbook, sheet_name="total")
 

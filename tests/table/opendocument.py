@@ -20,6 +20,16 @@ def cell(value, **counts):
     )
 
 
+def covered(value):
+    return cell(value).replace("table:table-cell", "table:covered-table-cell")
+
+
+def zero_shown_as(text):
+    return (
+        cell(0).replace(">0<", f">{text}<").replace(" office:value=", ' table:formula="of:=A1" office:value=')
+    )
+
+
 def row(cells, repeated=1):
     if isinstance(cells, str):
         return cells

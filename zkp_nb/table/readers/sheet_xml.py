@@ -1,9 +1,10 @@
-"""What the XML of an .xlsx file says about cells that the libraries read as empty."""
+"""What the XML of an .xlsx file says about cells that the libraries read as empty or as 0."""
 
 from __future__ import annotations
 
 import re
 import zipfile
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 from xml.etree import ElementTree
@@ -19,10 +20,49 @@ def is_xlsx(path: Path) -> bool:
         return "xl/workbook.xml" in archive.namelist()
 
 
-def is_uncalculated(cell: ElementTree.Element) -> bool:
-    """Whether it has a formula without a stored result."""
-    has_result = cell.findtext("{*}v") or cell.get("t") in ("str", "inlineStr")
-    return not has_result and cell.find("{*}f") is not None
+def cells_of(sheet: ElementTree.Element) -> Iterator[tuple[int, int, ElementTree.Element]]:
+    """Each cell with its row and column from 0. A row or cell without a reference follows the one before."""
+    row = -1
+    for line in sheet.iterfind("{*}sheetData/{*}row"):
+        row = int(line.get("r", row + 2)) - 1
+        column = -1
+        for cell in line.iterfind("{*}c"):
+            letters = cell.get("r", "").rstrip("0123456789")[::-1]
+            number = sum((ord(letter) - 64) * 26**at for at, letter in enumerate(letters))
+            column = number - 1 if letters else column + 1
+            yield row, column, cell
+
+
+def failed_cells_in(
+    workbook: Path, sheet: ElementTree.Element
+) -> Iterator[tuple[int, int, ElementTree.Element]]:
+    """Those of `cells_of` that hold an error, or a formula that was never calculated.
+
+    A program that cannot calculate stores no result, or it stores 0 and asks for a calculation on opening.
+    Its user can supply the results, so a 0 is trusted if another formula of its column has some other result.
+    """
+    cells = [
+        (row, column, cell)
+        for row, column, cell in cells_of(sheet)
+        if cell.get("t") == "e" or cell.find("{*}f") is not None
+    ]
+    calculated = {column for _, column, cell in cells if cell.findtext("{*}v") not in (None, "", "0")}
+    has_placeholders = _awaits_calculation(workbook)
+    for row, column, cell in cells:
+        result = cell.findtext("{*}v")
+        is_missing = not result and cell.get("t") not in ("str", "inlineStr")
+        is_placeholder = has_placeholders and result == "0" and column not in calculated
+        if cell.get("t") == "e" or is_missing or is_placeholder:
+            yield row, column, cell
+
+
+def _awaits_calculation(workbook: Path) -> bool:
+    with zipfile.ZipFile(workbook) as archive:
+        settings = ElementTree.fromstring(archive.read("xl/workbook.xml")).find("{*}calcPr")
+    if settings is None:
+        return False
+    is_manual = settings.get("calcMode") == "manual" and settings.get("calcOnSave") in ("0", "false")
+    return is_manual or settings.get("fullCalcOnLoad") in ("1", "true")
 
 
 def fill_failed_cells(workbook: Path, copy: Path, number: int) -> bool:
@@ -33,8 +73,7 @@ def fill_failed_cells(workbook: Path, copy: Path, number: int) -> bool:
     for name, content in parts.items():
         if name.endswith(".xml") and b"sheetData" in content and _ERROR_OR_FORMULA.search(content):
             sheet = ElementTree.fromstring(content)
-            cells = sheet.iterfind("{*}sheetData/{*}row/{*}c")
-            failed = [cell for cell in cells if cell.get("t") == "e" or is_uncalculated(cell)]
+            failed = [cell for _, _, cell in failed_cells_in(workbook, sheet)]
             for cell in failed:
                 cell.set("t", "n")
                 cell[:] = [ElementTree.Element(cell.tag.removesuffix("c") + "v")]

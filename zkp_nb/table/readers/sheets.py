@@ -26,8 +26,9 @@ from python_calamine import (
 from zkp_nb.errors import TableError
 from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, skip_to_header, to_table
 from zkp_nb.table.readers.merged_cells import load_sheet, merged_ranges
+from zkp_nb.table.readers.opendocument import failed_formulas, is_opendocument
 from zkp_nb.table.readers.options import Reading, name_list
-from zkp_nb.table.readers.sheet_xml import is_uncalculated, is_xlsx
+from zkp_nb.table.readers.sheet_xml import cells_of, failed_cells_in, is_xlsx
 from zkp_nb.table.readers.stacking import read_stacked
 from zkp_nb.table.sources.patterns import has_wildcards
 
@@ -85,7 +86,7 @@ def _read_sheet(reading: Reading, sheet: CalamineSheet) -> pa.Table:
             todo="Delete stray cells far from the table, or export it as CSV.",
         )
     values: list[list[Any]] = sheet.to_python(skip_empty_area=False)
-    shows_errors = _restore_errors(reading, sheet.name, values)
+    shows_errors = _restore_errors(reading, sheet, values)
     skipped = file.skip_rows or 0
     skipped += next((at for at, row in enumerate(values[skipped:]) if any(each != "" for each in row)), 0)
     rows = [[_spelled(value) for value in row] for row in values[skipped:]]
@@ -180,49 +181,59 @@ def _spelled(value: object) -> str:
     return str(value)
 
 
-def _restore_errors(reading: Reading, sheet: str, values: list[list[Any]]) -> bool:
+def _restore_errors(reading: Reading, sheet: CalamineSheet, values: list[list[Any]]) -> bool:
     """Puts errors such as #DIV/0! in their cells, which calamine leaves empty. False if the format is not .xlsx.
 
     Raises:
         TableError: a formula was never calculated, or a date is a negative number.
     """
-    if not is_xlsx(Path(reading.file)):
+    workbook = Path(reading.file)
+    if is_opendocument(workbook):
+        for row, column, _ in failed_formulas(workbook, sheet):
+            values[row][column] = ""  # It may be stored as 0.
+    if not is_xlsx(workbook):
         return False
-    with zipfile.ZipFile(reading.file) as archive:
-        content = archive.read(_part(archive, sheet))
-    for row, column, cell in _cells(content) if _TO_CHECK.search(content) else ():
-        value = cell.findtext("{*}v")
-        if cell.get("t") == "e":
-            values[row][column] = value or "#VALUE!"
-        elif value and value.startswith("-") and isinstance(values[row][column], dt.time):
-            raise _early_date(reading, row + 1)
-        elif is_uncalculated(cell):
+    content = _content_to_check(workbook, sheet.name)
+    for row, column, cell in failed_cells_in(workbook, content):
+        if cell.get("t") != "e":
             raise TableError(
                 f"A formula in row {row + 1:,} of {reading.file.name!r} has no stored result.",
                 why="The program that wrote the workbook did not calculate it.",
-                todo="Open the workbook in a spreadsheet program and save it again.",
+                todo="Open the workbook in a spreadsheet program, recalculate all formulas, and save it again.",
             )
+        values[row][column] = cell.findtext("{*}v") or "#VALUE!"
+    for row, column, cell in cells_of(content):
+        if cell.findtext("{*}v", "").startswith("-") and isinstance(values[row][column], dt.time):
+            raise _early_date(reading, row + 1)
     return True
 
 
 def failed_cells_of(workbook: Path, sheet: str) -> Iterator[tuple[int, int, str]]:
-    """Yields the row and column, from 0, and the text of each error, and in .xlsx of each uncalculated formula."""
+    """Yields the row and column, from 0, and the text of each error, and in .xlsx and .ods of uncalculated formulas."""
     if not is_xlsx(workbook):
         yield from _error_cells(workbook, sheet)
         return
-    with zipfile.ZipFile(workbook) as archive:
-        content = archive.read(_part(archive, sheet))
-    for row, column, cell in _cells(content) if _TO_CHECK.search(content) else ():
+    for row, column, cell in failed_cells_in(workbook, _content_to_check(workbook, sheet)):
         if cell.get("t") == "e":
             yield row, column, cell.findtext("{*}v") or "#VALUE!"
-        elif is_uncalculated(cell):
+        else:
             yield row, column, f"={cell.findtext('{*}f')}"
+
+
+def _content_to_check(workbook: Path, sheet: str) -> ElementTree.Element:
+    """The XML of a sheet. Parsing is slow, so it is left empty if it has nothing to check."""
+    with zipfile.ZipFile(workbook) as archive:
+        content = archive.read(_part(archive, sheet))
+    return ElementTree.fromstring(content if _TO_CHECK.search(content) else b"<worksheet/>")
 
 
 def _error_cells(workbook: Path, name: str) -> Iterator[tuple[int, int, str]]:
     with workbook.open("rb") as stream:
         book = CalamineWorkbook.from_filelike(stream)
     sheet = book.get_sheet_by_name(name, load_merged_cells=False)
+    if is_opendocument(workbook):
+        yield from failed_formulas(workbook, sheet)
+        return
     rows: list[list[Any]] = sheet.to_python(skip_empty_area=False, preserve_errors=True)
     for row, cells in enumerate(rows):
         for column, cell in enumerate(cells):
@@ -238,15 +249,3 @@ def _part(archive: zipfile.ZipFile, sheet: str) -> str:
     links = ElementTree.fromstring(archive.read("xl/_rels/workbook.xml.rels"))
     target = next(link.attrib["Target"] for link in links if link.get("Id") == key)
     return posixpath.normpath(posixpath.join("/xl", target)).lstrip("/")
-
-
-def _cells(content: bytes) -> Iterator[tuple[int, int, ElementTree.Element]]:
-    """Each cell with its row and column from 0. A row or cell without a reference follows the one before."""
-    row = -1
-    for line in ElementTree.fromstring(content).iterfind("{*}sheetData/{*}row"):
-        row, column = int(line.get("r", row + 2)) - 1, -1
-        for cell in line.iterfind("{*}c"):
-            letters = cell.get("r", "").rstrip("0123456789")[::-1]
-            number = sum((ord(letter) - 64) * 26**at for at, letter in enumerate(letters))
-            column = number - 1 if letters else column + 1
-            yield row, column, cell

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import zipfile
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -21,7 +20,7 @@ from zkp_nb.table.readers.encoding import utf8_content
 from zkp_nb.table.readers.layout import HEAD_ROWS, Row, extent
 from zkp_nb.table.readers.merged_cells import load_sheet
 from zkp_nb.table.readers.options import WORDS, DataFile, Reading, name_list
-from zkp_nb.table.readers.sheet_xml import is_uncalculated, is_xlsx
+from zkp_nb.table.readers.sheet_xml import is_xlsx
 from zkp_nb.util.suggestions import did_you_mean
 
 UNCALCULATED: Final = "#a formula without a stored result"
@@ -154,13 +153,11 @@ def _rows_with_errors(sheet: CalamineSheet, path: Path) -> list[list[object]]:
     """All rows, with text for errors such as #N/A and for uncalculated formulas, which calamine leaves empty."""
     rows: list[list[object]] = [[*row] for row in sheet.to_python(skip_empty_area=False)]
     width = len(rows[0])
-    with zipfile.ZipFile(path) as archive:
-        content = archive.read(sheets._part(archive, sheet.name))
-    for row, column, cell in sheets._cells(content) if sheets._TO_CHECK.search(content) else ():
-        if column < width and (cell.get("t") == "e" or is_uncalculated(cell)):
+    for row, column, text in sheets.failed_cells_of(path, sheet.name):
+        if column < width:
             # A failed cell below the last value needs a row too.
             rows += ([""] * width for _ in range(len(rows), row + 1))
-            rows[row][column] = cell.findtext("{*}v") or UNCALCULATED
+            rows[row][column] = UNCALCULATED if text.startswith("=") else text
     return rows
 
 
