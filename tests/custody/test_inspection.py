@@ -6,6 +6,7 @@ import openpyxl
 import pandas as pd
 import pyreadstat
 import pytest
+import xlsxwriter
 
 from tests.table import opendocument
 from zkp_nb.errors import ZkpError
@@ -17,6 +18,7 @@ from zkp_nb.formats.plan.expressions import Column, Literal, call
 from zkp_nb.parties.custody.files.findings import DataRefused
 from zkp_nb.parties.custody.inspection import Inspection
 from zkp_nb.table import DataFile
+from zkp_nb.table.files import read_file
 
 HEADER = "name,sex,pay\n"
 BODY = "Ada,F,310\nBo,M,295\nCy,M,200\nDi,F,120\n"
@@ -30,14 +32,14 @@ def in_own_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-def inspect(file, reader, label=SEX, accept=(), family="number", **options):
+def inspect(file, reader, label=SEX, accept=(), family="number", plan=None, **options):
     texts = {name: ascii(value) for name, value in options.items()}
     reading = SourceReading(file=file, reader=reader, options=texts, is_pattern="*" in file)
     columns = (op.Named(name="sex", expr=label), op.Named(name="pay", expr=Column(name="pay")))
     method = Method(
         name="job",
         sources={"staff": MethodSource(columns={"sex": "string", "pay": family}, reading=reading)},
-        outputs={"out": Template(plan=op.Project(input=op.Scan(table="staff"), columns=columns))},
+        outputs={"out": Template(plan=plan or op.Project(input=op.Scan(table="staff"), columns=columns))},
     )
     inspection = Inspection(method, accept)
     try:
@@ -167,6 +169,15 @@ def test_workbooks(sheets, options, expected):
         ([[opendocument.cell("Ed", rows_spanned=2), "M", 5], [opendocument.COVERED, "M", 6]], {}),
         ([["Ed", "M", opendocument.ERROR]], {"bad": [6]}),
         ([[opendocument.ERROR, "M", 5]], {}),
+        ([["Ed", "M", opendocument.zero_shown_as("#N/A")]], {"bad": [6]}),
+        ([["Ed", "M", opendocument.zero_shown_as("Err:502")]], {"bad": [6]}),
+        ([["Ed", "M", opendocument.zero_shown_as("0")]], {}),
+        ([["Ed", "M", '<table:table-cell table:formula="of:=1+1"/>']], {"bad": [6]}),
+        ([["Ed", opendocument.cell("M", rows_spanned=2), 5], ["Fe", opendocument.covered("M"), 6]], {}),
+        (
+            [["Ed", opendocument.cell("M", rows_spanned=2), 5], ["Fe", opendocument.covered("F"), 6]],
+            {"merged-cells:sex": [7]},
+        ),
     ],
 )
 def test_opendocument_spreadsheets(rows, expected):
@@ -217,3 +228,52 @@ def test_an_acceptance_covers_only_what_it_names():
     assert inspect_text(text, accept="similar-labels") == {}
     with pytest.raises(ZkpError, match="no finding 'all'"):
         inspect_text(text, accept="all")
+
+
+def test_our_reader_takes_no_error_for_zero():
+    opendocument.write("staff.ods", data=[*ROWS, ["Ed", "M", opendocument.zero_shown_as("#DIV/0!")]])
+    assert read_file("staff.ods")["pay"].null_count == 1
+
+
+@pytest.mark.parametrize("mode", ["auto", "manual"])
+def test_a_stored_zero_is_no_result_unless_the_writer_supplied_results(mode):
+    def write(result):
+        with xlsxwriter.Workbook("staff.xlsx") as book:
+            book.set_calc_mode(mode)
+            sheet = book.add_worksheet()
+            for number, row in enumerate(ROWS):
+                sheet.write_row(number, 0, row)
+            sheet.write_formula("C2", "=1-1")
+            sheet.write_formula("C3", "=1+1", value=result)
+
+    write(0)
+    assert rows_by_finding(inspect("staff.xlsx", "pandas.read_excel")) == {"bad": [2, 3]}
+    with pytest.raises(ZkpError, match="no stored result"):
+        read_file("staff.xlsx")
+    write(2)
+    assert not inspect("staff.xlsx", "pandas.read_excel")
+    assert read_file("staff.xlsx")["pay"].to_pylist() == [0, 2, 200, 120]
+
+
+def test_an_empty_cell_among_booleans_is_named():
+    rows = [["sex", "pay"], ["F", True], ["M", None], ["F", False]]
+    assert inspect_book({"A": rows}, family="bool") == {"bad": [3]}
+
+
+@pytest.mark.parametrize(
+    ("text", "function", "expected"),
+    [
+        (f"{CLEAN}Ed,m,5\n", "sum", {}),
+        (f"{CLEAN}Ed,f,5\n", "sum", {"similar-labels:sex": [6]}),
+        (f"{CLEAN}Total,,925\n", "sum", {}),
+        (f"{CLEAN}Total,F,925\n", "sum", {"totals-row": [6]}),
+        ("sex,pay,pay\nF,1,2\nM,5,7\n", "count", {}),
+        ("sex,pay,pay\nF,1,2\nM,5,7\n", "sum", {"repeated-heading:pay": []}),
+    ],
+)
+def test_a_finding_stops_the_handover_only_if_a_figure_depends_on_it(text, function, expected):
+    women = op.Filter(input=op.Scan(table="staff"), predicate=is_label("F"))
+    measure = op.Measure(name="n", function=function, arg=Column(name="pay") if function == "sum" else None)
+    figure = op.Named(name="n", expr=Column(name="n"))
+    plan = op.Project(input=op.Aggregate(input=women, measures=(measure,)), columns=(figure,))
+    assert inspect_text(text, plan=plan) == expected

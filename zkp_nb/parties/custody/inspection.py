@@ -34,6 +34,7 @@ from zkp_nb.parties.custody.files.values import (
     number_findings,
 )
 from zkp_nb.parties.custody.label_uses import label_uses
+from zkp_nb.parties.custody.relevance import harmless_findings
 from zkp_nb.proving.project.source_files import ReadTable, read_checked_source, read_tables
 from zkp_nb.table import DataFile, Table
 from zkp_nb.table.readers.sheet_xml import is_xlsx
@@ -128,6 +129,7 @@ class Inspection:
         Raises:
             DataRefused: with all findings that are not accepted, and all unmet conditions.
         """
+        self._dismiss_harmless_findings()
         every = [finding for source in self.sources.values() for finding in source.findings]
         findings = [finding for finding in every if not finding.is_accepted_by(self._accepted)]
         try:
@@ -154,6 +156,21 @@ class Inspection:
             name for name in self._accepted if not any(finding.is_accepted_by([name]) for finding in every)
         ]
         return notes + [f"There is no finding {fence(name)} to accept." for name in sorted(unused)]
+
+    def _dismiss_harmless_findings(self) -> None:
+        """Turns each finding on which no figure depends into a note."""
+        if self.method is None or any(source.unfit for source in self.sources.values()):
+            return
+        doubts = [
+            (name, finding)
+            for name, source in self.sources.items()
+            for finding in source.findings
+            if finding.kind and not finding.is_accepted_by(self._accepted)
+        ]
+        tables = {name: source.cells for name, source in self.sources.items()}
+        for name, finding in harmless_findings(self.method, tables, doubts):
+            self.sources[name].findings.remove(finding)
+            self.sources[name].table.notes.append(f"{finding.sentence} No figure depends on that.")
 
     def _read_source(self, file: DataFile, method: Method, name: str) -> ReadTable:
         if name in self.sources:
@@ -247,9 +264,9 @@ def _text_rows_among(table: LocatedTable, rows: Positions) -> Positions:
 
 
 def _error_cell_findings(part: LocatedFile) -> list[Finding]:
-    """Errors such as #N/A that a library read as empty cells. Those of .xlsx files are refused while reading."""
+    """Errors such as #N/A that were read as empty cells or as 0. Those of .xlsx files are found while reading."""
     is_workbook = part.raw and part.raw.sheet
-    if not is_workbook or not part.options.is_library or is_xlsx(Path(part.file)):
+    if not is_workbook or is_xlsx(Path(part.file)):
         return []
     from zkp_nb.parties.custody.files.unfit import unfit_cells  # It imports pandas.
 

@@ -6,13 +6,16 @@ import shlex
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.handovers import FINDING_KINDS
 from zkp_nb.util.text import printable
+
+if TYPE_CHECKING:
+    from zkp_nb.parties.custody.files.raw import Positions, Texts
 
 _ROWS_IN_MESSAGE: Final = 10
 _MAX_VALUE_LENGTH: Final = 80
@@ -52,15 +55,17 @@ class BadRow(NamedTuple):
         return printable(f"{self.table}, {self.place}: {', '.join(cells)}".removesuffix(": "))
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Finding:
-    """One problem with the data. Only `rows` gives values of cells.
+    """One problem with the data. Only `rows` and `respelled` give values of cells.
 
     Attributes:
         kind: a key of `FINDING_KINDS` if the custodian can accept it; "" if the data must be corrected.
         column: the column that an acceptance names, if any.
         rows: lists the rows at fault. There may be millions, so they are made on demand.
         count: the number of those rows.
+        surplus_rows: the positions of the rows to delete, if that corrects it.
+        respelled: the column with one spelling for each label, if that corrects it.
     """
 
     sentence: str
@@ -69,6 +74,13 @@ class Finding:
     column: str = ""
     rows: Callable[[], Iterable[BadRow]] = field(default=tuple, repr=False)
     count: int = 0
+    surplus_rows: Positions | None = field(default=None, repr=False)
+    respelled: Texts | None = field(default=None, repr=False)
+
+    @property
+    def is_correctable(self) -> bool:
+        """Whether it is known what the table would be without it."""
+        return self.surplus_rows is not None or self.respelled is not None
 
     @property
     def name(self) -> str:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property, partial
+from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, cast
 
@@ -100,6 +101,7 @@ class LocatedFile:
     Attributes:
         families: the type of each column that the method reads.
         failure: why our reader cannot read the file, if it cannot.
+        first_row: the position of its first row in a source of several files.
     """
 
     def __init__(self, file: DataFile, reading: StoredReading, frame: FrameTexts | None) -> None:
@@ -109,6 +111,7 @@ class LocatedFile:
         self.families = reading.families
         self.raw: RawTable | None = None
         self.failure = ""
+        self.first_row = 0
         if scheme_of(file) or not Path(file).is_file():
             return
         sheet = frame.attrs.get("sheet") if frame else None
@@ -266,11 +269,12 @@ class LocatedTable:
         is_complete = all(part.frame and {*reading.families} <= {*part.frame.names} for part in self.parts)
         if not (self.parts and is_complete and sum(part.n_rows for part in self.parts) == self.frame.n_rows):
             self.parts = [LocatedFile(file, reading, self.frame)]
+        for previous, part in pairwise(self.parts):
+            part.first_row = previous.first_row + previous.n_rows
 
     def bad_rows(self, rows: Positions, columns: Sequence[str]) -> Iterator[BadRow]:
         """As for `LocatedFile`, with positions in the whole table."""
         columns = [name for name in columns if name in self.frame.names]
-        start = 0
         for part in self.parts:
+            start = part.first_row
             yield from part.bad_rows(rows[(rows >= start) & (rows < start + part.n_rows)] - start, columns)
-            start += part.n_rows

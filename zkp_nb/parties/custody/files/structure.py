@@ -15,7 +15,15 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.methods.heading_rules import match_key
 from zkp_nb.parties.custody.files.findings import BadRow, Finding
 from zkp_nb.parties.custody.files.located import LocatedFile
-from zkp_nb.parties.custody.files.raw import Mask, RawTable, Sheet, as_mask, locate_header, matches
+from zkp_nb.parties.custody.files.raw import (
+    Mask,
+    RawTable,
+    Sheet,
+    as_mask,
+    blank_cells,
+    locate_header,
+    matches,
+)
 from zkp_nb.table.readers.layout import Footer, find_footer, is_value
 from zkp_nb.table.readers.options import DataFile, Reading
 
@@ -81,20 +89,28 @@ def layout_findings(part: LocatedFile) -> Iterator[Finding]:
         if name in part.positions and part.grid_rows is not None and raw.merged:
             yield from part.finding(
                 "merged-cells",
-                f"{fence(name)} has merged cells. All but the first of them would be read as empty.",
+                f"{fence(name)} has merged cells. All but the first would be read as empty, or as a hidden value.",
                 "Unmerge them, and give every row its value.",
-                _covered_cells(raw, part.positions[name])[part.grid_rows],
+                _misread_merged_cells(part, raw, name),
                 name,
             )
     yield from _unread_rows(part, raw)
 
 
-def _covered_cells(raw: RawTable, column: int) -> Mask:
-    covered = np.zeros(raw.grid.above + len(raw.blank[column]), np.bool_)
+def _misread_merged_cells(part: LocatedFile, raw: RawTable, name: str) -> Mask:
+    """A covered cell can keep a value of its own, which some readers take and others drop."""
+    column = part.positions[name]
+    texts = np.array([""] * raw.grid.above + raw.grid.columns[column].to_pylist(), object)
+    is_covered = np.zeros(len(texts), np.bool_)
+    shown = np.full(len(texts), "", object)
     for (top, left), (bottom, right) in raw.merged:
-        if left <= column <= right:
-            covered[top + (column == left) : bottom + 1] = True
-    return covered[raw.grid.above :] & raw.blank[column]
+        if left <= column <= right and top < len(texts):
+            is_covered[top + (column == left) : bottom + 1] = True
+            shown[top : bottom + 1] = texts[top] if column == left else ""
+    rows = part.row_numbers - 1
+    is_empty = blank_cells(part.frame[name] if part.frame else part.written(name))
+    is_misread: Mask = is_covered[rows] & (is_empty | (texts != shown)[rows])
+    return is_misread
 
 
 def _unread_rows(part: LocatedFile, raw: RawTable) -> Iterator[Finding]:
@@ -140,9 +156,7 @@ def row_findings(part: LocatedFile, known_labels: Collection[str]) -> Iterator[F
     if part.n_rows < 2 or not part.fields:
         return
     is_empty = np.logical_and.reduce(part.blank)
-    yield from part.finding(
-        "empty-row", "Empty rows would be counted as data.", _DELETE, _empty_in_all_columns(part, is_empty)
-    )
+    yield from _surplus_rows(part, "empty-row", "Empty rows", _empty_in_all_columns(part, is_empty))
     if len(part.fields) > 1:
         is_heading = np.ones(part.n_rows, np.bool_)
         headings = part.raw.header if part.raw and part.grid_rows is not None else []
@@ -151,9 +165,7 @@ def row_findings(part: LocatedFile, known_labels: Collection[str]) -> Iterator[F
         ):
             if is_heading.any():
                 is_heading &= as_mask(pc.equal(column.text, pa.scalar(heading))) & (not is_value(heading))
-        yield from part.finding(
-            "heading-row", "Rows that repeat the headings would be counted as data.", _DELETE, is_heading
-        )
+        yield from _surplus_rows(part, "heading-row", "Rows that repeat the headings", is_heading)
     footer = _footer_of(part, is_empty)
     is_total = _labelled_totals(part, footer.labelled, is_empty)
     is_total[footer.start : footer.notes_start] = True
@@ -163,14 +175,15 @@ def row_findings(part: LocatedFile, known_labels: Collection[str]) -> Iterator[F
         labels = column.text.filter(is_total)
         is_known = as_mask(pc.is_in(labels, pa.array([*known_labels], labels.type)))
         is_total[is_total.copy()] = ~(is_known & matches(labels, _SUMMARY_WORD))
-    yield from part.finding(
-        "totals-row", "Rows that look like totals would be counted as data.", _DELETE, is_total
-    )
+    yield from _surplus_rows(part, "totals-row", "Rows that look like totals", is_total)
     if part.grid_rows is not None:
         is_note = (np.arange(part.n_rows) >= footer.notes_start) & ~is_empty
-        yield from part.finding(
-            "note-row", "Rows that look like footnotes would be counted as data.", _DELETE, is_note
-        )
+        yield from _surplus_rows(part, "note-row", "Rows that look like footnotes", is_note)
+
+
+def _surplus_rows(part: LocatedFile, kind: str, subject: str, where: Mask) -> Iterator[Finding]:
+    for finding in part.finding(kind, f"{subject} would be counted as data.", _DELETE, where):
+        yield replace(finding, surplus_rows=np.flatnonzero(where) + part.first_row)
 
 
 def lone_text_rows(part: LocatedFile) -> Mask:

@@ -61,7 +61,7 @@ def unfit_cells(part: LocatedFile, mistyped: Collection[str]) -> dict[str, Unfit
         findings = []
         if rows:
             sentence = f"{fence(name)} has an error such as #N/A, or a formula without a stored result."
-            advice = "Open the workbook in a spreadsheet program, correct or clear these cells, and save it."
+            advice = "Recalculate the workbook in a spreadsheet program, correct or clear these cells, and save it."
             findings.append(Finding(sentence, advice, rows=rows.copy, count=len(rows)))
         if name in mistyped:
             values, is_other = _typed_values(part, name)
@@ -69,6 +69,13 @@ def unfit_cells(part: LocatedFile, mistyped: Collection[str]) -> dict[str, Unfit
             sentence = f"The method needs {needed} in {fence(name)}, but some cells have something else."
             findings += part.finding("", sentence, advice, is_other & ~is_bad, name)
             is_bad |= is_other
+            if part.families[name] == "bool" and not is_bad.any():
+                is_bad = values.isna().to_numpy()
+                sentence = (
+                    f"{fence(name)} has empty cells, so the method's reader takes True and False for numbers."
+                )
+                advice = "Fill in these cells, or ask for an agreement whose dummy data have an empty cell there too."
+                findings += part.finding("", sentence, advice, is_bad, name)
         columns[name] = UnfitCells(findings, is_bad, values)
     return columns
 
@@ -84,7 +91,9 @@ def _typed_values(part: LocatedFile, name: str) -> tuple[_Values, Mask]:
     is_filled = (texts != "").to_numpy()
     values = texts.where(is_filled)
     if family == "bool":
-        values = texts.str.lower().map({"true": True, "false": False}).astype("boolean")
+        # Beside an empty cell, pandas turns the booleans of a workbook into numbers.
+        words = part.written(name).to_pandas().str.lower()
+        values = words.map({"true": True, "false": False}).astype("boolean")
     elif family == "time":
         form = part.options.text("date_format") or None
         with warnings.catch_warnings(action="ignore"):  # They quote cells.
@@ -133,12 +142,13 @@ def fraction_findings(part: LocatedFile, name: str) -> list[Finding]:
 def _failed_cells(part: LocatedFile) -> dict[int, dict[int, str]]:
     """The errors of a sheet in the rows that were read, by the position of the column and the number of the row."""
     failed: dict[int, dict[int, str]] = {}
-    if part.raw and part.raw.sheet and part.grid_rows is not None:
+    if part.raw and part.raw.sheet:
         from zkp_nb.table.readers.sheets import failed_cells_of  # It imports calamine.
 
         read = {*part.row_numbers.tolist()}
         for row, column, text in failed_cells_of(Path(part.file), part.raw.sheet.name):
-            if row + 1 in read:
+            # If the rows cannot be matched to the sheet, any below the header may have been read.
+            if row > part.raw.grid.above if part.grid_rows is None else row + 1 in read:
                 failed.setdefault(column, {})[row + 1] = text
     return failed
 

@@ -19,7 +19,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.heading_rules import match_key
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.custody.files.located import FrameTexts, LocatedFile, LocatedTable
-from zkp_nb.parties.custody.files.raw import Mask, RawTable, Texts, as_mask, matches
+from zkp_nb.parties.custody.files.raw import RawTable, Texts, as_mask, matches
 from zkp_nb.table.files import read_file
 from zkp_nb.table.readers.fields import NULL_WORDS, typed_columns
 from zkp_nb.table.readers.numbers import all_match
@@ -172,7 +172,8 @@ def label_findings(table: LocatedTable, name: str, use: LabelUse) -> Iterator[Fi
     coded = table.frame[name].dictionary_encode()
     codes = coded.indices.to_numpy()
     labels = cast(Texts, coded.dictionary)
-    rows = np.flatnonzero(_odd_spellings(labels, np.bincount(codes, minlength=len(labels)), use)[codes])
+    usual = _usual_spellings(labels, np.bincount(codes, minlength=len(labels)), use)
+    rows = np.flatnonzero(as_mask(pc.not_equal(labels, usual))[codes])
     if len(rows):
         yield Finding(
             f"{fence(name)} has labels that differ only in spaces, case or Unicode form from another label, "
@@ -182,13 +183,15 @@ def label_findings(table: LocatedTable, name: str, use: LabelUse) -> Iterator[Fi
             name,
             partial(table.bad_rows, rows, [name]),
             len(rows),
+            respelled=usual.take(codes),
         )
 
 
-def _odd_spellings(labels: Texts, counts: npt.NDArray[np.intp], use: LabelUse) -> Mask:
-    """Marks the labels that are not the usual spelling: the method's, or else the most frequent one."""
+def _usual_spellings(labels: Texts, counts: npt.NDArray[np.intp], use: LabelUse) -> Texts:
+    """The labels, with each odd one in its usual spelling: the method's, or else the most frequent one."""
     constants = pa.array(sorted(use.constants), pa.large_string())
-    spellings = pa.concat_arrays([labels, constants])
+    written = pa.concat_arrays([labels, constants])
+    spellings = written
     if use.trims:
         spellings = pc.utf8_trim_whitespace(spellings)
     if use.ignores_case:
@@ -198,11 +201,12 @@ def _odd_spellings(labels: Texts, counts: npt.NDArray[np.intp], use: LabelUse) -
     if len(labels) <= _SAMPLE or 10 * len(labels) <= counts.sum():
         folded = pa.array([match_key(text or "") for text in folded.to_pylist()], pa.large_string())
     if folded.equals(spellings):
-        return np.zeros(len(labels), np.bool_)
+        return labels
     groups = folded.dictionary_encode().indices.to_numpy()
     weights = np.concatenate([counts, np.full(len(constants), counts.sum() + 1)])
     order = np.lexsort((pc.binary_length(spellings).to_numpy(), -weights, groups))
     usual = order[np.searchsorted(groups[order], groups)]
     is_odd = as_mask(pc.not_equal(spellings, spellings.take(usual)))
     is_named = as_mask(pc.is_in(spellings, spellings[len(labels) :]))
-    return (is_odd & ~is_named)[: len(labels)]
+    chosen = np.where(is_odd & ~is_named, usual, np.arange(len(usual)))
+    return written.take(chosen[: len(labels)])

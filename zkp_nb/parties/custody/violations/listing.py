@@ -8,6 +8,7 @@ from contextlib import suppress
 from zkp_nb.circuits.plans.conditions import Separation
 from zkp_nb.errors import MethodError, StatementError
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.explanation.glossary import Sentence
 from zkp_nb.formats.methods.explanation.outline import explain_outputs
 from zkp_nb.formats.methods.explanation.rewrites import as_test
 from zkp_nb.formats.methods.explanation.sentences import Explanation
@@ -127,9 +128,14 @@ def _clause(explanation: Explanation, condition: Condition, holds: Expr) -> str:
         for clause, terms in explanation.conditions.items():
             if terms[-1] is term:
                 definitions = [
-                    explanation.glossary.definitions[defined].text.rstrip(".:")
+                    _in_one_line(explanation.glossary.definitions[defined])
                     for defined, label in explanation.names.items()
                     if f"[{label.strip('[]')}]" in clause
                 ]
                 return ". ".join([clause, *definitions])
     return ""
+
+
+def _in_one_line(definition: Sentence) -> str:
+    items = "; ".join(item.rstrip(".;,") for item in definition.items)
+    return f"{definition.text} {items}".rstrip(". ")
