@@ -11,7 +11,7 @@ import click
 
 from zkp_nb.util.text import printable
 
-_PLAIN: Final = {"✓": "+", "✗": "x", "●": "o", "…": "..."}
+_PLAIN: Final = {"✓": "+", "✗": "x", "●": "o", "…": "...", "–": "-", "«": "<<", "»": ">>"}
 
 data_file = click.Path(path_type=Path)
 project_option = click.option(
@@ -60,4 +60,5 @@ def _plain(error: UnicodeError) -> tuple[str, int]:
     if not isinstance(error, UnicodeEncodeError):
         raise error
     lost = error.object[error.start : error.end]
-    return "".join(_PLAIN.get(each, "?") for each in lost), error.end
+    # A question mark would make different labels alike, and it marks a result that is not confirmed.
+    return "".join(_PLAIN.get(sign, f"<U+{ord(sign):04X}>") for sign in lost), error.end

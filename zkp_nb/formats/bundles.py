@@ -41,6 +41,8 @@ MAX_READ_BYTES: Final = 16 * 1024 * 1024
 
 _MAX_MANIFEST_BYTES: Final = 1024 * 1024
 _AGE_HEADERS: Final = (b"age-encryption.org/", b"-----BEGIN AGE ENCRYPTED FILE-----")
+_AGE_START_BYTES: Final = 2048
+"""White space may precede the header of an armored file."""
 _MAX_EXPANSION: Final = 8
 """How many times its own size a result may unpack to."""
 
@@ -195,10 +197,10 @@ def open_bundle(source: AnyBundle, *kinds: Kind, name: str = "") -> Iterator[Bun
 def is_encrypted(source: AnyBundle) -> bool:
     """Whether it is in the age format, as a handover is that was made for an analyst's key."""
     if isinstance(source, bytes):
-        return source.startswith(_AGE_HEADERS)
+        return source[:_AGE_START_BYTES].lstrip().startswith(_AGE_HEADERS)
     if os.path.isfile(source):  # Reading a pipe would consume it.
         with suppress(OSError), open(source, "rb") as file:
-            return file.read(64).startswith(_AGE_HEADERS)
+            return is_encrypted(file.read(_AGE_START_BYTES))
     return False
 
 

@@ -19,6 +19,7 @@ from zkp_nb.util.locks import file_lock
 
 _VARIABLE: Final = "ZKP_NB_ENCRYPTION_KEY"
 _CHUNK_BYTES: Final = 1024 * 1024
+_OTHER_IDENTITIES: Final = ("AGE-SECRET-KEY-PQ-", "AGE-PLUGIN-")
 _ASK_AGAIN: Final = (
     f"Name the right key file in {_VARIABLE}. Or send the custodian what `zkp key encryption` prints, "
     "and ask for a handover that is made with `--to` that key."
@@ -102,6 +103,10 @@ def _decrypt(path: Path, scratch: Path) -> Path:
     plain = scratch / f"{os.urandom(8).hex()}.handover"
     try:
         with path.open("rb") as source, plain.open("xb", buffering=_CHUNK_BYTES) as output:
+            start = source.read(_CHUNK_BYTES)
+            source.seek(
+                len(start) - len(start.lstrip())
+            )  # The format allows white space there, but pyrage does not.
             pyrage.decrypt_io(source, output, identities)
     except (OSError, pyrage.DecryptError) as error:
         # pyrage's messages follow the user's language, so only the stage of the failure tells the causes apart.
@@ -123,13 +128,20 @@ def _read_identities(path: Path) -> list[x25519.Identity]:
     todo = f"Restore the file, or name another in {_VARIABLE}."
     try:
         lines = map(str.strip, decode_text(path.read_bytes()).splitlines())
-        identities = [x25519.Identity.from_str(line) for line in lines if line and not line.startswith("#")]
+        keys = [line for line in lines if line and not line.startswith("#")]
+        identities = [x25519.Identity.from_str(key) for key in keys if not key.startswith(_OTHER_IDENTITIES)]
     except OSError as error:
         raise BundleError(
             f"The encryption key {path} cannot be read.", why=f"{error.strerror}.", todo=todo
         ) from None
     except (ValueError, pyrage.IdentityError):
+        keys = []
         identities = []
+    if keys and not identities:
+        raise BundleError(
+            f"The file {path} has only post-quantum or plugin keys, and a handover needs an X25519 key.",
+            todo=f"Add a key from `age-keygen` to it, or name another file in {_VARIABLE}.",
+        )
     if not identities:
         raise BundleError(f"The file {path} is damaged, or is not a private age key.", todo=todo)
     return identities

@@ -54,10 +54,31 @@ def condition_sentence(template: Template, condition: Condition) -> str:
     """
     sentences = _sentences_by_condition(template, _write(template, 2))
     if condition in sentences:
-        return sentences[condition]
+        return sentences[condition] + _repeated_labels_hint(condition)
     same = [own for own in sentences if own.predicate == condition.predicate]
     similar = same or [own for own in sentences if _may_expand_to(own.holds, condition.holds, template)]
-    return " Or: ".join(dict.fromkeys(sentences[own] for own in similar))
+    return " Or: ".join(dict.fromkeys(sentences[own] for own in similar)) + _repeated_labels_hint(
+        condition
+    ) * bool(similar)
+
+
+def _repeated_labels_hint(condition: Condition) -> str:
+    """That there are as many groups as rows says little as a formula. The compiler requires it of index labels."""
+    match condition.holds:
+        case Call(function="=", args=(Column(name=groups), Column(name=rows))):
+            counted = {
+                measure.name: step.input
+                for step in op.operators_of(condition.operator)
+                if isinstance(step, op.Aggregate | op.Window)
+                for measure in step.measures
+                if measure.function == "count"
+            }
+            if rows in counted and isinstance(counted.get(groups), op.Aggregate):
+                return (
+                    " That is, no label may repeat. If they are index labels, as after `concat`, "
+                    "the script can number the rows anew with `ignore_index=True` or `reset_index()`."
+                )
+    return ""
 
 
 def _may_expand_to(general: Expr, actual: Expr, template: Template) -> bool:

@@ -174,6 +174,11 @@ class Intervals:
     """
 
     def __init__(self, grouper: Grouper, times: Col, extreme: Callable[[str], Col]) -> None:
+        if times.kind == "period":
+            raise Unsupported(
+                "Resampling periods is not supported.",
+                todo="Group the dates by the longer period, as in `groupby(dates.dt.to_period('Q'))`.",
+            )
         self._grouper, self._times, self._extreme = grouper, times, extreme
         self._offset = to_offset(grouper.freq)
         self._is_fixed = isinstance(self._offset, pd.offsets.Tick)
