@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.headings import names_in_pandas
 from zkp_nb.methods.checking.comparison import mismatch_with, with_last_digits
 from zkp_nb.methods.checking.float32 import may_use_float32, tolerance_for
 from zkp_nb.methods.checking.origins import describe_columns, describe_origin
@@ -22,7 +23,7 @@ def compute_output(step: OutputStep, method: Method, name: str, frame: object | 
         MethodError: a condition fails, or the frame differs by more than rounding errors and ties. It names no value.
     """
     template = method.outputs[name]
-    spellings = _names_in_pandas(method, name) if frame is None else from_frame(frame).names
+    spellings = names_in_pandas(method, name) if frame is None else from_frame(frame).names
     # With one name too many, they spell the categories but do not order the columns.
     plan, tables = step.agreed_plan((*spellings, ""))
     try:
@@ -42,18 +43,3 @@ def compute_output(step: OutputStep, method: Method, name: str, frame: object | 
     # A script's file should not change for its last bits, unless they could tell what a rule or padding hides.
     keeps_digits = frame is not None and not withholds_choices()
     step.use_result(with_last_digits(result, plan, tables, frame) if keeps_digits else result.table)
-
-
-def _names_in_pandas(method: Method, name: str) -> tuple[str, ...]:
-    """The names that pandas gives to the columns of boolean categories; none if polars writes the output."""
-    template = method.outputs[name]
-    if any(
-        file.library == "polars" for file in method.files for table in file.tables if table.output == name
-    ):
-        return ()
-    return tuple(
-        column.name.replace(rule.token, spelling)
-        for rule in template.categories
-        for column in template.plan.columns
-        for spelling in ("True", "False")
-    )

@@ -31,6 +31,7 @@ from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import is_apple_double
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import Audit, AuditPolicy, Finding, audit
+from zkp_nb.verification.auditing.arrangement import check_fixed_layout
 from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.policy import AnyPolicy
 from zkp_nb.verification.edges import order_edges, read_edges
@@ -39,6 +40,8 @@ from zkp_nb.verification.register.standing import with_standing
 from zkp_nb.verification.verdict import Verifier
 
 METHOD_SUFFIXES: Final = (".method", ".agreement")
+
+_MAX_FOREIGN_MEMBERS: Final = 16
 
 _ENCLOSED: Final = Finding(
     "method",
@@ -116,25 +119,35 @@ def needs_result_check(paths: Sequence[Path], method: AnyMethod | None) -> bool:
 def _audit_bundle(result: AnyBundle, policy: AuditPolicy, given_id: str, verifier: Verifier) -> Audit:
     with open_bundle(result, "result") as bundle, TemporaryDirectory() as scratch:
         policy = policy if policy.method else policy.with_method(Method.in_bundle(bundle))
+        assert policy.method
+        method = policy.method.file
         folder = bundle.extract(FILES, Path(scratch))
         if not any(folder.rglob(f"*{SUFFIX}")):
             raise BundleError(f"{bundle.name} holds no receipts.", todo="Ask its sender for it again.")
+        # One foreign member fails the result. A few are still audited, since that may explain why they are there.
+        for name in _foreign_members(bundle, method)[_MAX_FOREIGN_MEMBERS:]:
+            if name.startswith(f"{FILES}/"):
+                Path(scratch, name).unlink(missing_ok=True)
         checked = _with_relative_paths(audit(folder, _with_id(policy, given_id), verifier=verifier), folder)
-        assert policy.method
-        return replace(checked, findings=(*checked.findings, *_check_members(bundle, policy.method.file)))
+        layout = check_fixed_layout(checked, is_result_file=True)
+        return replace(checked, findings=(*checked.findings, *layout, *_check_members(bundle, method)))
 
 
-def _check_members(bundle: Bundle, method: Method) -> Iterator[Finding]:
-    """The verdict is on the whole file, so nothing unchecked may come with it."""
+def _foreign_members(bundle: Bundle, method: Method) -> list[str]:
+    """Those that the method does not write, the receipts first."""
     agreed = {Path(MANIFEST), Path(METHOD)}
     if method.ledger:
         agreed.add(Path(HISTORY))
     for file in with_default_files(method.files, method.outputs):
         path = Path(FILES, file.path)
         agreed |= {path, *(Path(f"{table}{SUFFIX}") for table in file.table_paths(path).values())}
-    faults = [
-        f"holds {name}, which the method does not write" for name in bundle.names if Path(name) not in agreed
-    ]
+    foreign = (name for name in bundle.names if Path(name) not in agreed)
+    return sorted(foreign, key=lambda name: not name.endswith(SUFFIX))
+
+
+def _check_members(bundle: Bundle, method: Method) -> Iterator[Finding]:
+    """The verdict is on the whole file, so nothing unchecked may come with it."""
+    faults = [f"holds {name}, which the method does not write" for name in _foreign_members(bundle, method)]
     if not bundle.holds_only_members():
         faults.append("was repacked, so another program could unpack other files from it")
     if not _encloses(bundle, method):

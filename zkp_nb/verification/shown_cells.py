@@ -23,6 +23,7 @@ from zkp_nb.verification.output_files.grid import Published
 from zkp_nb.verification.output_files.shown import Block, Showing, showings_of
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.published import PublishedTable
+from zkp_nb.verification.shown_values import committed_rows, plain_table, typed_values
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
@@ -81,23 +82,23 @@ class ShownNotebook(NamedTuple):
         yield from self.others
 
 
-def fill_notebook(method: Method, trace: Trace, table_ids: Mapping[str, str]) -> ShownNotebook | None:
+def fill_notebook(
+    method: Method, trace: Trace, table_ids: Mapping[str, str], *, as_committed: bool = False
+) -> ShownNotebook | None:
     """Returns the cells, or None if an output has no published values. This checks no proof.
 
     Args:
         table_ids: the table that an audit took for each name of the method.
+        as_committed: spell values by the types that the prover chose, as the reports of earlier releases do.
     """
     if any(table_ids.get(name) not in trace.published for name in method.outputs):
         return None
     tables = {name: trace.published[table_ids[name]] for name in method.outputs}
-    # A record has its label columns last.
-    published = {
-        name: (
-            trace.records[table.id],
-            tuple(row[table.labels :] + row[: table.labels] for row in table.values),
-        )
-        for name, table in tables.items()
-    }
+    published = {name: (trace.records[table.id], committed_rows(table)) for name, table in tables.items()}
+    if not as_committed:
+        by_id = {table.id: table for table in trace.tables}
+        published = {name: typed_values(by_id[table.id], trace) for name, table in tables.items()}
+        tables = {name: plain_table(name, table, published) for name, table in tables.items()}
     return notebook_with(method, tables, published)
 
 

@@ -74,9 +74,9 @@ def _shows_proven_figures(html: bytes, method: Method, trace: Trace, table_ids: 
     from zkp_nb.verification.shown_cells import fill_notebook
     from zkp_nb.verification.shown_text import figure_texts
 
-    shown = fill_notebook(method, trace, table_ids)
+    notebooks = (fill_notebook(method, trace, table_ids, as_committed=is_older) for is_older in (False, True))
     texts = [unescape(text.decode(errors="replace")) if end_tag else None for text, end_tag in figures]
-    return shown is not None and texts == [*figure_texts(shown)]
+    return any(shown is not None and texts == [*figure_texts(shown)] for shown in notebooks)
 
 
 def _shows(markup: str, table: PublishedTable) -> bool:

@@ -113,7 +113,13 @@ def audit(
     provenance = trace(receipts, verifier=verifier)
     if not provenance.receipts:
         raise ReceiptError("There are no receipts to audit.")
-    return _Auditor(provenance, read, verifier).audit(paths)
+    checked = _Auditor(provenance, read, verifier).audit(paths)
+    if not (checked.method and checked.method.notebook):
+        return checked
+    # Imported on first use: building the classes of plans takes time.
+    from zkp_nb.verification.auditing.arrangement import check_fixed_layout
+
+    return replace(checked, findings=(*checked.findings, *check_fixed_layout(checked, is_result_file=False)))
 
 
 class _Auditor:
