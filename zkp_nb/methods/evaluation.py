@@ -1,13 +1,13 @@
-"""Computes the result of a template without a setup or a proof.
+"""Computes the results of templates without a setup or a proof.
 
-It reads the witness of the plan's circuit, so the result has the meaning that a proof would give it.
+It reads the witness of their circuit, so a result has the meaning that a proof would give it. Evaluate all plans on
+the same tables in one call, since their common steps are then computed once.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from contextlib import suppress
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from datetime import date
 from decimal import Decimal
 from functools import cached_property
@@ -17,22 +17,22 @@ import numpy as np
 import pandas as pd
 import pyarrow as pa
 
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, TooNarrow
 from zkp_nb.circuits.plans.conditions import UnmetCondition
-from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.ordering import Order
-from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.errors import MethodError, StatementError, StatementFalse
+from zkp_nb.errors import MethodError, StatementFalse, ZkpError
 from zkp_nb.formats.methods.steps import condition_sentence
 from zkp_nb.formats.methods.template import CategoryRule, Template
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.methods.checking.cells import Cell, cells_by_row
-from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
+from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.project.string_types import with_default_encodings
-from zkp_nb.proving.statements.plans.distinct import distinct_values, empty_output
+from zkp_nb.proving.statements.plans.distinct import distinct_values_of
+from zkp_nb.proving.statements.plans.evaluator import Evaluator as Evaluator
+from zkp_nb.proving.statements.plans.evaluator import Key, Reading, read_witnesses
+from zkp_nb.proving.statements.plans.evaluator import LoweredPlan as LoweredPlan
 from zkp_nb.table import Table, from_frame
+from zkp_nb.util.shared_work import shared_by
 
 Tables: TypeAlias = Mapping[str, BoundTable]
 
@@ -55,13 +55,14 @@ class Result:
     Attributes:
         cells: as they are published, row by row.
         ranks: ascending, one for each row. The plan leaves open the order of rows of equal rank.
-        sizes: the row counts of the tables that its proof commits.
+        sizes: the row counts of the tables that its proof commits, and of plans that were evaluated with it.
     """
 
     columns: tuple[str, ...]
     cells: Sequence[tuple[Cell, ...]]
     ranks: Sequence[int]
     sizes: frozenset[int] = frozenset([1])
+    plan: op.Project | None = field(default=None, repr=False, compare=False)
 
     @property
     def most_rows(self) -> int:
@@ -119,73 +120,139 @@ def bind_frames(frames: Mapping[str, object]) -> dict[str, BoundTable]:
 
 def instantiate(template: Template, tables: Tables, columns: Sequence[str] = ()) -> op.Project:
     """`Template.instance` for the categories in the tables. Raises as `evaluate`."""
-    return template.instance({rule.name: _categories(rule, tables) for rule in template.categories}, columns)
+    return unwrap(instantiate_outputs({"": template}, tables, {"": columns})[""])
+
+
+def instantiate_outputs(
+    templates: Mapping[str, Template], tables: Tables, columns: Mapping[str, Sequence[str]] | None = None
+) -> dict[str, op.Project | ZkpError]:
+    """What `instantiate` returns or raises for each template."""
+    rules = {rule.rows: rule.rows for template in templates.values() for rule in template.categories}
+    values = read_plans(rules, tables, _read_categories)
+    plans: dict[str, op.Project | ZkpError] = {}
+    for name, template in templates.items():
+        try:
+            categories = {
+                rule.name: _checked_categories(rule, unwrap(values[rule.rows]))
+                for rule in template.categories
+            }
+            plans[name] = _instance(template, categories, columns[name] if columns else ())
+        except ZkpError as error:
+            plans[name] = error
+    return plans
+
+
+def evaluate_outputs(templates: Mapping[str, Template], tables: Tables) -> dict[str, Result | ZkpError]:
+    """The result of each template, or the error that `evaluate` raises for it."""
+    instances = instantiate_outputs(templates, tables)
+    plans = {name: plan for name, plan in instances.items() if not isinstance(plan, ZkpError)}
+    results = evaluate_plans(plans, tables)
+    return {name: plan if isinstance(plan, ZkpError) else results[name] for name, plan in instances.items()}
 
 
 def evaluate_plan(
     plan: op.Project, tables: Tables, *, hides_groups: bool = False, runs_deferred: bool = False
 ) -> Result:
-    """The result of a plan. Raises as `evaluate`. The options change only `sizes`.
+    """The result of a plan. Raises as `evaluate`. The options are those of `evaluate_plans`."""
+    return unwrap(
+        evaluate_plans({"": plan}, tables, hides_groups=hides_groups, runs_deferred=runs_deferred)[""]
+    )
+
+
+def evaluate_plans(
+    plans: Mapping[Key, op.Project],
+    tables: Tables,
+    *,
+    hides_groups: bool = False,
+    runs_deferred: bool = False,
+) -> dict[Key, Result | ZkpError]:
+    """The result of each plan, or the error that `evaluate` raises for it. The options change only `sizes`.
 
     Args:
         hides_groups: as in `Circuit`.
         runs_deferred: also builds the tables that no cell needs, such as the SHA-256 trace of the strings.
     """
-    try:
-        for width in WIDTHS[:-1]:
-            with suppress(TooNarrow):
-                return _read_witness(plan, tables, width, hides_groups, runs_deferred)
-        return _read_witness(plan, tables, WIDTHS[-1], hides_groups, runs_deferred)
-    except StatementFalse as error:  # There is no output that could be wrong.
-        raise ConditionFailed(error.what) from error
+    if not runs_deferred:
+        return read_plans(plans, tables, result_of, hides_groups=hides_groups)
+    readings = read_plans(
+        plans, tables, lambda lowered: (result_of(lowered), lowered.lowering), hides_groups=hides_groups
+    )
+    results: dict[Key, Result | ZkpError] = {}
+    for key, reading in readings.items():
+        try:
+            result, lowering = unwrap(reading)
+            results[key] = replace(result, sizes=result.sizes | lowering.table_sizes())
+        except ZkpError as error:
+            results[key] = error
+            if error is not reading and len(plans) > 1:  # The tables may be too large only together.
+                results |= evaluate_plans(
+                    {key: plans[key]}, tables, hides_groups=hides_groups, runs_deferred=True
+                )
+    return results
 
 
-def _categories(rule: CategoryRule, tables: Tables) -> list[str]:
-    try:
-        values = [literal.value for literal in distinct_values(rule.rows, tables)]
-    except StatementError:
-        if any(cell is not None for (cell,) in evaluate_plan(rule.rows, tables).rows):
-            raise
-        raise ConditionFailed(f"The method requires at least one category of {rule.name}.") from None
+def read_plans(
+    plans: Mapping[Key, op.Project], tables: Tables, read: Callable[[LoweredPlan], Reading], *,
+    lowering: type[Evaluator] = Evaluator, hides_groups: bool = False,
+) -> dict[Key, Reading | ZkpError]:  # fmt: skip
+    """What `read` gives for each plan, or the error that `evaluate` raises for it."""
+    readings = read_witnesses(plans, tables, read, lowering=lowering, hides_groups=hides_groups)
+    for key, reading in readings.items():
+        if isinstance(reading, StatementFalse):  # There is no output that could be wrong.
+            failure = ConditionFailed(reading.what)
+            failure.__cause__ = reading
+            readings[key] = failure
+    return readings
+
+
+def unwrap(entry: Reading | ZkpError) -> Reading:
+    """Returns a value, or raises an error."""
+    if isinstance(entry, ZkpError):
+        raise entry
+    return entry
+
+
+def live_rows(lowered: LoweredPlan) -> tuple[list[int], list[int]]:
+    """The numbers of the relation's rows in the order of the result, and the rank of each."""
+    rows = lowered.relation.rows
+    sort = top_sort(lowered.plan)
+    ranks = Order.by_keys(lowered.relation, sort.keys if sort else ()).ranks(rows)
+    live = sorted(np.flatnonzero(rows.mask).tolist(), key=ranks.__getitem__)
+    return live, [ranks[row] for row in live]
+
+
+def result_of(lowered: LoweredPlan) -> Result:
+    """Reads the cells of a plan."""
+    relation = lowered.relation
+    live, ranks = live_rows(lowered)
+    cells = [cells_by_row(relation.rows, relation.value(column.expr)) for column in lowered.plan.columns]
+    return Result(
+        tuple(column.name for column in lowered.plan.columns),
+        [tuple(column.get(row) for column in cells) for row in live],
+        ranks,
+        frozenset([1, len(live), *relation.rows.circuit.witness_types]),
+        lowered.stated,
+    )
+
+
+# The tables of a self-check mostly have the same categories.
+_instance = shared_by()(Template.instance)
+
+
+def _read_categories(lowered: LoweredPlan) -> list[str]:
+    relation = lowered.relation
+    expr = lowered.plan.columns[0].expr
+    if not relation.rows.values(relation.value(expr).present).any():
+        return []
+    return [literal.value for literal in distinct_values_of(relation, expr)]
+
+
+def _checked_categories(rule: CategoryRule, values: list[str]) -> list[str]:
+    if not values:
+        raise ConditionFailed(f"The method requires at least one category of {rule.name}.")
     if rule.values is not None and {*values} != {*rule.values}:
         raise ConditionFailed(f"The data do not have exactly the categories of {rule.name} that it lists.")
     return values
-
-
-def _read_witness(
-    plan: op.Project, tables: Tables, width: int, hides_groups: bool, runs_deferred: bool
-) -> Result:
-    sort = top_sort(plan)
-    keys = sort.keys if sort else ()
-    exprs = [*(column.expr for column in plan.columns), *(key.expr for key in keys)]
-    numbered = tuple(op.Named(name=str(number), expr=expr) for number, expr in enumerate(exprs))
-    columns, count = [Column(name=column.name) for column in numbered], len(plan.columns)
-
-    builder = Builder(records_of(*tables.values()))
-    sources = {name: builder.table(tables[name].dataset_id, may_be_empty=True) for name in op.tables_of(plan)}
-    circuit = Circuit(
-        width, tables={table.dataset_id: table.table for table in tables.values()}, version=LATEST
-    )
-    circuit.is_strict, circuit.hides_groups = True, hides_groups
-    lowering = Lowering(
-        circuit, op.Project(input=plan.input, columns=numbered), sources, empty_output().source
-    )
-    relation = lowering.relation_for(columns)
-
-    own_keys = [
-        key.model_copy(update={"expr": column}) for key, column in zip(keys, columns[count:], strict=True)
-    ]
-    ranks = Order.by_keys(relation, own_keys).ranks(relation.rows)
-    live = sorted(np.flatnonzero(relation.rows.mask).tolist(), key=ranks.__getitem__)
-    cells = [cells_by_row(relation.rows, relation.value(column)) for column in columns[:count]]
-    if runs_deferred:
-        circuit.run_deferred()
-    return Result(
-        tuple(column.name for column in plan.columns),
-        [tuple(column.get(row) for column in cells) for row in live],
-        [ranks[row] for row in live],
-        frozenset([1, len(live), *circuit.witness_types]),
-    )
 
 
 def _as_in_pandas(cell: Cell) -> Cell:

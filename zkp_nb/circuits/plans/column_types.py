@@ -95,8 +95,13 @@ class ColumnTypes:
         window, number = self._windows[_key(column)]
         return replace(value, number=number, unit=value.unit * window.step) if window else value
 
-    def close(self) -> None:
-        """Proves what the other constraints rely on. What is left takes a type proof, which later steps can reuse."""
+    def close(self, outputs: Sequence[Source] = ()) -> None:
+        """Proves what the other constraints rely on. What is left takes a type proof, which later steps can reuse.
+
+        Args:
+            outputs: those of a shared circuit, in which no column counts as a copy.
+        """
+        self._sources |= {output.dataset: output for output in outputs}
         circuit, parts = self._circuit, dict[tuple[str, int], set[str]]()
         if self._is_output_an_input:
             circuit.untyped.clear()

@@ -51,6 +51,7 @@ from zkp_nb.util.arrays import np
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.plans.scans.output_groups import OutputGroups
+    from zkp_nb.formats.plan.conditions import Condition
 
 MAX_JOINED: Final = 20
 """Tables in one inner join. Choosing their order takes cubic time."""
@@ -163,19 +164,22 @@ class Lowering:
             self._circuit.settled_ties = tuple(sorted(numbers[plan] for plan in settled if plan in numbers))
         if self._separation:
             self._circuit.settled_ties = self._separation.original_ties(self._circuit.settled_ties)
+        self._finish([self._output])
+        return len(sort.keys) if sort and labels else order.keys
+
+    def _finish(self, outputs: Sequence[Source]) -> None:
+        """Rewrites the constraints of large tables in their cheaper forms, and closes the circuit."""
+        largest = max((source.extent.rows for source in self._sources.values()), default=0)
         if is_scan := self._circuit.is_large(largest) and has_groups(self._bundle):
             from zkp_nb.circuits.plans.scans.tabulation import tabulate  # On first use, like trees.
 
-            tabulate(self._circuit.space(largest), self._dataset_ids())
+            inputs = [self._sources[name] for name in op.tables_of(self._bundle)]
+            tabulate(self._circuit.space(largest), [table.dataset for table in (*inputs, *outputs)])
         if self._circuit.has_gates or is_scan:
             from zkp_nb.circuits.plans.gates import rewrite_as_gates  # On first use, like trees.
 
             rewrite_as_gates(self._circuit, limb_bits(largest))
-        self._circuit.finish({each.extent.rows for each in (*self._sources.values(), self._output)})
-        return len(sort.keys) if sort and labels else order.keys
-
-    def _dataset_ids(self) -> list[str]:
-        return [*(self._sources[name].dataset for name in op.tables_of(self._bundle)), self._output.dataset]
+        self._circuit.finish({each.extent.rows for each in (*self._sources.values(), *outputs)})
 
     def _published_sort_columns(self) -> list[int]:
         """The output columns by which the verifier sees that the rows ascend strictly."""
@@ -206,16 +210,19 @@ class Lowering:
             self._mark_needed(test, (), {})
 
     def _require_conditions(self) -> None:
-        """Requires each filter of a condition to keep all live rows of its input."""
         for condition, test in self._conditions:
-            relation = self._lower(*inputs_of(test))
-            holds = relation.all_true(expressions_of(test))
-            try:
-                relation.rows.require_zero(1 - holds)
-            except StatementFalse:
-                from zkp_nb.circuits.plans.conditions import UnmetCondition
+            self._require_condition(condition, test)
 
-                raise UnmetCondition.of(condition) from None
+    def _require_condition(self, condition: Condition, test: Plan) -> None:
+        """Requires the filter of a condition to keep all live rows of its input."""
+        relation = self._lower(*inputs_of(test))
+        holds = relation.all_true(expressions_of(test))
+        try:
+            relation.rows.require_zero(1 - holds)
+        except StatementFalse:
+            from zkp_nb.circuits.plans.conditions import UnmetCondition
+
+            raise UnmetCondition.of(condition) from None
 
     def _tie_site(self, plan: Plan, words: str, values: Mapping[str, Value]) -> Site:
         site = self._sites[plan] = Site(self._circuit, words, [*values.values()])
@@ -406,7 +413,7 @@ class Lowering:
     def _group_count(self, plan: op.Aggregate, rows: Rows, keys: Sequence[Value]) -> int | None:
         """The number of groups, if it is public and worth a space of its own."""
         count = self._output.extent.rows
-        is_few = keys and 0 < 2 * count <= rows.count > SMALL and plan == _row_count_source(self._plan)
+        is_few = keys and 0 < 2 * count <= rows.count > SMALL and plan == row_count_source(self._plan)
         return count if is_few else None
 
     def _lower_renamed(self, plan: Plan, names: Sequence[str], needed: Collection[str]) -> Relation:
@@ -439,11 +446,11 @@ def has_groups(plan: Plan) -> bool:
     )
 
 
-def _row_count_source(plan: Plan) -> Plan:
+def row_count_source(plan: Plan) -> Plan:
     """The lowest operator that has as many rows as the output."""
     match plan:
         case op.Project() | op.Window() | op.Sort(limit=None, offset=0):
-            return _row_count_source(plan.input)
+            return row_count_source(plan.input)
     return plan
 
 

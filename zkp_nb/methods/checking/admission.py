@@ -7,7 +7,7 @@ has no nulls, then "repeated rows, and nulls in pay and hours" becomes "repeated
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Mapping
 from typing import Final, NamedTuple
 
 from zkp_nb.errors import ZkpError
@@ -81,8 +81,9 @@ class Admission:
         return Admitted(case, MethodRun.on_variants(self._method, case.apply(self._samples)))
 
     def _first_refusing(
-        self, candidate: Admitted, outputs: Iterable[str], suspect: Case | None = None
+        self, candidate: Admitted, outputs: Collection[str], suspect: Case | None = None
     ) -> str | None:
+        candidate.method_run.evaluate(outputs)
         for output in outputs:
             try:
                 candidate.method_run.result_of(output)

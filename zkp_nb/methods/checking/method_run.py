@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 from functools import cached_property
 
 from zkp_nb.errors import TableError, ZkpError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.plan.operators import Project
 from zkp_nb.methods.checking.comparison import Mismatch, first_mismatch, mismatch_with
 from zkp_nb.methods.checking.float32 import tolerance_for
 from zkp_nb.methods.checking.variants import Variant, column_names, select_columns
@@ -17,8 +16,8 @@ from zkp_nb.methods.evaluation import (
     Result,
     Tables,
     bind_frames,
-    evaluate_plan,
-    instantiate,
+    evaluate_outputs,
+    unwrap,
 )
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.proving.project.source_fit import schema_difference
@@ -36,20 +35,25 @@ class MethodRun:
     def __init__(self, method: Method, frames: Mapping[str, Frame]) -> None:
         self.frames = frames
         self._method = method
-        self._plans: dict[str, Project] = {}
-        self._results: dict[str, Result] = {}
+        self._results: dict[str, Result | ZkpError] = {}
 
     @classmethod
     def on_variants(cls, method: Method, variants: Mapping[str, Variant]) -> MethodRun:
         """A method on generated tables."""
         return cls(method, {source: variant.frame() for source, variant in variants.items()})
 
+    def evaluate(self, outputs: Collection[str]) -> None:
+        """Evaluates only these outputs, for a caller that may not ask for others."""
+        if any(output not in self._results for output in outputs):
+            templates = {name: template for name, template in self._method.outputs.items() if name in outputs}
+            with suppress(ZkpError):  # `result_of` raises it.
+                self._results |= evaluate_outputs(templates, self._tables)
+
     def result_of(self, output: str) -> Result:
         """What the method gives. Raises as `evaluate`."""
         if output not in self._results:
-            self._plans[output] = instantiate(self._method.outputs[output], self._tables)
-            self._results[output] = evaluate_plan(self._plans[output], self._tables)
-        return self._results[output]
+            self._results = evaluate_outputs(self._method.outputs, self._tables)
+        return unwrap(self._results[output])
 
     def fails_condition(self, output: str) -> bool:
         """Whether the tables do not meet a condition of an output."""
@@ -62,10 +66,11 @@ class MethodRun:
     def mismatch_with(self, output: str, frame: Frame) -> Mismatch | None:
         """How the script's frame differs from an output. Raises as `evaluate`."""
         result = self.result_of(output)
+        assert result.plan
         tolerance = tolerance_for(self._method, output)
         if {*result.columns} == {*column_names(frame), *index_columns(frame)}:
             with suppress(TableError):
-                return mismatch_with(result, self._plans[output], self._tables, frame, tolerance)
+                return mismatch_with(result, result.plan, self._tables, frame, tolerance)
         # The script may spell the categories in its headings in another way, which takes another plan.
         return first_mismatch(self._method.outputs[output], self._tables, frame, tolerance)
 

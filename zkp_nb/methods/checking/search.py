@@ -217,6 +217,7 @@ class _Search:
             if self._trials.seconds > deadline:
                 return False
             method_run = MethodRun.on_variants(self._method, tables)
+            method_run.evaluate([output])
             try:
                 method_run.result_of(output)
             except ZkpError:

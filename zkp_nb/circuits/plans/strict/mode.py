@@ -15,7 +15,7 @@ from zkp_nb.circuits.plans.strict import cells, fractions, keys
 from zkp_nb.formats.plan.estimate_columns import estimate_columns
 from zkp_nb.formats.plan.expressions import Expr
 from zkp_nb.formats.plan.operators import Plan
-from zkp_nb.formats.plan.precision import Precisions
+from zkp_nb.formats.plan.precision import Precision, Precisions
 from zkp_nb.formats.records import DatasetRecord
 
 
@@ -52,6 +52,20 @@ class StrictMode:
         for condition in conditions:
             self._precisions.columns(condition)
         self._current = self._precisions.of_operators
+
+    @property
+    def compared(self) -> Precision:
+        """The class whose tie margin applies to keys and orders."""
+        return self._precisions.of_operators
+
+    @property
+    def widest_margin(self) -> int | None:
+        """The exponent of the widest tie margin that any of its decisions can have."""
+        return max([self.compared, *self._precisions.of_calls.values()]).tie_margin
+
+    def compare_as(self, precision: Precision) -> None:
+        """Narrows the tie margin of keys and orders to that of a class."""
+        self._current = min(self._current, precision)
 
     @contextmanager
     def call_scope(self, call: Expr) -> Iterator[None]:

@@ -13,10 +13,10 @@ from zkp_nb.circuits.programs.sources import Source
 _LABELS: Final = "packed labels"
 
 
-def choose_label_encoding(circuit: Circuit, inputs: Collection[Source], output: Source) -> None:
+def choose_label_encoding(circuit: Circuit, inputs: Collection[Source], *outputs: Source) -> None:
     """Lets strings that no column gives be packed, if a table has packed strings and no new column is hashed."""
     given = [column for source in inputs for column in source.columns if column.type.kind == "text"]
-    shown = [column for column in output.columns if column.type.kind == "text"]
+    shown = [column for output in outputs for column in output.columns if column.type.kind == "text"]
     hashed = {column.name for column in given if not column.type.words}
     is_packed = any(column.type.words for column in (*given, *shown)) and all(
         column.type.words or column.name in hashed for column in shown

@@ -16,7 +16,7 @@ from zkp_nb.circuits.plans.strings.encodings import memory_of
 from zkp_nb.circuits.plans.terms import ONE
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.formats.methods.template import MAX_CATEGORIES
-from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported
+from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Unsupported
 from zkp_nb.formats.plan.operators import Project
 from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
 from zkp_nb.table import from_frame
@@ -53,8 +53,12 @@ def distinct_values(plan: Project, tables: Mapping[str, BoundTable]) -> list[Lit
     Raises:
         Unsupported: they cannot be categories of a method.
     """
-    relation = _lower(plan, tables)
-    value = relation.value(Column(name=plan.columns[0].name))
+    return distinct_values_of(_lower(plan, tables), Column(name=plan.columns[0].name))
+
+
+def distinct_values_of(relation: Relation, expr: Expr) -> list[Literal]:
+    """As `distinct_values`, of an expression over rows that are lowered."""
+    value = relation.value(expr)
     rows = relation.rows.where(value.present)
     if value.kind not in ("text", "bool", "number") or value.divisor != ONE:
         raise Unsupported(f"Only strings, booleans, integers and decimals can become columns here. {_ADVICE}")
