@@ -3,6 +3,7 @@ from __future__ import annotations
 import json
 import re
 import sys
+import threading
 import xml.etree.ElementTree as ET
 from typing import TYPE_CHECKING
 
@@ -13,7 +14,7 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import current
 from zkp_nb.verification.verdict import verify
 from zkp_nb.views.folding import folded_graph
-from zkp_nb.views.graph import Graph, Node, State
+from zkp_nb.views.graph import Graph, Node, State, graph_of
 from zkp_nb.views.graphview import GRAPH_TYPE, WIDGET_TYPE, graph_bundle, graph_html, graph_text
 from zkp_nb.views.graphwidget import GraphWidget
 from zkp_nb.views.layout import laid_out
@@ -66,6 +67,26 @@ def test_facts_stand_with_their_frame(followed: Notebook) -> None:
     assert any("sum" in fact for fact in _by_name(session.graph().read().nodes)["small"].facts)
 
 
+def test_no_cell_redraws_the_graph_in_its_own_thread(followed: Notebook) -> None:
+    threads = set()
+    current().listeners.append(lambda: threads.add(threading.current_thread().name))
+    followed.run("newer = base[base.x > 20]")
+    followed.run("%zkp_track wait")
+    assert threads == {"zkp-tracking"}
+
+
+def test_frames_that_a_new_run_has_replaced_are_left_out(followed: Notebook) -> None:
+    project = session.project()
+    run_start = project.ledger.size
+    followed.run("small = base[base.x > 20]")
+    followed.run("%zkp_track wait")
+    assert {"small", "tiny"} <= _by_name(session.graph().read().nodes).keys()
+    graph = graph_of(project, current().versions()[-1:], run_start=run_start)
+    assert {"base", "small, version 2"} <= _by_name(graph.nodes).keys()
+    assert not {"small", "tiny"} & _by_name(graph.nodes).keys()
+    assert "2 earlier frames" in graph.note
+
+
 def test_what_is_on_its_way_is_shown(followed: Notebook) -> None:
     with session.lock:
         followed.run("newer = base[base.x > 20]")
@@ -103,7 +124,7 @@ def test_the_widget_redraws_when_a_proof_is_done(followed: Notebook) -> None:
     assert "newer" not in before
     assert "newer" in widget.graph["svg"]
     nodes = {node["name"]: node for node in json.loads(json.dumps(widget.graph["nodes"]))}
-    assert nodes["newer"]["state"] == "✓ proven, dev"
+    assert nodes["newer"]["state"] == "✓ proven, draft"
     assert verify(session.graph().receipt(nodes["newer"]["entry"]))
 
 
@@ -121,7 +142,7 @@ def test_one_bundle_with_every_form(followed: Notebook) -> None:
     bundle = graph_bundle(followed.run("%zkp_graph"))
     assert set(bundle) == {"text/plain", "text/html", "image/svg+xml", WIDGET_TYPE, GRAPH_TYPE}
     assert "<svg" not in bundle["text/html"]
-    assert "small [proven, dev]" in bundle["text/plain"]
+    assert "small [proven, draft]" in bundle["text/plain"]
 
 
 def test_without_quickjs_the_table_stays(followed: Notebook, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -180,8 +201,8 @@ def test_every_state_is_told_without_colour() -> None:
     assert len(set(bodies)) == len(states) - 1, "asserted has the outline of proven, dashed"
     assert "--zkp-dash" in graph_svg(Graph(()))
     dev, other = (graph_svg(Graph((Node("a", "a", 1, (), "proven", "", dev=dev),))) for dev in (True, False))
-    assert ">dev<" in dev
-    assert ">dev<" not in other
+    assert ">untrusted<" in dev
+    assert ">untrusted<" not in other
 
 
 def _versions() -> Graph:

@@ -89,7 +89,7 @@ def test_the_keyboard_alone_goes_everywhere(page: Page) -> None:
 def test_a_click_tells_columns_sentence_and_facts_as_text(page: Page) -> None:
     page.locator('[data-id="b"]').click()
     panel = page.locator(".zkp-graph-panel")
-    assert "<b>dear</b> ✓ proven, dev, 20 rows" in panel.inner_text()
+    assert "<b>dear</b> ✓ proven, untrusted setup, 20 rows" in panel.inner_text()
     assert "Rows with x > 1." in panel.inner_text()
     assert "A fact." in panel.inner_text()
     assert panel.locator("b").count() == 0
@@ -228,5 +228,5 @@ def test_the_saved_picture_has_the_colours_of_the_page_not_those_of_the_system(p
 
 def test_names_roles_and_states_reach_the_accessibility_tree(page: Page) -> None:
     assert page.get_by_role("button", name="orders, 60 rows, committed").count() == 1
-    assert page.get_by_role("button", name="20 rows, proven, dev").count() == 1
+    assert page.get_by_role("button", name="20 rows, proven, untrusted setup").count() == 1
     assert page.get_by_role("region", name="About the chosen frame").count() == 1

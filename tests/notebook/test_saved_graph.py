@@ -25,7 +25,7 @@ def test_a_graph_that_was_shown_early_is_saved_in_its_final_state(tmp_path, monk
     nbclient.execute(saved, cwd=tmp_path, timeout=300)
     printed, graph = saved.cells[3].outputs
     assert "['pending', 'pending']" in printed.text
-    assert "small [proven, dev]" in graph.data["text/plain"]
+    assert "small [proven, draft]" in graph.data["text/plain"]
     assert "pending" not in graph.data["text/plain"]
     assert "proven" in graph.data["image/svg+xml"]
     assert "application/vnd.jupyter.widget-view+json" in graph.data

@@ -62,6 +62,7 @@ class Worker:
         self._schedule = Schedule()
         self._changed = threading.Condition()
         self._running: Job | None = None
+        self._needs_redraw = False
         self._stop = threading.Event()
         self._thread: threading.Thread | None = None
         self.isolation = Isolation()
@@ -88,7 +89,14 @@ class Worker:
         self._start()
         with self._editing() as schedule:
             insort(schedule.jobs, job, key=lambda queued: queued.number)
-        self._tell()
+        self.redraw_soon()
+
+    def redraw_soon(self) -> None:
+        """Has the thread tell the listeners. They build the whole graph, for which no cell should wait."""
+        self._start()
+        with self._changed:
+            self._needs_redraw = True
+            self._changed.notify_all()
 
     def catch_up(self) -> None:
         """Loads a part of the prover in the user's thread, if jobs of earlier cells still wait for it."""
@@ -158,6 +166,9 @@ class Worker:
     def _work(self) -> None:
         is_loading = False
         while not self._stop.is_set():
+            if self._needs_redraw:
+                self._needs_redraw = False
+                self.isolation.run(self._tell)
             with self._changed:
                 job = self._schedule.next_job()
                 if job is None and not is_loading and self._changed.wait(0.2):
@@ -198,6 +209,8 @@ class Worker:
         rows = max([len(job.frame), *(parent.n_rows for parent in committed(job.version.parents))])
         with session.lock, self.isolation.collecting_rarely() if rows <= _SMALL_ROWS else nullcontext():
             project = session.project()
+            if project.ledger_id not in session.run_starts:
+                session.run_starts[project.ledger_id] = project.ledger.size
             project.workspace.tables.pinned = self._parent_ids
             limit = self._schedule.time_limit(rows)
             watchdog = Watchdog(self._stop, limit - job.spent)

@@ -52,7 +52,10 @@ class GraphComm:
             if size != self._size or session.server_url() != self._server:
                 self._server = session.server_url()
                 self._size = size
-                self.tell()
+                if tracker is not None and tracker.on:
+                    tracker.redraw_soon()
+                else:
+                    self.tell()
 
     def tell(self) -> None:
         """Says what the graph is now."""
@@ -68,7 +71,8 @@ class GraphComm:
 
     def _state(self) -> dict[str, Any]:
         # A project is not made only because somebody looks.
-        empty = self._tracker is None and not session.log_size()
+        self._size = session.log_size()
+        empty = self._tracker is None and not self._size
         graph = Graph(()) if empty else session.graph().read()
         state: dict[str, Any] = {"counts": Counter(node.state for node in graph.nodes)}
         state["server"] = session.server_url()

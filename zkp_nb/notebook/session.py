@@ -61,6 +61,9 @@ if TYPE_CHECKING:
 
 _projects: dict[Path, Project] = {}
 
+run_starts: dict[str, int] = {}
+"""For the id of each ledger, its size before tracking first wrote to it."""
+
 MAX_ELEMENTS: Final = 1_000
 """The maximum size of a list or dictionary that is searched for a frame."""
 
@@ -230,6 +233,7 @@ def close() -> None:
     with lock:
         forget_layouts()
         published.clear()
+        run_starts.clear()
         while _projects:
             _projects.popitem()[1].close()
 
@@ -452,7 +456,9 @@ def graph(frame: object | None = None) -> GraphView:
         about = dataset.id
 
     def read() -> Graph:
-        return graph_of(project(), tracking.versions() if tracking is not None else (), about)
+        opened = project()
+        versions = tracking.versions() if tracking is not None else ()
+        return graph_of(opened, versions, about, run_starts.get(opened.ledger_id, 0))
 
     return GraphView(read, _receipt_of, _watch)
 

@@ -176,6 +176,10 @@ class Tracker:
         """
         self._worker.wait(progress)
 
+    def redraw_soon(self) -> None:
+        """Calls the listeners in the background. Tracking must be on."""
+        self._worker.redraw_soon()
+
     def scan_running_cell(self) -> None:
         """Queues the frames that the running cell has made so far. Otherwise they are found when it ends."""
         if not (self.on and self.logs_steps and cells()):

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from dataclasses import replace
 from typing import Final
 
 from zkp_nb.views.graph import Graph, Node
+from zkp_nb.views.superseded import frame_name
 
 FOLD_ABOVE: Final = 20
 """A graph of more nodes opens folded."""
 
-_SUFFIX: Final = re.compile(r"(, version \d+)?(, step \d+)?$")
 _WORST_FIRST: Final = ("failed", "asserted", "pending", "weak", "proven")
 
 
@@ -44,7 +43,7 @@ def opening_graph(graph: Graph) -> Graph:
 
 
 def _is_earlier(parent: Node, child: Node) -> bool:
-    same_frame = _SUFFIX.sub("", parent.name, 1) == _SUFFIX.sub("", child.name, 1)
+    same_frame = frame_name(parent) == frame_name(child)
     return same_frame and not parent.facts and {parent.state, child.state} <= {*_WORST_FIRST}
 
 

@@ -21,7 +21,7 @@ from zkp_nb.circuits.exactness import (
 from zkp_nb.circuits.lineage import Step, tainted_columns
 from zkp_nb.circuits.models.roles import NOUNS, model_kinds
 from zkp_nb.circuits.statement import Statement, parse
-from zkp_nb.circuits.wording import first_few, listed, names_of, quoted
+from zkp_nb.circuits.wording import count_of, first_few, listed, names_of, quoted
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, described, listing
@@ -31,6 +31,7 @@ from zkp_nb.verification.actions import outline_lines
 from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import asserted_reason, output_ids, sentence_of
+from zkp_nb.views.superseded import superseded_ids
 from zkp_nb.views.words import SHAPES, grade_words, type_words
 
 if TYPE_CHECKING:
@@ -72,6 +73,7 @@ class Node:
         model: "linear" or "trees" for a model, and "" for data.
         outline: the lines to show before `sentence`, if that has a query. The items of lists begin with "- ".
         is_deferred: it stays pending until its proof is requested.
+        is_draft: it is shown in its own project, whose setup is a development setup.
     """
 
     id: str
@@ -91,6 +93,7 @@ class Node:
     outline: tuple[str, ...] = ()
     is_padded: bool = False
     is_deferred: bool = False
+    is_draft: bool = False
 
     @property
     def state_words(self) -> str:
@@ -109,8 +112,9 @@ class Node:
 
     @property
     def standing_words(self) -> str:
-        """The state in words, marked "dev" if the proof could be forged."""
-        return self.state_words + (", dev" if self.forgeable else "")
+        """The state in words, with a caveat if the proof could be forged."""
+        caveat = ", draft" if self.is_draft else ", untrusted setup"
+        return self.state_words + (caveat if self.forgeable else "")
 
     @property
     def forgeable(self) -> bool:
@@ -125,11 +129,13 @@ class Graph:
     Attributes:
         unreadable: how many entries are left out because this version cannot read them.
         complete: false if others are left out because there are too many.
+        superseded: how many frames of earlier runs are left out.
     """
 
     nodes: tuple[Node, ...]
     unreadable: int = 0
     complete: bool = True
+    superseded: int = 0
 
     @property
     def note(self) -> str:
@@ -137,6 +143,9 @@ class Graph:
         notes = [] if self.complete else ["Only a part of the log is shown; see zkp log."]
         if any(node.is_deferred for node in self.nodes):
             notes.append(f"Costly steps are deferred. {HOW_TO_REQUEST}")
+        if self.superseded:
+            frames = count_of(self.superseded, "earlier frame")
+            notes.append(f"Not shown: {frames} that this run has replaced; see zkp log.")
         if self.unreadable:
             entries = "1 entry" if self.unreadable == 1 else f"{self.unreadable:,} entries"
             notes.append(f"Not shown: {entries} that this version cannot read; see zkp log.")
@@ -216,13 +225,17 @@ def _plan_operations(plan: Plan) -> list[str]:
     return found or ["select"]
 
 
-def graph_of(project: Project, versions: Sequence[Version] = (), about: str | None = None) -> Graph:
+def graph_of(
+    project: Project, versions: Sequence[Version] = (), about: str | None = None, run_start: int = 0
+) -> Graph:
     """The graph of a project.
 
     Args:
         versions: what tracking has seen; those that are pending or failed are shown too.
         about: a dataset id, to show only what it came from and what came from it.
+        run_start: the size of the log when tracking began.
     """
+    earlier: set[str] = set()
     ledger = project.ledger
     records: dict[str, DatasetRecord] = {}
     names: dict[str, str] = {}
@@ -232,6 +245,8 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
         entry = logged.entry
         if isinstance(entry, DatasetEntry):
             records.setdefault(entry.record.id, entry.record)
+            if logged.index < run_start and project._digest_of(entry.record.id):
+                earlier.add(entry.record.id)
             return None
         if entry.kind == "register":
             return None
@@ -295,7 +310,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
     used = {parent for _, _, _, parents, _ in steps.values() for parent in parents}
     models = model_kinds((part for statement in proven.values() for part in statement.parts), records)
     setups = {record.srs_id for record in records.values()}
-    forgeable = {each for each in setups if project.origin_of_setup(each) in FORGEABLE}
+    origins = {setup: project.origin_of_setup(setup) for setup in setups}
     unfinished = {
         each
         for version in versions
@@ -321,7 +336,8 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
                 facts=tuple(facts.get(each, ())),
                 entry=index,
                 outline=tuple(outlines.get(index, ())),
-                dev=state != "asserted" and record.srs_id in forgeable,
+                dev=state != "asserted" and origins[record.srs_id] in FORGEABLE,
+                is_draft=origins[record.srs_id] == "dev",
                 kind=kind,
                 unlinked=tuple(it.name for it in record.columns if (each, it.name) in lost),
                 model=models.get(each, ""),
@@ -333,7 +349,9 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
 
         nodes = merge_recommitted(nodes, records, project)
     unreadable = sum(isinstance(each, Unreadable) for each in found)
-    return Graph(tuple(nodes if about is None else _around(nodes, about)), unreadable, complete)
+    nodes = nodes if about is None else _around(nodes, about)
+    hidden = superseded_ids(nodes, earlier - {about}, {*map(_name, versions)})
+    return Graph(tuple(node for node in nodes if node.id not in hidden), unreadable, complete, len(hidden))
 
 
 def _entries(project: Project, about: str | None) -> tuple[list[LoggedEntry | Unreadable], bool]:

@@ -121,8 +121,9 @@ def legend(graph: Graph) -> Element:
         for style, words in _LEGEND.items()
         if style in present
     ]
-    if any(node.forgeable for node in graph.nodes):
-        keys.append(element("span", element("span", "dev", class_="zkp-key zkp-key-dev"), " untrusted setup"))
+    for word in sorted({_setup_word(node) for node in graph.nodes if node.forgeable}):
+        meaning = " development setup " if word == "draft" else " untrusted setup"
+        keys.append(element("span", element("span", word, class_=f"zkp-key zkp-key-{word}"), meaning))
     return element("p", keys, class_="zkp-legend")
 
 
@@ -242,7 +243,7 @@ def _node(node: Node, corner: str, chain: Lineage | None) -> str:
         f'{clip}<text class="zkp-name" y="18">{escape(_fitting(node.name))}</text>'
         f'<text class="zkp-state" y="36">{SHAPES[node.state]} {node.state_words}</text>'
         f'<text class="zkp-foot" y="52">{" · ".join(foot[:2])}</text></svg>'
-        f"{_DEV if node.forgeable else ''}</g>"
+        f"{_setup_tag(node) if node.forgeable else ''}</g>"
     )
 
 
@@ -274,10 +275,18 @@ def _outline(node: Node) -> str:
     return box
 
 
-_DEV: Final = (
-    f'<g class="zkp-tag"><rect x="{WIDTH - 42}" y="25" width="32" height="15" rx="3"/>'
-    f'<text x="{WIDTH - 26}" y="36" text-anchor="middle">dev</text></g>'
-)
+def _setup_word(node: Node) -> str:
+    return "draft" if node.is_draft else "untrusted"
+
+
+def _setup_tag(node: Node) -> str:
+    word = _setup_word(node)
+    width = 34 if node.is_draft else 54
+    left = WIDTH - 6 - width
+    return (
+        f'<g class="zkp-tag zkp-tag-{word}"><rect x="{left}" y="25" width="{width}" height="15" rx="3"/>'
+        f'<text x="{left + width // 2}" y="36" text-anchor="middle">{word}</text></g>'
+    )
 
 
 def _short(rows: int) -> str:
