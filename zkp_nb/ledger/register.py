@@ -18,6 +18,7 @@ from zkp_nb.formats.register import CustodyEvent, RegisterError
 from zkp_nb.ledger.http import Http, Refused, nonsense, safe_url
 from zkp_nb.ledger.remote import PATIENCE, RemoteLedger
 from zkp_nb.progress import Progress
+from zkp_nb.util.connection import current_connection
 from zkp_nb.util.files import data_folder, write_private
 from zkp_nb.verification.register.fetching import is_own_server
 from zkp_nb.verification.register.rules import AgreementState, verified_state
@@ -30,7 +31,7 @@ _BUNDLE_LEAVES: Final = 256
 def describe_ledger(url: str) -> MethodLedger:
     """Asks the server that the user typed for the address and key that an agreement names."""
     url = safe_url(url)
-    if os.environ.get("ZKP_NB_SERVER"):
+    if current_connection().server:
         _require_own_server(url)
     with closing(_connect(url)) as http:
         described = http.json(_API, missing=True)
@@ -176,7 +177,7 @@ def _leaves(http: Http, size: int, progress: Progress | None) -> Iterator[bytes]
 
 
 def _connect(address: str) -> Http:
-    return Http(address, os.environ.get("ZKP_NB_TOKEN") or None, None, PATIENCE)
+    return Http(address, current_connection().token, None, PATIENCE)
 
 
 def _require_own_server(address: str) -> None:

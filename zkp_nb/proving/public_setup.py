@@ -26,6 +26,9 @@ if TYPE_CHECKING:
 MIRROR: Final = "https://pse-trusted-setup-ppot.s3.eu-central-1.amazonaws.com/pot28_0080"
 """Where the ceremony's organisers publish the files `ppot_0080_NN.ptau`."""
 
+_BYTES_PER_POWER: Final = 64 + 128
+"""A point in each of the two groups."""
+
 
 @dataclass(frozen=True)
 class PublicSetup:
@@ -88,6 +91,12 @@ def install_public(
             srs_id = None if save else _installed(ceremony, lanes, depths)
             srs_id = srs_id or _install(file, ceremony, lanes, depths, save, progress)
     return PublicSetup(srs_id, ceremony, most_rows(lanes, depths))
+
+
+def bytes_to_download(rows: int) -> int:
+    """The size of the powers that `install_public` would read; 0 if that setup is installed."""
+    lanes, depths = grids_for(rows)
+    return 0 if _installed(PSE, lanes, depths) else lanes * max(depths) * _BYTES_PER_POWER
 
 
 def _file_in(location: str, count: int) -> str:

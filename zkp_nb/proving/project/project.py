@@ -7,7 +7,6 @@ record is logged, and a proof is logged before its receipt is returned.
 from __future__ import annotations
 
 import copy
-import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import replace
@@ -45,6 +44,7 @@ from zkp_nb.proving.vault.vault import FILE_NAME
 from zkp_nb.receipt import Dataset, Receipt, without_project
 from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
+from zkp_nb.util.connection import Connection, current_connection
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.known import KnownLogs
 from zkp_nb.verification.openings import AnyOpening, Opening
@@ -123,6 +123,7 @@ class Project:
         self.written_of: Callable[[VariableAt], Written] = lambda variable: Written()
         self.watched: Callable[[bool], AbstractContextManager[Progress | None]] = lambda quiet: nullcontext()
         self._is_closed = False
+        self._connection: Connection | None = None
         self.parentage = Parentage(self._tables, self._ledger)
         self.published = set[str]()
         self._streams = Streams(folder, self._vault, self._prover)
@@ -158,8 +159,9 @@ class Project:
             >>> project.folder.name
             '.zkp'
         """
-        server = os.environ.get("ZKP_NB_SERVER")
-        setting = os.environ.get("ZKP_NB_PROVER") or "local"
+        connection = current_connection()
+        server = connection.server
+        setting = connection.prover
         chosen = cast('Literal["local", "remote"] | Prover', setting)  # `connect` refuses other strings
         if setting.startswith(_DASK_SCHEMES):
             from zkp_nb.proving.distributed import Distributed
@@ -167,7 +169,7 @@ class Project:
             chosen = Distributed(setting)
         if not server:
             return cls(project_folder(folder), None if isinstance(chosen, str) else chosen)
-        return cls.connect(server, os.environ.get("ZKP_NB_TOKEN") or None, prover=chosen, folder=folder)
+        return cls.connect(server, connection.token, prover=chosen, folder=folder)
 
     @classmethod
     def connect(
@@ -205,7 +207,10 @@ class Project:
         if isinstance(prover, str):
             prover = RemoteProver(url, token, tell=tell) if prover == "remote" else LocalProver()
         ledger = RemoteLedger(url, token, verification_key=prover.verification_key)
-        return cls(project_folder(folder), prover, ledger)
+        project = cls(project_folder(folder), prover, ledger)
+        is_remote = isinstance(prover, RemoteProver) and prover.url == ledger.url
+        project._connection = Connection(ledger.url, token, "remote" if is_remote else "local")
+        return project
 
     def __repr__(self) -> str:
         if server := getattr(self.ledger, "url", ""):

@@ -17,6 +17,7 @@ from urllib.parse import urlsplit
 from zkp_nb.errors import LedgerError
 from zkp_nb.formats.history import MAX_HISTORY_BYTES
 from zkp_nb.formats.methods.ledger import server_of
+from zkp_nb.util.connection import current_connection
 
 _SECONDS: Final = 15
 
@@ -24,7 +25,7 @@ _SECONDS: Final = 15
 def fetch_history(address: str, reference: str, challenge: str) -> tuple[int, bytes]:
     """Returns the HTTP status and the body of the ledger's answer. Raises `LedgerError` if there is none."""
     asking = request.Request(f"{address}/register/{reference}/history?challenge={challenge}")
-    token = os.environ.get("ZKP_NB_TOKEN", "").strip()
+    token = (current_connection().token or "").strip()
     if is_own_server(address) and re.fullmatch("[!-~]+", token):
         asking.add_header("Authorization", f"Bearer {token}")
     try:
@@ -41,7 +42,7 @@ def fetch_history(address: str, reference: str, challenge: str) -> tuple[int, by
 
 def is_own_server(address: str) -> bool:
     """Whether ZKP_NB_SERVER names this server. Only then does it get the token: anyone can write an address."""
-    return server_of(os.environ.get("ZKP_NB_SERVER", "")) == server_of(address)
+    return server_of(current_connection().server) == server_of(address)
 
 
 def _opener(address: str) -> request.OpenerDirector:
