@@ -52,7 +52,7 @@ from zkp_nb.util.shared_work import shared_by
 from zkp_nb.util.text import printable
 
 SUFFIX: Final = ".method"
-VERSION: Final = 3
+VERSION: Final = 4
 MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_OUTPUTS: Final = 10_000
 MAX_PLANS_BYTES: Final = 3 * 1024 * 1024
@@ -64,7 +64,17 @@ _FAMILIES: Final = {
 _VERSION_3_FIELDS: Final = ("nonce", "ledger", "public_files", "notebook")
 """A method without any of these is made as version 2, so that an unchanged script keeps its id."""
 
+_VERSION_4_FIELDS: Final = ("author_vouches",)
+
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
+
+
+def least_version(fields: Mapping[str, object]) -> int:
+    """The earliest version from 2 on that has these fields of a method."""
+    notebook = fields.get("notebook")
+    if any(map(fields.get, _VERSION_4_FIELDS)) or (isinstance(notebook, Notebook) and notebook.has_charts):
+        return 4
+    return 3 if any(map(fields.get, _VERSION_3_FIELDS)) else 2
 
 
 def type_family(kind: object) -> str:
@@ -169,6 +179,7 @@ class Method(Document):
     Attributes:
         organisation, period: what the handovers of its sources must state; "" for anything.
         named_in_handovers: they must also name this method.
+        author_vouches: the author holds the data, and no independent custodian signs them.
         setup: the only trusted setup that its proofs may use.
         nonce: random digits, which give each new agreement a new id.
         ledger: where its handovers and results must be filed.
@@ -184,11 +195,12 @@ class Method(Document):
     """
 
     kind: Literal["method"] = "method"
-    version: Literal[1, 2, 3] = 2
+    version: Literal[1, 2, 3, 4] = 2
     name: _Name
     organisation: Label = Field(default="", exclude_if=lambda text: not text)
     period: Label = Field(default="", exclude_if=lambda text: not text)
     named_in_handovers: bool = Field(default=False, exclude_if=lambda is_named: not is_named)
+    author_vouches: bool = Field(default=False, exclude_if=lambda vouches: not vouches)
     setup: MethodSetup | None = Field(default=None, exclude_if=lambda setup: setup is None)
     nonce: str = Field(default="", pattern="^([0-9a-f]{32})?$", exclude_if=lambda nonce: not nonce)
     ledger: MethodLedger | None = Field(default=None, exclude_if=lambda ledger: ledger is None)
@@ -240,6 +252,8 @@ class Method(Document):
         for field in _VERSION_3_FIELDS:
             if self.version < 3 and getattr(self, field):
                 raise MethodError(f"A method of version {self.version} has no field `{field}`.")
+        if self.version < 4 and least_version(vars(self)) == 4:
+            raise MethodError(f"A method of version {self.version} has a field of version 4.")
         if self.ledger and not (self.named_in_handovers and self.setup):
             raise MethodError("Only an agreement can name a ledger.", todo="Use `zkp agree`.")
         if self.version < 3 and any(source.has_schema for source in self.sources.values()):
@@ -419,8 +433,8 @@ class Method(Document):
         return self._with_fields(timestamps=(*self.timestamps, base64.b64encode(response).decode()))
 
     def _with_fields(self, **fields: object) -> Method:
-        if self.version == 2 and any(map(fields.get, _VERSION_3_FIELDS)):
-            fields["version"] = 3
+        if self.version > 1:
+            fields["version"] = max(self.version, least_version(fields))
         try:
             return Method.model_validate({name: getattr(self, name) for name in Method.model_fields} | fields)
         except ValidationError as error:

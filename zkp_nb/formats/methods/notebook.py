@@ -13,6 +13,7 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import Frozen
+from zkp_nb.formats.methods.charts import Chart
 
 MAX_CELLS: Final = 2_000
 MAX_RESULTS: Final = 2_000
@@ -70,6 +71,7 @@ class TablePart(Frozen):
         formats: by the name of a column. `float_format` applies to the floats of all other columns.
         max_rows: a longer table has only its first and last `edge_rows` rows. None if it is always whole.
         edge_columns: only this many columns at each end are shown. None if all are.
+        chart: how the table is drawn, from version 4 of methods on.
     """
 
     output: _Name
@@ -80,6 +82,7 @@ class TablePart(Frozen):
     max_rows: Annotated[int, Field(ge=1, lt=2**31)] | None = None
     edge_rows: Annotated[int, Field(ge=0, lt=2**31)] = 0
     edge_columns: Annotated[int, Field(ge=1, lt=2**31)] | None = None
+    chart: Chart | None = None
 
 
 Part: TypeAlias = _Text | ValuePart | TablePart
@@ -153,6 +156,12 @@ class Notebook(Frozen):
         if any(cell.results for cell in self.cells if cell.kind == "markdown"):
             raise MethodError("A Markdown cell has no results.")
         return self
+
+    @property
+    def has_charts(self) -> bool:
+        """Whether it says how a table is drawn."""
+        parts = (part for result in self.results() for part in result.parts)
+        return any(isinstance(part, TablePart) and part.chart for part in parts)
 
     def results(self) -> Iterator[ShownResult]:
         """Yields the results of all cells."""

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from zkp_nb.circuits.wording import count_of
-from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.document import Method, least_version
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.methods.assembling import MadeMethod, ScriptRefused, assemble_method, method_notes
 from zkp_nb.methods.checking import check_method
@@ -70,11 +70,10 @@ class ShownMaker:
         method = assemble_method(self.title, self.compilation, selection.outputs, self.renames, self.signers)
         fields = {name: getattr(method, name) for name in Method.model_fields}
         fields |= {
-            "version": 3,
             "notebook": notebook_of(self.script, selection.results),
             "files": selection.files(),
         }
-        method = Method.model_validate(fields)
+        method = Method.model_validate(fields | {"version": max(method.version, least_version(fields))})
         return with_rule(method, self.rule) if self.rule else method
 
     def _without(self, method: Method, report: CheckReport, reason: str) -> Method:

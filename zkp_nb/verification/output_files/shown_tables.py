@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from decimal import Decimal
 from functools import cached_property
@@ -11,6 +12,7 @@ from typing import Final
 from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.notebook import ROW_COUNT, TablePart, TableStyle, iteration_column
 from zkp_nb.verification.output_files.grid import Cell, Grid, Time, is_number
+from zkp_nb.verification.output_files.shown_charts import ShownChart, shown_chart
 
 _GAP: Final = "..."
 _MAX_PADDING: Final = 100
@@ -23,6 +25,7 @@ class ShownTable:
     Attributes:
         labels: how many of its first columns label the rows.
         footer: the full length of a table that is shortened; otherwise empty.
+        chart: what is drawn from it, if anything.
     """
 
     style: TableStyle
@@ -30,6 +33,7 @@ class ShownTable:
     rows: Sequence[Sequence[str]]
     labels: int
     footer: str = ""
+    chart: ShownChart | None = None
 
     @property
     def is_inline(self) -> bool:
@@ -117,7 +121,11 @@ def shown_table(part: TablePart, grid: Grid, iteration: tuple[int, ...]) -> Show
         for row in (*header, *texts):
             row.insert(labels + part.edge_columns, _GAP)
     has_footer = length != len(rows) or not rows
-    return ShownTable(part.style, header, texts, labels, f"[{length} rows]" if has_footer else "")
+    chart = None
+    if part.chart and not (part.max_rows or part.edge_columns):
+        with suppress(TableError):  # The table is shown without it.
+            chart = shown_chart(part.chart, grid.names, [row[end:] for row in rows])
+    return ShownTable(part.style, header, texts, labels, f"[{length} rows]" if has_footer else "", chart)
 
 
 def _header_of(grid: Grid, part: TablePart) -> list[list[str]]:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
+from zkp_nb.formats.methods.charts import Chart
 from zkp_nb.formats.methods.notebook import Notebook, Part, ShownResult, TablePart, ValuePart
 from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.util.text import printable
@@ -16,6 +17,12 @@ LEFT_OUT_HEADINGS: Final = frozenset({_WITHHELD_HEADING, _UNCONFIRMED_HEADING})
 
 _TICKS: Final = re.compile("[✓✔✅☑⍻🗸🗹🮱]\ufe0f?")
 _VERBS: Final = {"value": "shows", "text": "prints", "chart": "plots", "file": "writes"}
+_CHARTS: Final = {
+    "area": "an area chart",
+    "box": "a box plot",
+    "heatmap": "a heat map",
+    "histogram": "a histogram",
+}
 
 
 def without_ticks(text: str) -> str:
@@ -67,12 +74,21 @@ def _part_words(part: Part, result: ShownResult) -> str:
         )
         return without_ticks(
             f"the table {identifier(part.output)}" + (f" (with {formats})" if formats else "")
-        )
+        ) + (_chart_words(part.chart) if part.chart else "")
     if isinstance(part, ValuePart):
         output = "" if result.values == result.name else f"{identifier(result.values or '')}."
         spec = f":{part.spec}" if part.spec else ""
         return without_ticks(f"{{{output}{identifier(part.column)}{spec}}}")
     return _quote(part.removesuffix("\n"))
+
+
+def _chart_words(chart: Chart) -> str:
+    """Its kind, and all the author's words in it."""
+    words = [chart.figure_title, chart.title]
+    for scale in (chart.position, chart.value, chart.series, chart.panel):
+        words += [scale.title, *scale.listed, *scale.names]
+    quoted = ", ".join(_quote(text) for text in dict.fromkeys(words) if text)
+    return f" as {_CHARTS.get(chart.mark, f'a {chart.mark} chart')}" + (f" with {quoted}" if quoted else "")
 
 
 def _reason_line(result: ShownResult) -> str:
