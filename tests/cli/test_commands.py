@@ -322,7 +322,7 @@ def test_output_fits_into_every_code_page(here: Path, encoding: str) -> None:
     )
     assert done.returncode == 0, done.stderr
     said = done.stdout.decode(encoding)
-    assert said.startswith("✓ Δοκιμή.zkp: " if encoding == "utf-8" else "+ "), said
+    assert said.startswith("✓ Δοκιμή.zkp: " if encoding == "utf-8" else "+ <U+0394><U+03BF>"), said
 
 
 @pytest.mark.parametrize("command", ["verify", "trace"])

@@ -90,3 +90,36 @@ def test_what_the_compiler_assumed_is_traced(code, row, column, tmp_path, monkey
     rows = [row for finding in refusal.findings for row in finding.rows()]
     assert (6, True) in {(row.row, column in row.values) for row in rows}, refusal.report()
     assert min(row.row for row in rows) >= 5, refusal.report()
+
+
+def test_a_string_without_a_proof_is_named(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    code = "s.groupby(s.sex.str.upper()).pay.sum().to_csv('out.csv')"
+    (finding,) = refusal_of([code], f"{DUMMY}5,Straße,7,2020-01-01\n{DUMMY}").findings
+    assert [(row.row, row.values) for row in finding.rows()] == [(6, {"sex": "Straße"})]
+
+
+def test_a_condition_has_the_branches_of_its_definitions(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    code = "pd.cut(s.pay, range(0, 99, 9)).astype(str).value_counts().to_csv('out.csv')"
+    (finding,) = refusal_of([code], f"{DUMMY}5,F,700,2020-01-01\n").findings
+    assert "(81, 90]" in finding.sentence
+
+
+@pytest.mark.parametrize(
+    ("code", "cause"),
+    [
+        (
+            "b = pd.concat([s, s]); r = b.drop(b[b.pay < 15].index).groupby('sex').pay.sum()",
+            "no label may repeat",
+        ),
+        (
+            "r = s.groupby(pd.to_datetime(s.day).dt.to_period('M')).pay.sum().resample('Q').sum()",
+            "Resampling periods",
+        ),
+    ],
+)
+def test_a_refused_script_is_told_the_cause(tmp_path, monkeypatch, code, cause):
+    monkeypatch.chdir(tmp_path)
+    with pytest.raises(zkp.ZkpError, match=cause):
+        refusal_of([code, "r.to_csv('out.csv')"], DUMMY)

@@ -18,8 +18,9 @@ import pyrage
 import pytest
 
 import zkp_nb as zkp
-from tests.parties.conftest import PAYROLL, members_of, party
+from tests.parties.conftest import PAYROLL, members_of, party, repack
 from zkp_nb.cli import run
+from zkp_nb.parties.encryption import open_handover
 from zkp_nb.parties.sizes import unpacked_size
 from zkp_nb.util.scratch import confidential_folder
 
@@ -75,11 +76,34 @@ def test_a_correction_does_not_replace_an_encrypted_handover_with_a_readable_one
     for dry_run in (True, False):
         with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
             zkp.make_handover(raised, job.agreement, correction="Refused", dry_run=dry_run)
+        with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
+            zkp.make_handover(raised, job.agreement, correction="Refused", dry_run=dry_run, out="renamed")
+    assert not Path("renamed.handover").exists()
     assert first.path.read_bytes() == sent
     (statement,) = zkp.make_handover(raised, job.agreement, correction="A rise", to=key).statements
     assert (statement.corrects, statement.reason) == (first.statements[0].id, "A rise")
     first.path.unlink()
     assert not zkp.make_handover(raised, job.agreement).recipients
+
+
+def test_armor_after_a_blank_line_is_opened_with_a_file_of_mixed_keys(job, temporary, monkeypatch):
+    identity = pyrage.x25519.Identity.generate()
+    armored = pyrage.encrypt(job.handover.path.read_bytes(), [identity.to_public()], armored=True)
+    Path("mailed.handover").write_bytes(b"\r\n" + armored + b"\n")
+    monkeypatch.setenv("ZKP_NB_ENCRYPTION_KEY", "keys.txt")
+    Path("keys.txt").write_text("AGE-SECRET-KEY-PQ-1QQQ\n")
+    with pytest.raises(zkp.ZkpError, match="needs an X25519 key"):
+        zkp.encryption_key()
+    Path("keys.txt").write_text(f"AGE-SECRET-KEY-PQ-1QQQ\n{identity}\n")
+    with open_handover("mailed.handover", temporary) as bundle:
+        assert zkp.Method.in_bundle(bundle).id == job.agreement.method.id
+
+
+def test_a_damaged_setup_names_the_agreement(job, temporary):
+    repack(job.agreement.path, {"setup.bases": members_of(job.agreement.path)["setup.bases"][:-7]})
+    with pytest.raises(zkp.ZkpError, match=r"total\.agreement is damaged") as refusal:
+        zkp.make_handover(PAYROLL, job.agreement)
+    assert str(temporary) not in str(refusal.value)
 
 
 def test_a_wrong_key_never_gives_an_unencrypted_handover(job, capsys):

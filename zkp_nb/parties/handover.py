@@ -163,7 +163,7 @@ def write_handover(
         setup = bundle.extract(SETUP, scratch)
         filed = filed_state(method)
         with (
-            under_setup(setup, method, progress),
+            under_setup(setup, method, progress, bundle.name),
             closing(_open_project(project, may_upload=not (method.ledger or recipients))) as opened,
             restored_on_failure(opened.folder / "frames" / method.id, scratch / "frames") as frames,
         ):
@@ -175,7 +175,14 @@ def write_handover(
             check_stays_encrypted(target, recipients)
             sources = [(file, name) for file, (name, _) in zip(files, named, strict=True)]
             outcome = hand_over(
-                opened, sources, method, options, progress, own_sources=own_sources, filed=filed
+                opened,
+                sources,
+                method,
+                options,
+                progress,
+                own_sources=own_sources,
+                filed=filed,
+                is_encrypted=bool(recipients),
             )
         preview = outcome.preview
         assert preview

@@ -84,7 +84,9 @@ def prove_result(
         method = _common_method(bundles)
         target = bundle_path(out or method.file_stem, "result")
         filed = filed_state(method)
-        stack.enter_context(under_setup(bundles[0].extract(SETUP, scratch), method, progress))
+        stack.enter_context(
+            under_setup(bundles[0].extract(SETUP, scratch), method, progress, bundles[0].name)
+        )
         project = stack.enter_context(closing(Project.open(scratch / "project")))
         statements = _adopt_sources(project, method, bundles, scratch)
         if filed:

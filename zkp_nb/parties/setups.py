@@ -6,7 +6,7 @@ import shutil
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from os import PathLike
+from os import PathLike, fspath
 from pathlib import Path
 
 from zkp_nb import srs
@@ -67,7 +67,8 @@ def write_setup(
     with ceremony.powers_file(source) as original:
         file = folder / (BASES if holds_bases(original) else SETUP)
         shutil.copyfile(original, file)
-    capacity, contributions = ceremony.contributions(file)
+    with _naming_origin(file, fspath(source)):
+        capacity, contributions = ceremony.contributions(file)
     is_public = bool(ceremony.public_start(file))
     known = known_contributions()
     is_trusted = is_public or any(known.get(contribution.id) == YOU for contribution in contributions)
@@ -91,14 +92,33 @@ def write_setup(
 
 
 @contextmanager
-def under_setup(source: Path, method: Method, progress: Progress | None) -> Iterator[None]:
-    """Checks and installs the setup that came with a method. Projects that are opened inside use it."""
-    with ceremony.powers_file(source) as file:
+def under_setup(source: Path, method: Method, progress: Progress | None, sent_in: str = "") -> Iterator[None]:
+    """Checks and installs the setup that came with a method. Projects that are opened inside use it.
+
+    Args:
+        sent_in: the file that `source` was extracted from, for messages.
+    """
+    with ceremony.powers_file(source) as file, _naming_origin(file, sent_in or str(source)):
         srs_id = ceremony.install(file, stage(progress, "set-up"))
         lanes = held_lanes(file)
     require_setup(method, srs.known_key(srs_id))
     with srs.using(srs_id, lanes):
         yield
+
+
+@contextmanager
+def _naming_origin(copy: Path, origin: str) -> Iterator[None]:
+    """An error about a temporary copy names the file that the user has."""
+    try:
+        yield
+    except SetupError as error:
+        if str(copy) not in str(error):
+            raise
+        raise SetupError(
+            f"The trusted setup in {origin} is damaged or incomplete.",
+            why=(error.why or error.what).replace(str(copy), origin),
+            todo="Ask its sender for the file again.",
+        ) from None
 
 
 def _write_new(

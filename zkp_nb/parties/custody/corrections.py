@@ -31,6 +31,8 @@ DIFFERENCING_RISK: Final = (
     "Whoever has both the earlier and the corrected result can compare them. If only a few rows changed, "
     "that can reveal those people's values, even where small groups are suppressed."
 )
+_ENCRYPTED: Final = ".encrypted"
+"""The suffix of an empty file beside a record. Earlier releases could not read a record with a further field."""
 
 
 class _Signed(Document):
@@ -53,6 +55,7 @@ class StatementSigner:
     Args:
         correction: the reason, if the custodian calls it a correction.
         filed: the ledger's last event for each source; None without a ledger.
+        is_encrypted: the file for the analyst will be.
     """
 
     def __init__(
@@ -61,6 +64,8 @@ class StatementSigner:
         method: Method | None,
         correction: str | None = None,
         filed: Mapping[str, CustodyEvent] | None = None,
+        *,
+        is_encrypted: bool = False,
     ) -> None:
         if method and method.ledger and filed is None:
             raise MethodError(
@@ -72,10 +77,19 @@ class StatementSigner:
         self._is_agreement = bool(method and method.named_in_handovers)
         self._reason = "" if correction is None else parse_reason(correction)
         self._filed = filed
+        self._is_encrypted = is_encrypted
         self._pending: dict[Path, _Signed] = {}
 
     def check(self, source: str, table: Table, terms: HandoverTerms) -> None:
-        """Refuses, before it is committed, a table that is known to need a correction."""
+        """Refuses, before it is committed, a table that is known to need a correction or encryption."""
+        marker = self._path(source, terms).with_suffix(_ENCRYPTED)
+        if self._reason and not self._is_encrypted and marker.exists():
+            raise MethodError(
+                f"The earlier handover of {fence(source)} was encrypted, but its correction is not. "
+                "Nothing was signed.",
+                todo="Add --to KEY with the analyst's key (to= in Python). "
+                f"For a correction without encryption, delete {marker} first.",
+            )
         previous = self._previous(source, terms)
         if previous and not self._reason:
             digest = self._digest_of(previous, source, terms)
@@ -122,6 +136,8 @@ class StatementSigner:
         """Records the statements. Call it last, since a handover that failed needs no correction."""
         for path, signed in self._pending.items():
             try:
+                if self._is_encrypted:
+                    write_private(path.with_suffix(_ENCRYPTED), "")
                 write_private(path, signed.canonical())
             except OSError as error:
                 raise LedgerError(

@@ -70,6 +70,7 @@ def hand_over(
     *,
     own_sources: Collection[str] | None = None,
     filed: AgreementState | None = None,
+    is_encrypted: bool = False,
 ) -> HandoverOutcome:
     """Checks and signs the tables in some files. Nothing is committed until every check has passed.
 
@@ -77,8 +78,15 @@ def hand_over(
         files: each with the name of its source, if that is given.
         own_sources: the only sources that the files may hold.
         filed: what the agreement's ledger holds, if it names one.
+        is_encrypted: the file for the analyst will be.
     """
-    signer = StatementSigner(project.endorser, method, options.correction, filed.latest if filed else None)
+    signer = StatementSigner(
+        project.endorser,
+        method,
+        options.correction,
+        filed.latest if filed else None,
+        is_encrypted=is_encrypted,
+    )
     terms = terms_for(method, options.organisation, options.period, options.any_method)
     if method and method.setup:
         require_setup(method, project._prover.verification_key())

@@ -72,6 +72,13 @@ def check_sources(
             violations = find_violations(method, bind_frames(frames)) or [Violation(sentence, ())]
             raise UnmetConditions(violations, _condition_advice(method, name)) from None
         except StatementError as error:
+            from zkp_nb.parties.custody.violations.unprovable import (
+                unprovable_rows,
+            )  # Only a refusal needs it.
+
+            # The inspection lists all infinite numbers itself.
+            if "infinite" not in error.why and (violations := unprovable_rows(template, frames, error)):
+                raise UnmetConditions(violations, _condition_advice(method, name)) from None
             raise MethodError(
                 f"{fence(name)} cannot be proven on these data, so nothing is signed.",
                 why=f"{error.what} {error.why}".strip(),

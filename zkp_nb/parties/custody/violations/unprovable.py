@@ -18,22 +18,24 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.methods.evaluation import bind_frames, evaluate_plan, instantiate
 from zkp_nb.parties.custody.files.raw import Positions
-from zkp_nb.parties.custody.inspection import SourceCells
+from zkp_nb.parties.custody.inspection import SourceCells, Violation
 from zkp_nb.table import Table
 
-MAX_ROWS: Final = 5
+_MAX_ROWS: Final = 5
 """That are listed. Each can cost two evaluations of the whole output."""
 
 _PROBES: Final = 8
 
 
-def unprovable_cells(
-    template: Template, tables: Mapping[str, Table], error: StatementError
-) -> list[SourceCells]:
-    """The first cells that cause the error; none if no single row does. The tables must have no padding."""
+def unprovable_rows(
+    template: Template, frames: Mapping[str, object], error: StatementError
+) -> list[Violation]:
+    """The error with the first cells that cause it; empty if no single row does. The frames must have no padding."""
+    tables = {name: bound.table for name, bound in bind_frames(frames).items()}
     for source in template.sources if {*template.sources} <= tables.keys() else ():
         if cells := _Search(without_checks(template), tables, source, error).cells():
-            return cells
+            limit = f"Only the first {_MAX_ROWS} rows are listed." if len(cells) == _MAX_ROWS else ""
+            return [Violation(" ".join(filter(None, [error.what, error.why, limit])), cells)]
     return []
 
 
@@ -50,7 +52,7 @@ class _Search:
         good = next((row for row in probes if not self._fails(table.take([row]))), None)
         if good is None:
             return []
-        rows = [*islice(self._bad_rows(np.arange(table.n_rows)), MAX_ROWS)]
+        rows = [*islice(self._bad_rows(np.arange(table.n_rows)), _MAX_ROWS)]
         return [SourceCells(self.source, self._bad_columns(row, good), np.array([row])) for row in rows]
 
     def _bad_rows(self, rows: Positions) -> Iterator[int]:
