@@ -180,11 +180,17 @@ class TypeUses:
         families: it can tell whether they hold numbers, strings or times.
         asked: it was given their dtypes.
         exact: it can tell whether they hold integers or floats.
+        texts: it was told that they hold text, though their reader would give floats if they were empty.
+        labelled: it has replaced their codes by labels. Only the text of a code without one would show their type.
+        takes_texts_for_floats: in this translation, it is told that the `texts` hold floats.
     """
 
     families: set[str] = field(default_factory=set)
     asked: set[str] = field(default_factory=set)
     exact: set[str] = field(default_factory=set)
+    texts: set[str] = field(default_factory=set)
+    labelled: set[str] = field(default_factory=set)
+    takes_texts_for_floats: bool = False
 
 
 class Context:

@@ -27,6 +27,7 @@ from zkp_nb.frontends.sql.assumptions import (
     type_conditions,
     with_conditions,
     with_plain_spaces,
+    with_regular_times,
 )
 from zkp_nb.frontends.sql.database import execute
 from zkp_nb.frontends.sql.statements import Statement, split_statements
@@ -103,7 +104,7 @@ class Queries:
             try:
                 self._check_path(statement, path)
                 if problems.keys().isdisjoint(chain):
-                    candidate = _template(statement.query, headers, kinds)
+                    candidate = _template(statement.query, headers, kinds, is_method=is_method)
                     if is_method:
                         check_inner_order(statement.query, candidate.plan)
                     template = candidate
@@ -222,11 +223,17 @@ class Queries:
 
 
 def _template(
-    query: str, headers: Mapping[str, pl.DataFrame], kinds: Mapping[str, Mapping[str, str]]
+    query: str,
+    headers: Mapping[str, pl.DataFrame],
+    kinds: Mapping[str, Mapping[str, str]],
+    *,
+    is_method: bool = False,
 ) -> Template:
     schemas = {table: [*columns] for table, columns in kinds.items()}
     translate = partial(plan_of, query, schemas)
     plan: op.Plan = with_plain_spaces(translate(kinds))
+    if is_method:
+        plan = with_regular_times(plan, query)
     if (empty := execute(query, headers)) is None:
         raise StatementError(
             "DuckDB cannot run the query on tables of these types.", todo="Run it there to see why."

@@ -21,7 +21,7 @@ _WRAPPERS: Final = "time|capture|prun"
 """Magics that run their code once, as it stands."""
 
 _HARMLESS: Final = re.compile(
-    r"%(matplotlib|config|(re)?load_ext|autoreload|autosave|pip|conda|precision|whos?|pwd|ls|watermark|zkp_\w+)\b"
+    r"%(matplotlib|config|(re)?load_ext|autoreload|autosave|pip|conda|precision|whos?|pwd|ls|watermark|zkp(_\w+)?)\b"
     r"|!\s*(pip3?|conda|ls|dir|pwd|head|tail|wc|cat|echo|date)\b[^>;&|]*$|\?|[\w.]+\?+$"
 )
 _TEXT_CELLS: Final = re.compile(r"%%(html|markdown|latex|javascript|js|svg)\b", re.IGNORECASE)

@@ -137,6 +137,18 @@ def _correlations(x: Any, y: Any) -> Any:
     return matrix
 
 
+def _outer(left: Any, right: Any) -> Any:
+    if isinstance(right, Table):
+        if isinstance(left, Table):
+            raise Unsupported(
+                "`outer` of two columns is not supported.", todo='Use `merge(how="cross")`, and multiply.'
+            )
+        return Transposed(_outer(right, left))
+    if not isinstance(left, Table):
+        return _array([[first * second for second in right] for first in left])
+    return _column_stack([as_array(left).ravel() * factor for factor in right])
+
+
 def _histogram(values: Any, bins: Any = 10) -> Any:
     if isinstance(bins, int | str):
         raise Unsupported("`histogram` is supported only with a list of edges.")
@@ -314,6 +326,7 @@ _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "isclose": _are_close,
     "allclose": lambda x, y, rtol=1e-5, atol=1e-8: _reduction("all", _are_close(x, y, rtol, atol)),
     "corrcoef": _correlations,
+    "outer": _outer,
     "histogram": _histogram,
     "where": _where,
     **{name: getattr(polynomials, name) for name in ("polyfit", "polyval", "poly1d")},

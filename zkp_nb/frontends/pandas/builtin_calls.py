@@ -13,6 +13,7 @@ from string import Formatter
 from typing import Any
 
 import numpy as np
+import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic, strings, times
@@ -146,7 +147,13 @@ def passed_to(self: Scalar | Row, function: Any, *args: Any, **options: Any) -> 
         )
         return Scalar(reduce(arithmetic.add, spans))
     if owner is datetime and name == "strptime":
-        return Scalar(times.to_datetime(self.col, format=args[1]))
+        return Scalar(times.parse_times(self.col, format=args[1]))
+    if function is pd.Period and args[0] is self and self.col.kind in ("string", "time"):
+        if len(args) + len(options) != 2:
+            raise Unsupported(
+                "`Period` needs its frequency here.", todo='Give it, as in `pd.Period(month, "M")`.'
+            )
+        return Scalar(times.to_period(times.parse_times(self.col), *args[1:], **options))
     if function in (date, datetime) and len(args) == 3:
         return Scalar(c.computed("make_date", "time", *args))
     if isinstance(function, type) and issubclass(function, np.number) and len(args) == 1:

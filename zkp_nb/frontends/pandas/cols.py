@@ -251,7 +251,7 @@ def guarded(function: Callable[..., Col], *args: Any, **options: Any) -> Col:
     try:
         return function(*args, **options)
     except Unsupported as error:
-        return opaque(error.what)
+        return opaque(f"{error.what} {error.todo}".rstrip() if is_general() else error.what)
     except (TypeError, ValueError, KeyError, AttributeError, IndexError):
         name = getattr(function, "__name__", "<").strip("_")
         return opaque(
@@ -307,6 +307,17 @@ def shown_dtype(col: Col) -> Any:
         raise Unsupported(reason)
     categories(col)
     note_type_use(col, is_asked=True)
+    return asked_dtype(col)
+
+
+def asked_dtype(col: Col) -> Any:
+    """As `dtype_of`, for code that may treat text unlike numbers; see `TypeUses.texts`."""
+    is_read_text = col.kind == "string" and col.null_is_nan and col.categories is col.domain is None
+    if is_general() and is_read_text:
+        types = CONTEXT.get().types
+        types.texts.update(underlying_names(col.expr))
+        if types.takes_texts_for_floats:
+            return np.dtype(float)
     return dtype_of(col)
 
 
@@ -467,6 +478,9 @@ def number(col: Col) -> Col:
 
 def text(col: Col) -> Col:
     """It as Python prints it."""
+    if col.kind == "mixed" and is_general():
+        types = CONTEXT.get().types
+        types.exact |= types.labelled.intersection(underlying_names(col.expr))
     if col.kind in TEXT or col.kind == "null":
         return col
     if isinstance(col.expr, Literal):

@@ -19,14 +19,14 @@ from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.compound_cells import parts_in
-from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.frame import DataFrame, refuse_first_rows
 from zkp_nb.frontends.pandas.index import levels_from
 from zkp_nb.frontends.pandas.merging import concat
 from zkp_nb.frontends.pandas.overflow import with_type
 from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, listed
-from zkp_nb.frontends.pandas.times import as_read
+from zkp_nb.frontends.pandas.times import as_read, require_known_offset
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.signatures.binding import Binding, bound_attribute
@@ -76,7 +76,7 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
         unit=str(getattr(dtype, "tz", None) or ""),
         null_is_nan=source.null_is_nan,
     )
-    col = with_type(col, dtype)
+    col = require_known_offset(with_type(col, dtype), getattr(dtype, "tz", None))
     return as_read(for_any_data(col, Rows.scan(source)) if c.is_general() else col, source.kinds.get(name))
 
 
@@ -141,7 +141,15 @@ class Blank(Symbolic):
         self.__dict__ = made.__dict__
         self.__class__ = DataFrame  # type: ignore[assignment]
 
+    def __setattr__(self, name: str, value: object) -> None:
+        if name in vars(self).get("pending", ()) and name != "pending":
+            self[name] = value
+        else:
+            super().__setattr__(name, value)
+
     def __setitem__(self, label: Any, value: Any) -> None:
+        if self.empty and not isinstance(value, (*_LISTS, Table, Row)):
+            refuse_first_rows(value)
         self.pending[label] = value
         is_listed = isinstance(value, list) and any(isinstance(it, Symbolic) for it in value)
         is_listed |= c.is_general() and isinstance(value, _LISTS)

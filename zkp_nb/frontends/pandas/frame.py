@@ -14,7 +14,7 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, stored
 from zkp_nb.frontends.pandas.values import Values, invoked, labels_index
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, refusal
 
 
 class DataFrame(Table):
@@ -69,11 +69,6 @@ class DataFrame(Table):
             found.taken_from = self, key
         return found
 
-    def header(self) -> pd.DataFrame:
-        """A real frame without rows, with its labels and dtypes."""
-        found = pd.DataFrame({at: pd.Series(dtype=c.dtype_of(col)) for at, col in enumerate(self.cols)})
-        return found.set_axis(self.columns, axis=1)
-
     @property
     def dtypes(self) -> Any:
         return pd.Series([c.shown_dtype(each) for each in self.cols], self.columns, object)
@@ -81,7 +76,7 @@ class DataFrame(Table):
     def select_dtypes(self, include: Any = None, exclude: Any = None) -> Any:
         numbers = pd.DataFrame({"int": [0], "float": [0.0]}).select_dtypes(include, exclude)
         self._require_known_types(is_exact=len(numbers.columns) == 1)
-        numbered = self.header().set_axis(range(len(self.cols)), axis=1)
+        numbered = pd.DataFrame({at: pd.Series(dtype=c.asked_dtype(col)) for at, col in enumerate(self.cols)})
         return self.picked(self.ruler().iloc[:, numbered.select_dtypes(include, exclude).columns.to_numpy()])
 
     def _require_known_types(self, *, is_exact: bool = False) -> None:
@@ -124,6 +119,8 @@ class DataFrame(Table):
 
     def put(self, label: Any, value: Any) -> None:
         """Sets or adds one column."""
+        if self.known_length == 0:
+            refuse_first_rows(value)
         col, ruler = stored(c.guarded(self.column_from, value), label), self.ruler()
         ruler[label] = len(self.cols)
         self.become(self.but(cols=[*self.cols, col]).picked(ruler))
@@ -137,6 +134,8 @@ class DataFrame(Table):
         return found
 
     def insert(self, loc: int, column: Any, value: Any, allow_duplicates: bool = False) -> None:
+        if self.known_length == 0:
+            refuse_first_rows(value)
         cols = [*self.cols[:loc], c.guarded(self.column_from, value), *self.cols[loc:]]
         self.become(self.but(columns=self.columns.insert(loc, column), cols=cols))
 
@@ -181,3 +180,17 @@ class DataFrame(Table):
         if not isinstance(other, Symbolic) and pd.api.types.is_list_like(other):
             return [c.constant(each) for each in other]
         return super().spread(other)
+
+
+def refuse_first_rows(value: object) -> None:
+    """Refuses a new column of a frame without rows, unless it is a scalar. The frame would take on its rows."""
+    if isinstance(value, Table):
+        has_rows = value.known_length != 0
+    elif isinstance(value, Symbolic):
+        has_rows = not isinstance(value, Values) or value.dimensions > 0
+    else:
+        has_rows = pd.api.types.is_list_like(value) and not (isinstance(value, list) and not value)
+    if has_rows and c.is_general():
+        raise refusal(
+            value, "An empty frame gets its rows from this column. Write `pd.DataFrame({name: column})`."
+        )

@@ -1,4 +1,4 @@
-"""Before pandas 3, `replace` makes a numeric column of one in which no string is left."""
+"""Calls of `replace` that turn all labels of a column into codes, or all codes into labels."""
 
 from __future__ import annotations
 
@@ -11,11 +11,15 @@ from zkp_nb.frontends.pandas import arithmetic, conditions
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.relations.deferred import underlying_names
 from zkp_nb.frontends.symbolic import CONTEXT
 
 
 def recoded_numbers(table: Table, original: Col, pairs: Mapping[object, object]) -> Col | None:
-    """The result of `replace` if it leaves no string in the dummy data, which becomes a condition. Otherwise None."""
+    """The result of `replace` if it leaves no string in the dummy data, which becomes a condition. Otherwise None.
+
+    Before pandas 3, such a column becomes numeric.
+    """
     spreads = CONTEXT.get().spreads
     is_plain = original.categories is None and original.domain is None and not original.masked
     if c.COPY_ON_WRITE or not (spreads and is_plain) or table.group_scope:
@@ -33,4 +37,27 @@ def recoded_numbers(table: Table, original: Col, pairs: Mapping[object, object])
         if spreads.peek(table.rows, strings_left.expr).as_python() == 0:
             numbers = c.mapped(original, pairs, earlier)
             return c.require(is_number, replace(numbers, first=lambda: None))
+    return None
+
+
+def labelled_codes(table: Table, codes: Col, pairs: Mapping[object, object]) -> Col | None:
+    """The result of `replace` if it gives each code of the dummy data a label. Otherwise None.
+
+    One empty cell makes pandas read the codes as floats, so this does not depend on their type.
+    """
+    context = CONTEXT.get()
+    if not (context.spreads and c.may_be_float(codes)) or codes.masked or table.group_scope:
+        return None
+    if any(constant(new).kind not in ("string", "null") for new in pairs.values()):
+        return None
+    is_labelled = c.logic("or", [c.is_null(codes), arithmetic.is_in(codes, [*pairs])])
+    codes_left = conditions.row_count(table, c.negated(is_labelled))
+    with suppress(ZkpError):
+        if context.spreads.peek(table.rows, codes_left.expr).as_python() == 0:
+            context.types.labelled.update(underlying_names(codes.expr))
+            places = int(codes.kind == "float")
+            rounded = c.computed("round_even", "float", codes, places)
+            labels = c.mapped(codes, pairs, c.computed("format_number", "string", rounded, places, ""))
+            is_exact = c.logic("or", [is_labelled, arithmetic.compare("=", codes, rounded)])
+            return c.require(is_exact, replace(labels, kind="mixed", number_kind="float"))
     return None

@@ -411,6 +411,10 @@ def stack(
     future_stack: bool = c.COPY_ON_WRITE,
     by_row: bool = True,
 ) -> Any:
+    state, original = vars(self).get("transpose_of", (None, None))
+    if by_row and state and state == _state_of(self):  # This needs no list of the original's row labels.
+        cells = unstack(original)
+        return cells if future_stack or dropna is False else cells.dropna()
     columns = self.columns
     alone = columns.nlevels == 1
     moved = columns.get_level_values(level if not alone else 0)
@@ -480,6 +484,8 @@ def transpose(self: Table) -> Any:
     result = of_cells(self.columns, index, records)
     # An operation along its rows can use the original's columns, and then needs no label.
     vars(result)["transposed"] = result.cols, result.levels, self.but()
+    if c.is_general() and len(self.levels) == self.columns.nlevels == 1 and not self.has_sorted_index():
+        vars(result)["transpose_of"] = _state_of(result), self.but()
     return result
 
 

@@ -567,7 +567,8 @@ def of_cells(
         [c.constant(it) for it in real.get_level_values(at)] for at in range(len(names)) if real is not None
     ]
     if not records:
-        return of_cells(None, labels, [[c.constant(None)] * len(labels)]).kept(c.constant(False))
+        empty = of_cells(None, labels, [[c.constant(None)] * len(labels)]).kept(c.constant(False))
+        return empty.but(listed=(empty.rows.members, 0))
     parts, shapes = zip(*map(c.harmonised, (*keys, *zip(*records, strict=True))), strict=True)
     titles = [str("value" if each is None else each) for each in (*names, *labels)]
     rows, exprs = combining.of_scalars(

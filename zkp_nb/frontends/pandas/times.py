@@ -6,7 +6,7 @@ import calendar
 import re
 from collections.abc import Callable
 from dataclasses import replace
-from datetime import date, datetime, time
+from datetime import date, datetime, time, tzinfo
 from functools import partial, reduce
 from typing import Any, Final
 
@@ -19,10 +19,14 @@ from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.frontends.time_formats import Parser, has_adjacent_numbers, is_read_alike
 
 _DAY: Final = 86_400
 _MONTHS: Final = {"month": 1, "quarter": 3, "year": 12}
 _HOUR: Final = 3600
+_EARLIEST: Final = datetime(1677, 9, 21, 0, 12, 43, 145225)
+_LATEST: Final = datetime(2262, 4, 11, 23, 47, 16, 854775)
+_END_OF_PYTZ: Final = datetime(2038, 1, 1)
 _PERIODS: Final = {"M": "month", "Q": "quarter", "Y": "year", "A": "year", "D": "day", "W": "week"}
 _RANGES: Final = {"month": range(1, 13), "quarter": range(1, 5), "weekday": range(7), "hour": range(24)}
 _floor_div, _floor_mod = a.BINARY["floordiv"], a.BINARY["mod"]
@@ -263,11 +267,39 @@ def to_datetime(
     if utc:
         found = to_datetime(col, errors, dayfirst, format, unit)
         return (_converted if found.unit else _localized)(found, "UTC")
+    parsed = parse_times(col, errors, dayfirst, format, unit)
+    if c.COPY_ON_WRITE or not c.is_general() or col.kind in ("time", "period"):
+        return parsed
+    if errors != "coerce" and not CONTEXT.get().catches(ValueError):
+        return parsed
+    # Before pandas 3, times are nanoseconds in 64 bits.
+    parsed = c.once(parsed)
+    is_outside = c.logic(
+        "or", [a.compare("<", parsed, constant(_EARLIEST)), a.compare(">", parsed, constant(_LATEST))]
+    )
+    inside = c.case([(is_outside, constant(None))], parsed)
+    return inside if errors == "coerce" else c.require_parsed(col, inside)
+
+
+def parse_times(
+    col: Col,
+    errors: str = "raise",
+    dayfirst: bool = False,
+    format: str | None = None,
+    unit: str | None = None,
+    parser: Parser = "pandas",
+) -> Col:
+    """As `to_datetime`, for times of any year."""
     if col.kind in ("time", "period") or (col.kind == "object" and hasattr(col.first(), "year")):
         return _as_kind("time", col) if col.kind == "period" else replace(col, kind="time")
     if unit is not None:
         return a.add(constant(pd.Timestamp(0)), to_timedelta(col, unit))
     if col.kind in ("int", "float") and format == "%Y":
+        if errors == "coerce" and c.is_general():
+            is_year = c.logic(
+                "and", [a.compare(">=", col, constant(1000)), a.compare("<=", col, constant(9999))]
+            )
+            col = c.case([(is_year, col)], constant(None))
         return computed("make_date", "time", col, 1, 1)
     if is_inferred := format in (None, "ISO8601", "mixed"):
         sample = col.first() or next(iter(col.values() or []), None)
@@ -277,6 +309,9 @@ def to_datetime(
     strings = c.text(replace(col, kind="int") if col.kind == "float" else col)
     parsed = computed("strptime", "time", strings, format, nullable=errors != "raise")
     if not is_inferred:
+        goes_on = errors == "coerce" or CONTEXT.get().catches(ValueError)
+        if goes_on or (parser == "polars" and has_adjacent_numbers(format)):
+            parsed = c.require(Col(is_read_alike(strings.expr, format, parser), "bool", False), parsed)
         return parsed if errors == "coerce" else c.require_parsed(strings, parsed)
     if c.is_general() and re.match("%m.%d|%Y.?%[md]" if dayfirst else "%d.%m|%Y.?%d", format):
         raise Unsupported(
@@ -327,12 +362,32 @@ def _tz_localize(col: Col, tz: Any) -> Col:
     )
     is_repeated = a.compare(">", moment, _plus(before, 1, _HOUR))
     is_skipped = a.compare("<", after, _plus(moment, 1, _HOUR))
-    return c.require(c.negated(c.logic("or", [is_repeated, is_skipped])), moment)
+    return c.require(c.negated(c.logic("or", [is_repeated, is_skipped])), require_known_offset(moment, tz))
 
 
 def _converted(col: Col, tz: Any) -> Col:
     local = computed("timezone", "time", str(tz or "UTC"), col)
-    return _localized(local, tz)
+    return require_known_offset(_localized(local, tz), tz)
+
+
+def require_known_offset(col: Col, tz: str | tzinfo | None) -> Col:
+    """Times in a zone. pandas 2 takes zones from pytz, which stops changing the clocks after 2037."""
+    if not c.is_general() or tz is None:
+        return col
+    before, after = (
+        {pd.Timestamp(year, month, 15).tz_localize(tz).utcoffset() for month in (1, 7)}
+        for year in (2037, 2039)
+    )
+    if len(before) == len(after):
+        return col
+    col = c.once(col)
+    plain = replace(col, masked=False)
+    local = computed("timezone", "time", str(tz), plain)
+    in_pandas = a.add(computed("timezone", "time", "UTC", plain), constant(after.pop()))
+    differs = c.logic(
+        "and", [a.compare(">=", local, constant(_END_OF_PYTZ)), a.compare("!=", local, in_pandas)]
+    )
+    return c.require(c.negated(differs), col)
 
 
 def _as_kind(kind: c.Kind, col: Col) -> Col:

@@ -102,7 +102,7 @@ def cast(col: Col, dtype: Any, *, strict: bool = True) -> Col:
     elif kind == "string" and was in ("string", "int", "float"):
         col = c.text(require_whole(col))
     elif kind == "time" and was in ("time", "string"):
-        col = times.to_datetime(col, "raise" if strict else "coerce")
+        col = times.parse_times(col, "raise" if strict else "coerce", parser="polars")
         if dtype == pl.Date and times.has_local_clock(col):
             raise Unsupported("A cast of times in a zone to dates is not supported. Use `dt.date()`.")
         if c.is_general() and dtype == pl.Datetime:

@@ -200,9 +200,18 @@ def _strptime(col: Col, dtype: Any, format: str | None = None, *, strict: bool =
         raise Unsupported("This way of reading times is not supported.")
     sample = col.first()
     if format is None and isinstance(sample, str) and re.match(r"\d\d[-/.]\d\d[-/.]\d{4}", sample):
-        found = times.to_datetime(col, "raise" if strict else "coerce", dayfirst=True)
+        found = times.parse_times(col, "raise" if strict else "coerce", dayfirst=True, parser="polars")
     else:
-        found = times.to_datetime(col, "raise" if strict else "coerce", format=format and _expanded(format))
+        found = times.parse_times(
+            col, "raise" if strict else "coerce", format=format and _expanded(format), parser="polars"
+        )
+    if "%f" in (format or "") and dtype != pl.Date:  # polars counts these digits as nanoseconds.
+        plain = replace(found, masked=False)
+        found = c.require(c.negated(a.compare(">", plain, times.floor(plain, "s"))), found)
+    if not strict and c.is_general() and re.match("%[aA]", format or ""):  # polars checks the weekday.
+        weekday = computed("lower", "string", times.strftime(found, "%a"))
+        given = computed("lower", "string", computed("substring", "string", col, 1, 3))
+        found = c.case([(a.compare("=", weekday, given), found)], constant(None))
     if "%y" in (format or ""):  # polars reads 69 as 2069, and a plan as 1969.
         year = replace(computed("year", "int", found), masked=False)
         found = c.require(a.compare("!=", year, constant(1969)), found)

@@ -24,6 +24,7 @@ from zkp_nb.formats.plan.expressions import (
 )
 from zkp_nb.frontends.building import string
 from zkp_nb.frontends.sql import Kinds
+from zkp_nb.frontends.time_formats import is_read_alike
 
 _WIDER: Final = {"int": "float64", "date": "timestamp"}
 _ZERO: Final = Literal(type="number", value="0")
@@ -81,6 +82,18 @@ def with_plain_spaces(plan: op.Plan) -> op.Plan:
         return node
 
     return rewrite(plan, add_check)
+
+
+def with_regular_times(plan: op.Plan, query: str) -> op.Plan:
+    """The plan, which proves that the query's `strptime` meets no string that only DuckDB can read."""
+
+    def add_check(node: Node) -> Node:
+        match node:
+            case Call(function="strptime", args=(text, Literal(value=time_format))):
+                return call("checked", is_read_alike(text, time_format, "duckdb"), node)
+        return node
+
+    return rewrite(plan, add_check) if "strptime" in query.lower() else plan
 
 
 def _has_kind(value: Expr, kind: str) -> Expr:

@@ -31,6 +31,7 @@ from zkp_nb.methods.compiler import files, flow, polars_values, writers
 from zkp_nb.methods.compiler.categories import unknown_probe
 from zkp_nb.methods.compiler.cell_writes import require_row
 from zkp_nb.methods.compiler.chosen_columns import chosen_column
+from zkp_nb.methods.compiler.constant_calls import Computable, computed_attribute
 from zkp_nb.methods.compiler.constant_tables import constant_stand_in, is_constant_table
 from zkp_nb.methods.compiler.containers import add_pairs, call_method, entries_of, item_of_list, value_for
 from zkp_nb.methods.compiler.environment import Environment, from_environment
@@ -45,6 +46,7 @@ from zkp_nb.methods.compiler.subplots import AxesArray
 from zkp_nb.methods.compiler.truth import is_in_row_function
 from zkp_nb.methods.compiler.unknown_code import derive, rebind, spoil_all
 from zkp_nb.methods.compiler.values import (
+    ABSENT,
     Bound,
     Choice,
     Foreign,
@@ -93,6 +95,8 @@ def attribute(owner: Value, name: str) -> Value:
         return member
     if isinstance(owner, DataFrame) and name == "_get_numeric_data":
         return Bound(owner, name, owner.numeric)
+    if isinstance(owner, Computable) and (computed := computed_attribute(owner, name)) is not ABSENT:
+        return computed
     if isinstance(owner, Unknown):
         if writers.is_writer(name) or name == "zkp":
             return _special_attribute(owner, name)
@@ -216,6 +220,8 @@ def set_attribute(owner: Value, name: str, value: Value) -> None:
     if isinstance(owner, Choice):
         flow.for_option(owner, lambda option: set_attribute(option, name, value), value)
     elif isinstance(owner, Unknown):
+        if isinstance(owner, Computable):
+            owner.resolve = lambda: None  # It is no longer the object that the library made.
         if name != "use_inf_as_na":
             spoil_all([owner], owner)
         else:

@@ -13,10 +13,12 @@ from typing import Final
 
 import numpy as np
 import pandas as pd
+from pandas.api.typing import DataFrameGroupBy, SeriesGroupBy
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.cols import require_present
 from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.python.libraries import ASKED_OF_STAND_INS
@@ -169,6 +171,8 @@ def _dictionary(items: Value, /, **named: Value) -> Value:
 def _real_type(value: Symbolic) -> type | None:
     if type(value).__module__.startswith("zkp_nb.frontends.polars"):
         return getattr(pl, type(value).__name__, None)
+    if type(value) is GroupBy:
+        return SeriesGroupBy if isinstance(value.table, Series) else DataFrameGroupBy
     if type(value) in (DataFrame, Series, Row) and not (value.container or value.by_position):
         return pd.DataFrame if isinstance(value, DataFrame) else pd.Series
     return None
@@ -219,7 +223,7 @@ def _has_attribute(owner: Value, name: Value) -> Value:
     if isinstance(owner, Unknown) or not isinstance(name, str):
         return derive([owner, name, current().unknown("`hasattr` needs a known object and name.")])
     if isinstance(owner, Symbolic | Module):
-        real = _real_type(owner) if isinstance(owner, Symbolic) else None
+        real = _real_type(owner) if isinstance(owner, Symbolic) and type(owner) is not GroupBy else None
         if real is None or name in ("str", "dt", "cat"):
             value = (
                 access.attribute(owner, name) if real is None and not isinstance(owner, Scalar) else ABSENT

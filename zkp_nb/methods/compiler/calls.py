@@ -29,6 +29,7 @@ from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import access, builtin_calls, flow, heap, polars_values
 from zkp_nb.methods.compiler.applying import apply_function
 from zkp_nb.methods.compiler.categories import has_placeholder, unknown_probe
+from zkp_nb.methods.compiler.constant_calls import computed_call
 from zkp_nb.methods.compiler.constant_tables import constant_stand_in, has_constant_table, is_constant_table
 from zkp_nb.methods.compiler.containers import call_method, collect, entries_of, pairs_of, unzipped
 from zkp_nb.methods.compiler.environment import from_environment
@@ -49,6 +50,7 @@ from zkp_nb.methods.compiler.unknown_code import (
     spoil_all,
 )
 from zkp_nb.methods.compiler.values import (
+    ABSENT,
     HOOKS,
     SCRIPT_CLASS,
     Bound,
@@ -109,6 +111,8 @@ def call(function: Value, /, *args: Value, **options: Value) -> Value:
     if isinstance(function, Choice):
         return flow.for_option(function, lambda option: call(option, *args, **options), args, options)
     function = function.as_function() if isinstance(function, Module) else function
+    if (computed := computed_call(function, args, options)) is not ABSENT:
+        return computed
     if isinstance(function, Unknown):
         return call_unknown(function, args, options)
     if function is zip and is_open(args):

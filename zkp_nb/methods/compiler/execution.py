@@ -41,6 +41,7 @@ _RECURSION_LIMIT: Final = 6_000
 def executed(session: Session, spreads: Spreads) -> Iterator[None]:
     """Runs the script of a session. Its stand-ins can be used inside the block."""
     script, context = session.script, CompilerContext(spreads)
+    context.types = session.types
     with ExitStack() as stack:
         stack.callback(SESSION.reset, SESSION.set(session))
         stack.callback(CONTEXT.reset, CONTEXT.set(context))
@@ -65,7 +66,6 @@ def executed(session: Session, spreads: Spreads) -> Iterator[None]:
                 session.stop("The script fails on any data.", "Check that it runs in plain Python.")
             flow.resume(end)
             write_variables()
-        session.types = context.types
         yield
 
 

@@ -18,6 +18,7 @@ from zkp_nb.frontends.equivalents.registry import has_equivalents
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
 from zkp_nb.frontends.symbolic import CONTEXT, Unknown
 from zkp_nb.methods.compiler import documents, files, readers
+from zkp_nb.methods.compiler.constant_calls import library_member
 from zkp_nb.methods.compiler.environment import Environment, from_environment, get_variable
 from zkp_nb.methods.compiler.exceptions import exit_script
 from zkp_nb.methods.compiler.session import current
@@ -45,7 +46,7 @@ _PURE: Final = _any_of(r"""
     pathlib pytz re statistics string textwrap tomllib typer types typing typing_extensions unicodedata zlib zoneinfo
     csv/(reader|DictReader)
     ast/literal_eval io/(String|Bytes)IO os/(path|sep|pardir|curdir|linesep|getcwd|chdir|fspath|PathLike|name)
-    sys/(argv|maxsize|float_info|version_info|platform) polars/exceptions scipy/special
+    sys/(argv|maxsize|float_info|version_info|platform) polars/exceptions scipy/(special|constants)
     yaml/((safe_|full_)?load|(Safe|Full)Loader|YAMLError) zkp_nb/methods/compiler""")
 _READING: Final = _any_of("""
     pandas polars numpy scipy statsmodels sklearn lifelines linearmodels fairlearn pingouin tableone patsy xgboost
@@ -128,7 +129,7 @@ class Module(Library):
             "" if path.startswith(("pandas.", "polars.")) else "Compute the value with pandas or polars."
         )
         reason = current().reason(f"`{path}` is not supported.", rewrite)
-        return Foreign(reason, only_reads=only_reads, name=path.rpartition(".")[2])
+        return library_member(Foreign(reason, only_reads=only_reads, name=path.rpartition(".")[2]), path)
 
     def public_names(self) -> list[str]:
         """What `import *` binds."""

@@ -10,6 +10,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 from pathlib import Path
@@ -21,8 +22,10 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of
+from zkp_nb.formats.plan.guards import with_guards
 from zkp_nb.frontends.categories import Spread, Spreads
 from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.symbolic import TypeUses
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, CompiledResult, Problem
 from zkp_nb.methods.compiler.execution import executed
 from zkp_nb.methods.compiler.guards import TooManyPaths
@@ -30,6 +33,7 @@ from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
 from zkp_nb.methods.compiler.probing import relevant_pivots
 from zkp_nb.methods.compiler.pure_libraries import libraries_to_compile
 from zkp_nb.methods.compiler.restriction_search import least_restricted
+from zkp_nb.methods.compiler.schema.empty_columns import value_guards
 from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session, Site
 from zkp_nb.methods.compiler.shown.results import draft_shown, without_dummy_texts
 from zkp_nb.methods.compiler.sources import DummyFiles, compile_with_sources
@@ -89,8 +93,10 @@ class _Passes:
         self._answers = [*script.answers]
         self._canonical = cache(lambda plan: canonical_plan(plan, files.schemas))
         self._libraries = frozenset[str]()
+        self._guards: dict[Path, list[op.Plan]] = {}
         self._first = self._with_libraries(least_restricted(self._run))
         self._restrictions = self._first.session.restrictions
+        self._guard_against_empty_columns()
         self._with_rare_categories: set[Path] = set()
         self._probes: dict[frozenset[int], _Run] = {}
 
@@ -124,11 +130,34 @@ class _Passes:
         self._libraries = best.session.compiled_libraries
         return best
 
+    def _guard_against_empty_columns(self) -> None:
+        """See `schema.empty_columns`."""
+        asked = self._first.session.types.texts
+        if not asked:
+            return
+        probe = self._run(self._restrictions, takes_texts_for_floats=True)
+        for path in self._first.drafts:
+            if plan := self._first.plan_of(path):
+                probed = probe.plan_of(path)
+                with suppress(ZkpError):  # `_compiled` reports a plan that is not valid.
+                    plans = self._canonical(plan), probed and self._canonical(probed)
+                    self._guards[path] = [*value_guards(*plans, asked, self._files.files)]
+        self._first = replace(self._first, drafts=self._with_guards(self._first.drafts))
+
+    def _with_guards(self, drafts: Mapping[Path, Draft]) -> dict[Path, Draft]:
+        guarded = {**drafts}
+        for path, draft in drafts.items():
+            if draft.plan and self._guards.get(path):
+                guarded[path] = replace(draft, plan=with_guards(draft.plan, self._guards[path]))
+        return guarded
+
     def _run(
         self,
         restrictions: frozenset[Site],
         is_written: Callable[[object], bool] | None = None,
         only: frozenset[int] | None = None,
+        *,
+        takes_texts_for_floats: bool = False,
     ) -> _Run:
         session = Session(
             self._script,
@@ -137,6 +166,7 @@ class _Passes:
             has_placeholders=is_written is not None,
             restrictions=restrictions,
             compiled_libraries=self._libraries,
+            types=TypeUses(takes_texts_for_floats=takes_texts_for_floats),
         )
 
         def values_of(_: int | None, plan: op.Project) -> list[Literal]:
@@ -152,7 +182,9 @@ class _Passes:
         try:
             with executed(session, spreads):
                 shown, drafts = draft_shown() if self._script.shown.is_on else ([], draft_outputs())
-                return _Run(session, spreads.all, drafts, tuple(computed_variables()), shown)
+                return _Run(
+                    session, spreads.all, self._with_guards(drafts), tuple(computed_variables()), shown
+                )
         except TooManyPaths as error:
             cause = "The tests of the data up to here have too many combinations."
             rewrite = "List the columns or values by name, or filter a table instead of a list."

@@ -188,7 +188,8 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
         return unknown_path(file)
     if isinstance(file, OpenFile) and file.encoding:
         options = {"encoding": file.encoding, **options}
-    if isinstance(file, OpenFile) and file.is_gzip and path.suffix != ".gz":
+    infers_gzip = path.suffix == ".gz" and reader != "pandas.read_fwf"
+    if isinstance(file, OpenFile) and file.is_gzip and not infers_gzip:
         options = {**options, "compression": "gzip"}
     if path in session.written:
         return flow.distribute(

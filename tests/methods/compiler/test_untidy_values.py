@@ -1,0 +1,135 @@
+"""Dates, empty columns and empty frames, on which a method must give the script's figure or none."""
+
+import pandas as pd
+import pytest
+
+from tests.methods.compiler.conftest import DUMMY
+from tests.methods.compiler.test_dummy_facts import POLARS, hand_over
+from tests.methods.compiler.test_unlike_dummy import method_of
+from zkp_nb.errors import MethodError
+from zkp_nb.methods.checking.comparison import compare_table
+from zkp_nb.methods.checking.evaluation import ConditionFailed, bind_frames, evaluate
+
+IS_PANDAS_2 = pd.__version__.startswith("2.")
+CAUGHT = """
+from datetime import datetime
+def year(text):
+    try:
+        return datetime.strptime(text, '%d/%m/%Y').year
+    except ValueError:
+        return 0
+out = df.day.apply(year).sum()
+"""
+
+
+def days(text, first="05/03/2024"):
+    return pd.DataFrame({"id": [1, 2], "day": [first, text]})
+
+
+def outcome(job, template, table):
+    try:
+        return compare_table(template, bind_frames({"staff": table}), job.run(table)) or "same"
+    except ConditionFailed:
+        return "refused"
+
+
+@pytest.mark.parametrize(
+    ("code", "refused"),
+    [
+        ("out = pd.to_datetime(df.day, format='%d/%m/%Y', errors='coerce').dt.year.sum()", {" 5/03/2024"}),
+        (CAUGHT, {" 5/03/2024"}),
+        (
+            POLARS + "out = frame['day'].str.to_date('%d/%m/%Y', strict=False).dt.year().sum()",
+            {" 5/03/2024", "5/3/24"},
+        ),
+    ],
+    ids=["pandas", "python", "polars"],
+)
+def test_only_dates_that_the_library_reads_differently_are_refused(job, code, refused):
+    template = job.make(code, days("unknown")).method.outputs["out"]
+    texts = [" 5/03/2024", "5/3/24", "31/02/2024", "31/12/9999", "01/01/0001", "00/00/0000", "2024-03-05"]
+    outcomes = {text: outcome(job, template, days(text)) for text in texts}
+    assert outcomes == {text: "refused" if text in refused else "same" for text in texts}
+
+
+def test_a_query_refuses_a_date_that_only_duckdb_reads(job):
+    query = "SELECT count(try_strptime(day, '%d/%m/%Y')) AS n FROM staff"
+    template = method_of(job, "job.sql", query, days("unknown")).outputs["job"]
+    with pytest.raises(ConditionFailed):
+        evaluate(template, {"staff": days("5/3/24")})
+
+
+@pytest.mark.slow("methods")
+@pytest.mark.filterwarnings("ignore:Parsing integer")
+@pytest.mark.parametrize(
+    ("code", "usual", "odd"),
+    [
+        ("out = pd.to_datetime(df.day, errors='coerce').count()", "2024-03-05", "9999-12-31"),
+        ("out = pd.to_datetime(df.day, format='%Y', errors='coerce').count()", 2024, 24),
+        (
+            POLARS + "out = frame['day'].str.to_date('%a %F', strict=False).count()",
+            "Tue 2024-03-05",
+            "Mon 2024-03-05",
+        ),
+    ],
+)
+def test_a_date_is_null_where_the_library_has_none(job, code, usual, odd):
+    template = job.make(code, days(usual, usual)).method.outputs["out"]
+    assert outcome(job, template, days(odd, usual)) == "same"
+
+
+def test_summer_time_after_2037_is_that_of_pandas(job):
+    code = "out = pd.to_datetime(df.day, utc=True).dt.tz_convert('Europe/Berlin').dt.hour.sum()"
+    template = job.make(code, days("2024-01-30", "2024-06-30")).method.outputs["out"]
+    assert outcome(job, template, days("2045-01-30", "2037-06-30")) == "same"
+    assert outcome(job, template, days("2045-06-30", "2037-06-30")) == ("refused" if IS_PANDAS_2 else "same")
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "new = pd.DataFrame(); new['pay'] = drawn",
+        "new = pd.DataFrame().assign(pay=drawn)",
+        "new = pd.DataFrame({'pay': []}); new['pay'] = drawn",
+        "new = pd.DataFrame(columns=['pay']); new.pay = drawn",
+        "new = pd.DataFrame(columns=['a']); new.insert(0, 'pay', drawn)",
+    ],
+)
+def test_an_empty_frame_takes_the_rows_of_an_unknown_column(job, code):
+    with pytest.raises(MethodError, match=r"job\.py:2: .*sample"):
+        job.make(f"drawn = df.pay.sample(5)\n{code}\nout = len(df) + len(new)")
+
+
+def test_an_empty_frame_takes_the_rows_of_an_attribute(job):
+    job.assert_same("new = pd.DataFrame(columns=['pay']); new.pay = df.pay; out = len(new)")
+
+
+@pytest.mark.parametrize(
+    ("code", "expected"),
+    [
+        ("out = df.select_dtypes('number').isna().sum().sum()", "refused"),
+        ("out = df.sex.count() + sum(df[name].dtype == float for name in df)", "refused"),
+        ("print(df.dtypes); out = df.pay.sum()", "same"),
+        (
+            "for name in df.select_dtypes(exclude='number'): df[name] = df[name].str.lower()\nout = df.sex.nunique()",
+            "same",
+        ),
+        ("out = pd.read_csv('staff.csv', dtype={'team': str}).select_dtypes('number').count().sum()", "same"),
+    ],
+)
+def test_an_empty_text_column_is_refused_only_if_its_type_matters(job, code, expected):
+    method = job.make(code).method
+    assert outcome(job, method.outputs["out"], DUMMY.assign(team=None)) == expected
+    assert expected == "same" or "`team`" in str(method)
+
+
+def test_labelled_codes_may_be_read_as_floats(job):
+    labels = "df.hours.replace({1: 'few', 2: 'many'})"
+    dummy = DUMMY.assign(hours=[1, 2] * 6)
+    real = DUMMY.assign(hours=[1, 2, 9, None] * 3)
+    method = job.make(f"out = {labels}.nunique()", dummy).method
+    hand_over(method, real)
+    assert outcome(job, method.outputs["out"], real) == "same"
+    spelled = job.make(f"out = ({labels}.astype(str) == '9').sum()", dummy).method
+    with pytest.raises(MethodError, match="is read as float64"):
+        hand_over(spelled, real)

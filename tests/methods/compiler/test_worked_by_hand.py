@@ -1,0 +1,45 @@
+"""Calls on constants, and idioms of analyses that use no library for their statistics."""
+
+import gzip
+from pathlib import Path
+
+import pytest
+
+from zkp_nb.errors import MethodError
+
+SCIPY = "from scipy import stats\n"
+
+
+@pytest.mark.slow("methods", one_in=3)
+@pytest.mark.parametrize(
+    "code",
+    [
+        SCIPY + "out = len(df) * round(stats.chi2.ppf(0.99, 1), 3)",
+        SCIPY + "out = len(df) * round(stats.binom(10, 0.5).sf(7) + stats.binomtest(3, 9).pvalue, 3)",
+        SCIPY + "out = len(df) * round(stats.ttest_ind([1, 2, 3], [2, 3, 5]).pvalue, 3)",
+        "from urllib.parse import quote\nout = df.apply(lambda row: quote(row.sex) + '/', axis=1).count()",
+        "t = df.groupby('sex')[['pay', 'hours']].sum()\nout = t - np.outer(t.sum(axis=1), t.sum())",
+        "out = len(df) + isinstance(df.groupby('sex'), pd.core.groupby.DataFrameGroupBy)"
+        " + 2 * isinstance(df.groupby('sex').pay, pd.core.groupby.DataFrameGroupBy)",
+        "out = df[['team', 'sex']].apply(lambda column: column.value_counts()).T.stack().dropna()",
+        "days = pd.to_datetime(df.pay, unit='D')\n"
+        "out = days.apply(lambda day: pd.Period(day, 'M') + 1 > pd.Period('1970-03', 'M')).sum()",
+    ],
+)
+def test_the_method_agrees_with_python(job, code):
+    job.assert_same(code)
+
+
+@pytest.mark.parametrize(
+    "value",
+    ["stats.bernoulli.rvs(0.999)", "stats.bernoulli(0.999).rvs()", "stats.binom(10, 0.5).sf(len(df))"],
+)
+def test_draws_and_calls_on_the_data_are_not_constants(job, value):
+    with pytest.raises(MethodError, match="not supported"):
+        job.make(f"{SCIPY}out = len(df) + {value}")
+
+
+def test_fixed_widths_are_read_through_gzip(job):
+    Path("more.txt.gz").write_bytes(gzip.compress(b" 1 20\n 2  3\n"))
+    code = "import gzip\nout = pd.read_fwf(gzip.open('more.txt.gz', 'rt'), widths=[2, 3], names=['a', 'b']).b.sum()"
+    assert job.make(code).dummies["more"].table.n_rows == 2
