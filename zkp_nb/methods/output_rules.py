@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import partial
 
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.output_rules import method_overlaps
 from zkp_nb.formats.methods.template import stated_categories
 from zkp_nb.formats.output_rules.overlaps import Overlap
+from zkp_nb.formats.output_rules.rewriting import Rewrite
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.output_rules.ties import with_ties_by_keys
+from zkp_nb.formats.plan.guards import with_guards
+from zkp_nb.formats.plan.operators import Plan, tables_of
 from zkp_nb.methods.evaluation import Tables, instantiate
 from zkp_nb.proving.project.output_rules import check_conditions, check_overlaps, fit_with_rule
 
@@ -22,6 +26,14 @@ def with_rule(method: Method, rule: OutputRule) -> Method:
     }
     fields = {name: getattr(method, name) for name in Method.model_fields}
     return Method.model_validate(fields | {"rule": rule, "outputs": outputs})
+
+
+def with_checks(plan: Plan, rule: OutputRule | None, guards: Sequence[Plan], tables: Tables) -> Plan:
+    """The plan that proves an output, its rule and some guards. Raises `OutputRuleError` if it cannot meet the rule."""
+    if rule is None:
+        return plan
+    schemas = {name: tables[name].data_names for name in tables_of(plan)}
+    return with_guards(Rewrite(plan, rule, schemas).plan, guards)
 
 
 def check_together(method: Method, tables: Tables) -> list[Overlap]:

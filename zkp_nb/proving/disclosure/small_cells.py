@@ -6,7 +6,7 @@ label or a constant. Nothing of this is proven or logged.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache
 from itertools import count
 from typing import Final, NamedTuple
@@ -40,33 +40,47 @@ def small_cell_warnings(statement: Statement, bound: Callable[[str], BoundTable]
     tables = dict(zip(op.tables_of(statement.plan), map(bound, statement.inputs), strict=True))
     output = bound(statement.outputs[0])
     try:
-        cells = count_small_cells(statement.plan, tables, output)
+        return warnings_about(output.name, count_small_cells(statement.plan, tables, output))
     except (StatementError, RecursionError):
-        return (f"The groups behind {fence(output.name)} could not be counted. Check that none is small.",)
+        return warnings_about(output.name, None)
+
+
+def warnings_about(output: str, cells: Mapping[str, int] | None) -> tuple[str, ...]:
+    """The warning for these numbers of small cells by column. None means that they could not be counted."""
+    if cells is None:
+        return (f"The groups behind {fence(output)} could not be counted. Check that none is small.",)
     if not cells:
         return ()
     names = [*map(quoted, cells)]
     if len(names) > _MOST_NAMED:
         names[_MOST_NAMED:] = [f"{len(names) - _MOST_NAMED:,} more"]
     warning = (
-        f"{fence(output.name)} publishes {count_of(sum(cells.values()), 'cell')} from fewer than {FEW_ROWS} source "
+        f"{fence(output)} publishes {count_of(sum(cells.values()), 'cell')} from fewer than {FEW_ROWS} source "
         f"rows, in {listed(names)}, which can identify individuals. If the owner of the data does not accept that, "
         "do not send it, and agree on a script that suppresses small groups."
     )
     return (warning,)
 
 
-def count_small_cells(plan: op.Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> dict[str, int]:
-    """The number of such cells in each column of the output that has any."""
-    counted = _Counting({name: bound.data_names for name, bound in tables.items()}).rewrite(plan)
-    flags = tuple(
+def support_plan(plan: op.Plan, names: Sequence[str], schemas: op.Schemas) -> op.Project:
+    """The supports of a plan's cells that are not null, under these names. It omits columns without any."""
+    counted = _Counting(schemas).rewrite(plan)
+    columns = tuple(
         op.Named(name=shown, expr=_unless(call("is_null", Column(name=name)), support))
-        for shown, (name, support) in zip(output.table.names, counted.cells.items(), strict=True)
+        for shown, (name, support) in zip(names, counted.cells.items(), strict=True)
         if support != NULL
     )
-    if not flags:
+    return op.Project(input=counted.plan, columns=columns)
+
+
+def count_small_cells(plan: op.Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> dict[str, int]:
+    """The number of such cells in each column of the output that has any."""
+    supports = support_plan(
+        plan, output.table.names, {name: bound.data_names for name, bound in tables.items()}
+    )
+    if not (flags := supports.columns):
         return {}
-    relation = _evaluate(op.Project(input=counted.plan, columns=flags), tables, output)
+    relation = _evaluate(supports, tables, output)
     limit = Literal(type="number", value=str(FEW_ROWS))
     small = {flag.name: relation.all_true([call("<", Column(name=flag.name), limit)]) for flag in flags}
     counts = {name: int(np.count_nonzero(relation.rows.where(bit).mask)) for name, bit in small.items()}
