@@ -86,7 +86,14 @@ def withdraw(agreement: Path, reason: str, source: str | None) -> None:
     say(f"To replace it, run: zkp handover FILE --method {agreement} --correction REASON --to KEY")
 
 
-def write_result(handovers: Sequence[str | Path], out: Path | None, *, quiet: bool, details: bool) -> None:
+def write_result(
+    handovers: Sequence[str | Path],
+    out: Path | None,
+    *,
+    quiet: bool,
+    details: bool,
+    script: Path | None = None,
+) -> None:
     """`zkp prove` with handovers."""
     from zkp_nb.cli.step_output import disclosure_lines, filed_lines, proven_lines, sending_lines
     from zkp_nb.formats.bundles import bundle_kind
@@ -95,13 +102,13 @@ def write_result(handovers: Sequence[str | Path], out: Path | None, *, quiet: bo
     from zkp_nb.progress import progress_bar
     from zkp_nb.views.words import privacy_notes
 
-    if len(handovers) == 1 and out is None and bundle_kind(handovers[0]) == "result":
+    if len(handovers) == 1 and out is None and script is None and bundle_kind(handovers[0]) == "result":
         for line in filed_lines(file_result(handovers[0])):
             say(line)
         return
     with progress_bar(quiet) as progress:
-        result = prove_result(*handovers, out=out, progress=progress)
-    for line in proven_lines(result):
+        result = prove_result(*handovers, out=out, progress=progress, script=script)
+    for line in (*proven_lines(result), *result._comparison):
         say(line)
     if details or not quiet:
         for line in disclosure_lines(result.disclosed, details=details):

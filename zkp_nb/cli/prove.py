@@ -44,6 +44,11 @@ if TYPE_CHECKING:
     type=data_file,
     help="The receipt's path. Default: CHILD_FILE's name with .zkp, in the working directory.",
 )
+@click.option(
+    "--script",
+    type=data_file,
+    help="With a handover: first RUN this script or notebook on its data, and prove only if the figures agree.",
+)
 @file_options
 @limit_options
 @click.option(
@@ -58,6 +63,7 @@ def prove(
     wanted: Sequence[str],
     where: str | None,
     out: Path | None,
+    script: Path | None,
     dry_run: bool,
     reading: FileOptions,
     limits: Limits,
@@ -77,10 +83,12 @@ def prove(
     if any(map(bundle_kind, children)):
         if parents or wanted or where or dry_run or reading or any(limits):
             raise click.UsageError(
-                "With a handover, the method decides what is proven. Give only --out, --details or --quiet."
+                "With a handover, the method decides what is proven. Give only --out, --script, --details or --quiet."
             )
-        write_result(children, out, quiet=quiet, details=details)
+        write_result(children, out, quiet=quiet, details=details, script=script)
         return
+    if script:
+        raise click.UsageError("--script needs a .handover file.")
     from zkp_nb.notebook.code.claimtext import read_claim
     from zkp_nb.progress import progress_bar
     from zkp_nb.proving import claims as catalogue

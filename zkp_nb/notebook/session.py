@@ -58,6 +58,7 @@ if TYPE_CHECKING:
     from zkp_nb.notebook.tracking import Tracker
     from zkp_nb.proving import Prover
     from zkp_nb.proving.project.derivations import Derivation
+    from zkp_nb.util.connection import Connection
 
 _projects: dict[Path, Project] = {}
 
@@ -242,6 +243,12 @@ def server_url() -> str:
     """The address of the server whose ledger this session uses, or "". It opens no project."""
     opened = _projects.get(project_folder())
     return getattr(opened.ledger, "url", "") if opened else ""
+
+
+def open_connection() -> Connection | None:
+    """The server and the prover of this session's project, if that is open."""
+    opened = _projects.get(project_folder())
+    return opened._connection if opened else None
 
 
 def log_size() -> int:

@@ -15,6 +15,7 @@ from zkp_nb.formats.bundles import FILES, METHOD, SETUP, Bundle, bundle_path, wr
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.proving import prove_outputs
+from zkp_nb.methods.sources import adopted_frames
 from zkp_nb.parties.custody.handover import adopt_file
 from zkp_nb.parties.encryption import open_handover
 from zkp_nb.parties.register import file_result, filed_state
@@ -49,6 +50,7 @@ class ResultFile:
     statements: tuple[HandoverStatement, ...] = field(repr=False)
     disclosed: Disclosure = field(repr=False)
     _shown: ShownNotebook | None = field(default=None, repr=False)
+    _comparison: Sequence[str] = field(default=(), repr=False)
 
     def __fspath__(self) -> str:
         return str(self.path)
@@ -58,7 +60,7 @@ class ResultFile:
 @sharing_work()
 def prove_result(
     handover: str | os.PathLike[str], *others: str | os.PathLike[str], out: str | os.PathLike[str] | None = None,
-    progress: Progress | None = None,
+    progress: Progress | None = None, script: str | os.PathLike[str] | None = None,
 ) -> ResultFile:  # fmt: skip
     """Proves the agreed outputs from the custodians' handovers, and returns the file for readers.
 
@@ -70,6 +72,8 @@ def prove_result(
         handover, others: the files of `make_handover`, which together hold each source once.
         out: the file; by default the method's title with `.result`.
         progress: is called with a stage, the work done and its total. If it is left out, a bar is shown.
+        script: the agreed script or notebook, which is then RUN on the signed tables first. Nothing is proven if
+            one of its figures differs from the method's. It needs its files here, and dummy files will do.
 
     Raises:
         ZkpError: a handover is missing or invalid, or an output cannot be proven. No file is written then.
@@ -91,6 +95,7 @@ def prove_result(
         statements = _adopt_sources(project, method, bundles, scratch)
         if filed:
             filed.check_current(statement_ids(statements))
+        comparison = _compare_script(script, project, method, progress) if script else []
         proven = prove_outputs(project, method, scratch / FILES, progress)
         checked = audit(scratch / FILES, {"method": {"file": method, "id": method.agreement_id}})
         checked = without_standing(checked)
@@ -103,8 +108,25 @@ def prove_result(
         file_result(target)
     tables = {table.name: table for table in checked.trace.published.values()}
     return ResultFile(
-        target, method, tables, tuple(checked.handovers.values()), proven.disclosed, checked._shown
+        target,
+        method,
+        tables,
+        tuple(checked.handovers.values()),
+        proven.disclosed,
+        checked._shown,
+        comparison,
     )
+
+
+def _compare_script(
+    script: str | os.PathLike[str], project: Project, method: Method, progress: Progress | None
+) -> list[str]:
+    from zkp_nb.methods.marks.agreed_script import compare_script  # Proving alone needs no compiler.
+
+    if progress:
+        progress("Comparing the script", 0, 0)
+    tables = {name: frame for name, (_, frame) in adopted_frames(project.workspace, method).items()}
+    return compare_script(method, os.fspath(script), tables)
 
 
 def _common_method(bundles: Sequence[Bundle]) -> Method:

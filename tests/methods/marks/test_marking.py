@@ -29,6 +29,7 @@ LAYOUTS = [
     "staff.groupby('sex')[['pay']].mean().style.format('${:,.0f}')",
     "for sex, group in staff.groupby('sex'):\n    print(sex, group.pay.sum(), end='; ')",
     "staff.info()",
+    "print(staff.groupby('desk').pay.mean().to_markdown())",
     "from IPython.display import Markdown\nMarkdown(f'**{staff.age.sum()}** years')",
     "import polars as pl\npl.read_csv('staff.csv').group_by('desk').agg(pl.col('pay').mean())",
     "print(pl.read_csv('staff.csv').group_by('desk').agg(pl.col('age').mean()))",

@@ -108,15 +108,21 @@ class Trials:
         self, method_run: MethodRun, outputs: Collection[str], frames: Mapping[str, Frame] | None = None
     ) -> dict[str, Verdict]:
         """Runs the script on the method's tables, or else on `frames`, and compares some outputs."""
-        calls = {self.dummies[source][0]: frame for source, frame in (frames or method_run.frames).items()}
+        run = self.run_on(frames or method_run.frames)
+        return {output: self._verdict(output, run, method_run) for output in outputs}
+
+    def run_on(self, frames: Mapping[str, Frame], *, is_real: bool = False) -> Run:
+        """Runs the script on other frames. Real ones may be far larger, so they get more time. Raises as `dummies`."""
+        if is_real:
+            self._time_limit = DUMMY_TIME_LIMIT
+        calls = {self.dummies[source][0]: frame for source, frame in frames.items()}
         same = {
             other: frame
             for call, frame in calls.items()
             for other in self.dummy_run.frames.read
             if self._is_same_table(call, other)
         }
-        run = self._run(same | calls)
-        return {output: self._verdict(output, run, method_run) for output in outputs}
+        return self._run(same | calls)
 
     def is_shown(self, output: str) -> bool:
         """Whether it belongs to a shown result."""

@@ -87,6 +87,7 @@ def mark_notebook(
     public: Sequence[str] = (),
     shown: ShownOptions | None = None,
     progress: Progress | None = None,
+    check: bool = False,
     editing: Editing | None = None,
 ) -> MarkedNotebook:
     """Compiles a notebook on the real files in its folder, runs it again, and compares the figures.
@@ -95,6 +96,7 @@ def mark_notebook(
         content: the notebook's JSON, if its file may be out of date.
         frames: a Parquet file for each variable that was given to `%zkp_commit`.
         name, signers, public, shown: as for `make_method`.
+        check: also run the self-check on generated tables, for a method that will get other data.
 
     Raises:
         ZkpError: the notebook or a public file cannot be read, or an option is wrong.
@@ -116,7 +118,7 @@ def mark_notebook(
         marker = _Marker(script, document, analysis.problems, progress)
         if editing.show_first:
             editing.show_first(marker.marks())
-        return marker.finish(name or output_name(notebook), signers, editing)
+        return marker.finish(name or output_name(notebook), signers, editing, check=check)
 
 
 class _Marker:
@@ -133,15 +135,22 @@ class _Marker:
         self._compilation = _with_complete_categories(compile_script(script))
         self._script = replace(script, answers=self._compilation.answers)
         self._selection = ShownSelection(self._script, self._compilation, ())
+        for name, problem in self._selection.problems.items():
+            # A reason is public, and here the cause may quote a real category or a path.
+            self._selection.leave_out(
+                name, "unconfirmed", f"{problem.location}: This step cannot be compiled."
+            )
         self._outcomes: dict[str, Outcome] = {}
 
-    def finish(self, title: str, signers: Sequence[tuple[str, str]], editing: Editing) -> MarkedNotebook:
+    def finish(
+        self, title: str, signers: Sequence[tuple[str, str]], editing: Editing, *, check: bool
+    ) -> MarkedNotebook:
         compilation = self._compilation
         selection = self._selection
         maker = ShownMaker(self._script, compilation, selection, title, {}, signers, None)
         try:
             self._report("Computing the figures")
-            method = maker.make(check=False, progress=None, rows=None).method
+            method = maker.make(check=check, progress=self._progress, rows=None).method
             self._report("Comparing them with the notebook")
             self._outcomes = compare_results(
                 method,

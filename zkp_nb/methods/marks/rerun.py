@@ -14,7 +14,7 @@ from zkp_nb.methods.checking.method_run import MethodRun
 from zkp_nb.methods.checking.shown import ShownFrames, ShownResults
 from zkp_nb.methods.checking.shown_frames import ShownDifferently
 from zkp_nb.methods.compilation import Compilation
-from zkp_nb.methods.running.runs import Request, Worker
+from zkp_nb.methods.running.runs import Request, Run, Worker
 from zkp_nb.methods.running.shown_records import ShownRequest
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Location, Script, read_source
@@ -53,6 +53,13 @@ def compare_with_run(
     request = shown.request() or ShownRequest(end)
     request = request._replace(last=end if request.last.cell > last_cell else request.last, is_repeat=True)
     run = worker.run(Request(script, files=method.files, shown=request), _TIME_LIMIT)
+    return compare_run(method, shown, run, method_run)
+
+
+def compare_run(
+    method: Method, shown: ShownResults, run: Run, method_run: MethodRun
+) -> dict[str, Comparison]:
+    """Compares each output of the method with a finished run."""
     shown_frames = ShownFrames(shown, run.shown, method_run)
     failure = next(filter(None, run.shown.statements.values()), run.failure)
     comparisons = {}

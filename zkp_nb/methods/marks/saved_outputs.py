@@ -48,6 +48,7 @@ class _Expected(NamedTuple):
 
     text: str
     is_container: bool = False
+    is_markdown: bool = False
 
 
 class SavedOutputs:
@@ -85,7 +86,8 @@ class SavedOutputs:
                 # pandas leaves out outer labels that repeat, and the numbers of tied rows are arbitrary.
                 layout = self._layouts.get(part.output)
                 start = block.labels if layout and layout.row_numbers else max(block.labels - 1, 0)
-                yield from (_Expected(" ".join(map(_uncut_part, row[start:]))) for row in block.rows)
+                rows = (" ".join(map(_uncut_part, row[start:])) for row in block.rows)
+                yield from (_Expected(row, is_markdown=block.style == "markdown") for row in rows)
             else:
                 text += block if isinstance(block, str) else block.text
         yield from _text_lines(text)
@@ -94,6 +96,9 @@ class SavedOutputs:
         tokens = _tokenize(expected.text)
         if not tokens or self._take(tokens, ties):
             return True
+        if expected.is_markdown:  # By default, tabulate shows six digits of a float.
+            short = re.sub(r"[0-9]+\.[0-9]+", lambda number: f"{float(number[0]):g}", expected.text)
+            return self._take(_tokenize(short), ties)
         items = map(_tokenize, expected.text.split(", "))
         return expected.is_container and all(self._take(item, ties) for item in items if item)
 
