@@ -59,6 +59,10 @@ class Tags(HTMLParser):
         self.names |= {tag, *dict(attrs)}
 
 
+def outputs_of(notebook):
+    return [output for cell in notebook.cells for output in cell.get("outputs", ())]
+
+
 def highlighted(html):
     return re.findall("<mark[^>]*>([^<]*)", html)
 
@@ -95,8 +99,12 @@ def written(audit):
 
 def test_each_cell_has_its_results_with_their_marks(written):
     nbformat.validate(written)
-    assert [cell.cell_type for cell in written.cells] == ["markdown", "markdown", "code", "code"]
-    outputs = written.cells[-1].outputs
+    assert [cell.cell_type for cell in written.cells] == ["markdown", "markdown", "code", "code", "code"]
+    assert [(cell.id, cell.source) for cell in written.cells[3:]] == [
+        ("result-cell-2-3", ""),
+        ("result-cell-2-5", ""),
+    ]
+    outputs = outputs_of(written)
     assert [(out.metadata.zkp.name, out.metadata.zkp.status, out.metadata.zkp.kind) for out in outputs] == [
         ("cell_2", "withheld", "value"),
         ("cell_2_2", "unconfirmed", "value"),
@@ -108,12 +116,12 @@ def test_each_cell_has_its_results_with_their_marks(written):
     assert printed[-2:] == ["> gap: 2% «4,100»", "> gap: 2% «4,900»"]
     assert "no proof covers a picture" in chart[0]
     assert chart[2].split() == ["|", "F", "4100"]
-    assert re.search("<details><summary>Definition.*payroll", outputs[2].data["text/html"])
+    assert re.search("<details><summary[^>]*>Definition.*payroll", outputs[2].data["text/html"])
 
 
 def test_the_author_cannot_imitate_a_mark_or_load_anything(written):
     markdown = written.cells[1].source
-    outputs = written.cells[-1].outputs
+    outputs = outputs_of(written)
     html = markdown + "".join(out.data["text/html"] for out in outputs)
     assert highlighted(html) == [
         "– Withheld",
@@ -137,7 +145,7 @@ def test_the_code_does_not_run(written, notebook):
 
 
 def test_the_report_the_page_and_the_terminal_show_the_same(audit, written, proven):
-    marks = highlighted("".join(out.data["text/html"] for out in written.cells[-1].outputs))
+    marks = highlighted("".join(out.data["text/html"] for out in outputs_of(written)))
     agreement_id = audit.method.agreement_id
     report = zkp.report("pay.result", method=agreement_id).path
     page, checked = check_files({"report.html": report.read_bytes()}, Confirmations({}, agreement_id))
@@ -229,5 +237,5 @@ def test_the_method_lists_its_results(proven):
 
 def test_markdown_keeps_its_structure():
     html = to_html(markdown_view("# A\n\n3. *b* `c`\n\n|d|\n|-:|\n|e|"))
-    assert '<h3>A</h3><ol start="3"><li><em>b</em> <code>c</code></li></ol><table>' in html
+    assert '<h1>A</h1> <ol start="3"> <li><em>b</em> <code>c</code></li> </ol> <table>' in html
     assert "deep" in to_html(markdown_view("*" * 3000 + "deep" + "*" * 3000))

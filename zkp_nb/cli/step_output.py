@@ -13,12 +13,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import count_of, listed, rows_text
-from zkp_nb.verification.auditing.conclusions import outcomes, risks
+from zkp_nb.circuits.wording import count_of, first_few, listed, rows_text
+from zkp_nb.verification.auditing.conclusions import is_authors_draft, outcomes, risks
 from zkp_nb.verification.auditing.findings import _bullet_lines
 from zkp_nb.verification.disclosure.plain_list import disclosure_of, full_sections, summary_items
 from zkp_nb.verification.handovers import handover_sentence
-from zkp_nb.verification.shown_text import CONFIRMED, PROVEN, UNCONFIRMED, notebook_lines
+from zkp_nb.verification.shown_text import PROVEN, notebook_lines
 from zkp_nb.verification.standard.description import CAVEAT, CUSTOM
 from zkp_nb.verification.standard.recognition import recognise
 from zkp_nb.verification.standard.summary import sign_of_gaps
@@ -32,6 +32,9 @@ if TYPE_CHECKING:
     from zkp_nb.verification.published import PublishedTable
 
 _COMPARISON: Final = re.compile(r"`.*` agrees with the script on the dummy data and on (\d+) generated")
+_FORMULA: Final = re.compile(r"\s*(=.|[-+@].*[(|!])", re.DOTALL)
+"""A sign alone, as in a negative number, calls nothing."""
+
 _TABLE_VERDICTS: Final = {
     "confirmed": "✓ {} is confirmed:",
     "unconfirmed": "? {} (not confirmed):",
@@ -139,6 +142,7 @@ def sending_lines(result: ResultFile) -> Iterator[str]:
 
 def check_lines(audit: Audit, *, details: bool) -> Iterator[str]:
     """Yields all that comes before the verdict."""
+    yield from _formula_warning(audit)
     # Without a method, the steps and the checks are the only account of what was proven.
     if audit.method is None or details:
         yield from audit.lines()
@@ -156,13 +160,29 @@ def check_lines(audit: Audit, *, details: bool) -> Iterator[str]:
             yield from _bullet_lines(finding.steps, "step")
 
 
+def _formula_warning(audit: Audit) -> Iterator[str]:
+    """A result's files must hold the proven text, so a cell that starts a formula cannot be escaped there."""
+    names = [
+        fence(audit.trace.names[table.id])
+        for table in audit.trace.published.values()
+        if any(_FORMULA.match(text or "") for row in (table.columns, *table.values) for text in row)
+    ]
+    if names:
+        yield (
+            f"Warning: a spreadsheet program could run text in {listed(first_few(names, 3))} as a formula. "
+            "If you open a CSV file of this result, import its columns as text."
+        )
+
+
 def _figure_lines(audit: Audit) -> Iterator[str]:
     if audit._shown:
-        yield from notebook_lines(audit._shown, CONFIRMED if audit.status == "confirmed" else UNCONFIRMED)
+        yield from notebook_lines(audit._shown, audit._mark)
         return
+    is_draft = audit.status == "confirmed" and is_authors_draft(audit.method)
+    heading = "{} (draft):" if is_draft else _TABLE_VERDICTS[audit.status]
     for table in audit.trace.published.values():
         name = fence(audit.trace.names[table.id])
-        yield from _table_lines(_TABLE_VERDICTS[audit.status].format(name), table)
+        yield from _table_lines(heading.format(name), table)
 
 
 def _basis_lines(audit: Audit, method: Method) -> Iterator[str]:

@@ -33,6 +33,7 @@ Paragraph: TypeAlias = list[Line] | ShownTable
 
 CONFIRMED: Final = "✓ Confirmed"
 UNCONFIRMED: Final = "? Not confirmed"
+DRAFT: Final = "Draft"
 PROVEN: Final = "✓ Proven"
 """The analyst's mark. Only a reader's check confirms."""
 
@@ -67,7 +68,8 @@ def remark_of(passage: Passage) -> str:
         return "This result would show rows of the data, or the agreement leaves it out."
     if passage.status == "unconfirmed":
         return "This result is not proven, so it is left out."
-    if passage.kind == "chart":
+    is_drawn = any(isinstance(block, ShownTable) and block.chart for block in passage.blocks)
+    if passage.kind == "chart" and not is_drawn:
         return "The notebook draws a chart from this table. The chart is left out, because no proof covers a picture."
     return ""
 
@@ -121,6 +123,8 @@ def passage_lines(passage: Passage, verdict: str, *, with_name: bool = False) ->
     yield ". ".join(filter(None, [mark, f"{remark_of(passage)} {reason}".strip()]))
     for paragraph in paragraphs_of(passage):
         if isinstance(paragraph, ShownTable):
+            if paragraph.chart and paragraph.chart.description.title:
+                yield f"> {_unbracketed(safe_line(paragraph.chart.description.title))}"
             yield from (f"| {safe_line(line)}" for line in paragraph.text.split("\n"))
         else:
             yield from (f"> {''.join(map(_part_text, line))}".rstrip() for line in paragraph)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from textwrap import shorten
 from typing import Final, Literal, TypeAlias
 
@@ -14,16 +14,25 @@ from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing import Audit, Endorsement, Finding
 from zkp_nb.verification.auditing.conclusions import (
     Outcome,
+    author_vouches,
     follows_method,
+    is_authors_draft,
     origin_and_caveat,
     outcomes,
     proof_gaps,
     risks,
     source_signers,
 )
-from zkp_nb.verification.auditing.findings import MARKS, Status, Unconfirmed
+from zkp_nb.verification.auditing.findings import (
+    AUTHOR_MADE_SETUP,
+    AUTHOR_VOUCHES,
+    MARKS,
+    Status,
+    Unconfirmed,
+)
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.handovers import accepted_sentence
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Content, Element, bullets, element, prose, table
@@ -49,9 +58,13 @@ _VALUE_MARKS: Final = {
 }
 
 
-def banner(status: Status, headline: str, *content: Content, is_waived: bool = False) -> Element:
-    """Returns a verdict as a shape, words and a colour."""
-    tone, shape = ("waived", "!") if is_waived and status == "confirmed" else (status, MARKS[status])
+_SHAPES: Final = {"waived": "!", "vouched": "◐", "draft": "○"}
+
+
+def banner(status: Status, headline: str, *content: Content, reservation: str = "") -> Element:
+    """Returns a verdict as a shape, words and a colour. A key of `_SHAPES` replaces the green of a confirmed one."""
+    tone = reservation if reservation and status == "confirmed" else status
+    shape = _SHAPES.get(tone, MARKS[status])
     line = element("p", element("b", f"{shape} ", prose(headline)))
     return element("div", line, content, class_=f"zkp-banner zkp-banner-{tone}", data_status=status)
 
@@ -63,8 +76,11 @@ def next_steps(missing: Sequence[Unconfirmed], medium: Medium) -> Content:
     return [element("p", element("strong", "Next: "), prose(step)) for step in dict.fromkeys(steps)]
 
 
-def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool = True) -> Element:
-    """Returns the verdict of an audit, and why. Only a confirmed one without exceptions or open risks is green."""
+def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool = True) -> Content:
+    """Returns the verdict of an audit and what it rests on, followed by the findings that custodians accepted.
+
+    Only a confirmed one is green, unless it has exceptions or open risks, or the author vouches for its data.
+    """
     reasons = [finding for finding in audit.failures if finding.status == "failed"] or [
         finding
         for finding in audit.findings
@@ -73,16 +89,10 @@ def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool =
     if audit.standing and audit.status != "failed":  # The headline says it.
         reasons = [finding for finding in reasons if finding.rule != "ledger"]
     lines: list[Content] = [_reasons(reasons)] if reasons and has_reasons else []
-    headline = audit.summary
-    if audit.status == "unconfirmed" and medium == "report":
-        headline = audit.headline("the report's writer has")
-    elif audit.status == "unconfirmed":
-        headline = audit.headline()
+    if audit.status == "unconfirmed" and medium != "report":
         lines.append(next_steps(audit.unconfirmed, medium))
-    elif audit.status == "confirmed" and medium == "report":
-        headline = headline.replace("Confirmed", "Confirmed by the report's writer", 1)
-    if audit.status == "confirmed" and medium in ("page", "viewer"):
-        lines += quiet([f"Setup: {risk.sentence}" for risk in risks(audit) if risk.topic == "Setup"])
+    if audit.status == "confirmed" and (audit.method or medium in ("page", "viewer")):
+        lines += (element("p", prose(sentence), class_="zkp-trust") for sentence in _trusted(audit))
     is_waived = bool(audit.unaccounted) or any(finding.waived for finding in reasons)
     if audit.standing:
         is_waived |= not audit.standing.is_online
@@ -91,7 +101,57 @@ def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool =
                 "a", "Open this agreement in the register", href=audit.standing.page, rel="noreferrer"
             )
             lines.append(element("p", link))
-    return banner(audit.status, headline, lines, is_waived=is_waived)
+    headline = _headline(audit, medium)
+    accepted = accepted_sentence(audit.handovers.values())
+    return [
+        banner(audit.status, headline, lines, reservation=_reservation(audit, is_waived)),
+        None if accepted in headline else warnings([accepted]),
+    ]
+
+
+def _reservation(audit: Audit, is_waived: bool) -> str:
+    if is_authors_draft(audit.method):
+        return "draft"
+    if author_vouches(audit):
+        return "vouched"
+    return "waived" if is_waived else ""
+
+
+def _own_data_notice(audit: Audit) -> Element:
+    """Stands in for the verdict on a page that has none."""
+    tone = _reservation(audit, is_waived=False)
+    draft = f"Draft. {AUTHOR_MADE_SETUP} " if tone == "draft" else ""
+    line = element("p", element("b", f"{_SHAPES[tone]} {draft}{AUTHOR_VOUCHES}"))
+    return element("div", line, class_=f"zkp-banner zkp-banner-{tone}")
+
+
+def _headline(audit: Audit, medium: Medium) -> str:
+    if audit.status == "failed":
+        return audit.summary
+    if audit.status == "unconfirmed":
+        return audit._verdict("the report's writer has" if medium == "report" else "you have")
+    # The count of checks matters where a policy chose them, or some did not simply pass.
+    has_caveat = audit.unaccounted or any(
+        check.waived or check.rule == "unchecked" for check in audit.findings
+    )
+    headline = audit._verdict() if audit.method and not (audit.policy_name or has_caveat) else audit.summary
+    if medium == "report":
+        return headline.replace("Confirmed", "Confirmed by the report's writer", 1)
+    return headline
+
+
+def _trusted(audit: Audit) -> Iterator[str]:
+    """Yields what the reader of a confirmed result must still trust."""
+    signers = (signer for source in audit.trace.sources for signer in source_signers(audit, source))
+    custodians = dict.fromkeys(fence(signer.name) for signer in signers if signer.is_custodian)
+    if author_vouches(audit):
+        yield "Data: The proofs cover the calculation. The author could have made up or edited the data."
+    elif custodians:
+        names = listed(first_few([*custodians], _MAX_SOURCES))
+        yield f"Data: The proofs cover the calculation. That the data are true and complete is the word of {names}."
+    for risk in risks(audit):
+        if risk.topic == "Setup" or (audit.method and risk.topic == "Method" and risk.is_open):
+            yield f"{risk.topic}: {risk.sentence}"
 
 
 def _reasons(findings: Sequence[Finding]) -> Element:
@@ -198,14 +258,15 @@ def published_values(audit: Audit, *, is_readers_check: bool = True) -> Content:
     Each table is marked unless confirmed, in case it is copied alone. If the reader did not choose the
     agreement, as on a server's page, a notebook's results are marked as proven, and not as confirmed.
     """
+    is_own_data = author_vouches(audit)
+    caution = _own_data_notice(audit) if is_own_data and not is_readers_check else None
     if audit.method and audit._shown:
         # Imported on first use: most audits need no Markdown parser.
-        from zkp_nb.verification.shown_text import CONFIRMED, PROVEN, UNCONFIRMED
+        from zkp_nb.verification.shown_text import CONFIRMED, PROVEN
         from zkp_nb.views.shown_notebook import NotebookView
 
-        passed = CONFIRMED if is_readers_check else PROVEN
-        verdict = passed if audit.status == "confirmed" else UNCONFIRMED
-        return NotebookView(audit.method, verdict).whole(audit._shown)
+        verdict = PROVEN if audit._mark == CONFIRMED and not is_readers_check else audit._mark
+        return [caution, NotebookView(audit.method, verdict, is_own_data=is_own_data).whole(audit._shown)]
     trace, blocks = audit.trace, []
     for output in published_tables(audit)[:_MAX_PUBLISHED]:
         _, caveat = origin_and_caveat(trace, output)
@@ -221,6 +282,7 @@ def published_values(audit: Audit, *, is_readers_check: bool = True) -> Content:
             )
         )
     return [
+        caution,
         element("div", blocks, class_="zkp-published" + " zkp-unreliable" * (audit.status == "failed")),
         quiet(["The rest is under All published values."] if has_more_values(audit) else []),
     ]

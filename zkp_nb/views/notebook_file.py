@@ -12,8 +12,9 @@ from typing import Final, TypeAlias
 from zkp_nb.errors import ReceiptError
 from zkp_nb.util.files import save
 from zkp_nb.verification.auditing import Audit
+from zkp_nb.verification.auditing.conclusions import author_vouches
 from zkp_nb.verification.shown_cells import Passage, ShownNotebook, fill_notebook
-from zkp_nb.verification.shown_text import CONFIRMED, passage_lines, safe_line, safe_text
+from zkp_nb.verification.shown_text import passage_lines, safe_line, safe_text
 from zkp_nb.views.author_text import NO_MATH
 from zkp_nb.views.frontpage import (
     data_and_method,
@@ -22,32 +23,29 @@ from zkp_nb.views.frontpage import (
     verdict_banner,
     who_could_cheat,
 )
-from zkp_nb.views.markup import Element, element, folded, prose, to_html
+from zkp_nb.views.markup import Element, element, folded, prose
+from zkp_nb.views.notebook_html import markdown_html, output_html
 from zkp_nb.views.report import for_others
+from zkp_nb.views.shown_content import with_charts_joined
 from zkp_nb.views.shown_notebook import NotebookView, problem_view
 
 _JsonObject: TypeAlias = dict[str, object]
 
 _SUFFIX: Final = ".ipynb"
-_NO_CODE: Final = "# The code is not part of the agreement."
 _CODE_LABEL: Final = "%%not_run  # Author's code, not checked"
 """IPython runs nothing in a cell whose magic it does not know. So Shift+Enter cannot run a stranger's code."""
+
+_HIDDEN_INPUT: Final[_JsonObject] = {
+    "jupyter": {"source_hidden": True},
+    "transient": {"remove_source": True},  # nbconvert
+    "tags": ["remove-input"],  # MyST
+    "echo": False,  # Quarto
+}
 
 _CHECK_IT_YOURSELF: Final = (
     "Anyone can edit a notebook. If somebody sent you this one, write your own with "
     "`zkp check RESULT --method ID --notebook FILE`."
 )
-
-# Jupyter strips style sheets from an untrusted notebook, but keeps simple inline styles. These suit light and dark.
-_BADGE: Final = "color: #fff; font-weight: 600; padding: 1px 8px; border-radius: 10px; background-color: "
-_STYLES: Final = {
-    "zkp-figure": "color: #0a3018; font-weight: 700; background-color: #b4ecc2",
-    "zkp-is-confirmed": _BADGE + "#1a7f37",
-    "zkp-is-withheld": _BADGE + "#59636e",
-    "zkp-is-unconfirmed": _BADGE + "#9a6700",
-    "zkp-quiet": "margin: 0px 0px 4px 0px",
-    "zkp-author": "margin: 0px; overflow: hidden",
-}
 
 
 def write_confirmed_notebook(audit: Audit, path: str | os.PathLike[str] = "confirmed.ipynb") -> Path:
@@ -79,10 +77,10 @@ def write_confirmed_notebook(audit: Audit, path: str | os.PathLike[str] = "confi
             f"{target} was not written, since the audit has no method with published values.",
             todo="Check the file that `zkp prove` wrote.",
         )
-    view = NotebookView(audit.method, CONFIRMED)
+    view = NotebookView(audit.method, audit._mark, is_own_data=author_vouches(audit))
     cells = [_markdown_cell(_header(for_others(audit), view)), *_cells(shown, view)]
     notebook = {
-        "cells": [cell | {"id": f"cell-{number}"} for number, cell in enumerate(cells)],
+        "cells": [{"id": f"part-{number}"} | cell for number, cell in enumerate(cells)],
         "metadata": {
             "kernelspec": {"name": "python3", "display_name": "Python 3", "language": "python"},
             "language_info": {"name": "python"},
@@ -120,8 +118,8 @@ def _is_confirmed_notebook(path: Path) -> bool:
 def _header(audit: Audit, view: NotebookView) -> Element:
     return element(
         "div",
-        subject_line(audit),
         verdict_banner(audit),
+        subject_line(audit),
         element("p", prose(_CHECK_IT_YOURSELF), class_="zkp-quiet"),
         view.legend(),
         folded("Which data, which method", data_and_method(audit)),
@@ -131,55 +129,70 @@ def _header(audit: Audit, view: NotebookView) -> Element:
 
 
 def _cells(shown: ShownNotebook, view: NotebookView) -> Iterator[_JsonObject]:
+    labels = set[str]()
     for cell, passages, problem in shown.cells:
         if cell.kind == "markdown":
             yield _markdown_cell(view.markdown(cell.source))
             continue
-        outputs = [_passage_output(passage, view) for passage in passages]
+        source = f"{_CODE_LABEL}\n{safe_text(cell.source)}" if cell.source.strip() else ""
         if problem:
             left_out = Passage([result.name for result in cell.results], "text", "unconfirmed")
-            outputs.append(_output(left_out, safe_line(problem), problem_view(problem)))
-        yield _code_cell(f"{_CODE_LABEL}\n{safe_text(cell.source)}" if cell.source else _NO_CODE, outputs)
-    for passage in shown.others:
-        yield _code_cell("# An output table of the method.", [_passage_output(passage, view)])
+            yield _code_cell(source, [_output(left_out, safe_line(problem), problem_view(problem))])
+        elif source or passages:
+            yield from _result_cells(source, passages, view, labels)
+    yield from _result_cells("", shown.others, view, labels) if shown.others else ()
+
+
+def _result_cells(
+    source: str, passages: Sequence[Passage], view: NotebookView, labels: set[str]
+) -> Iterator[_JsonObject]:
+    """Yields a cell for each confirmed output, since other documents embed whole cells. `labels` are those in use."""
+    outputs: list[_JsonObject] = []
+    label = ""
+    for passage in with_charts_joined(passages):
+        own_label = _label_of(passage)
+        # A result in a loop is shown several times, and labelled once.
+        if own_label and own_label not in labels:
+            if label:
+                yield _code_cell(source, outputs, label)
+                source = ""
+                outputs = []
+            label = own_label
+            labels.add(label)
+        content = element("div", view.passage(passage), class_="" if source else "zkp-without-code")
+        outputs.append(_output(passage, "\n".join(passage_lines(passage, view.verdict)), content))
+    yield _code_cell(source, outputs, label)
+
+
+def _label_of(passage: Passage) -> str:
+    """Such as `result-cell-3`. It follows from the method, so corrected data keep it. A cell's id has 64 characters."""
+    name = re.sub("[^a-z0-9]+", "-", passage.names[0].lower())
+    return f"result-{name}"[:64] if passage.status == "confirmed" else ""
 
 
 def _markdown_cell(content: Element) -> _JsonObject:
-    """One line of HTML, in which no viewer finds Markdown, a formula or an address to link."""
-
-    def encode_signs(text: re.Match[str]) -> str:
-        return re.sub(r"[\n$\\`*_~\[\]{}@:|]", lambda sign: f"&#{ord(sign[0])};", text[0])
-
-    html = re.sub(r">[^<]+", encode_signs, to_html(_with_styles(content)))
-    return {"cell_type": "markdown", "metadata": {"editable": False}, "source": html}
+    return {"cell_type": "markdown", "metadata": {"editable": False}, "source": markdown_html(content)}
 
 
-def _code_cell(source: str, outputs: Sequence[_JsonObject]) -> _JsonObject:
-    return {
+def _code_cell(source: str, outputs: Sequence[_JsonObject], label: str = "") -> _JsonObject:
+    metadata: _JsonObject = {"editable": False} | ({} if source else _HIDDEN_INPUT)
+    cell: _JsonObject = {
         "cell_type": "code",
         "execution_count": None,
-        "metadata": {"editable": False, "jupyter": {"source_hidden": source.startswith("#")}},
+        "metadata": metadata,
         "source": source,
         "outputs": outputs,
     }
-
-
-def _passage_output(passage: Passage, view: NotebookView) -> _JsonObject:
-    return _output(passage, "\n".join(passage_lines(passage, CONFIRMED)), view.passage(passage))
+    if label:
+        cell["id"] = label
+        metadata["label"] = label
+    return cell
 
 
 def _output(passage: Passage, text: str, content: Element) -> _JsonObject:
     about = {"name": passage.names[0], "names": passage.names, "status": passage.status, "kind": passage.kind}
     return {
         "output_type": "display_data",
-        "data": {"text/plain": text, "text/html": to_html(_with_styles(content))},
+        "data": {"text/plain": text, "text/html": output_html(content)},
         "metadata": {"zkp": about},
     }
-
-
-def _with_styles(node: Element) -> Element:
-    style = _STYLES.get(node.attributes.get("class", "").partition(" ")[0])
-    if node.tag == "pre":
-        style = "margin: 4px 0px"
-    children = (child if isinstance(child, str) else _with_styles(child) for child in node.children)
-    return Element(node.tag, node.attributes | ({"style": style} if style else {}), tuple(children))

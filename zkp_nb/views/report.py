@@ -65,7 +65,9 @@ from zkp_nb.views.published import all_values
 from zkp_nb.views.summary import summarize
 from zkp_nb.views.traceview import trace_graph
 
-_POLICY: Final = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
+_POLICY: Final = (
+    "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'"
+)
 
 
 def write_report(

@@ -6,7 +6,6 @@ meaning: `mark` is only for our marks and for proven figures, and the author's t
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Final
 
 from zkp_nb.formats.methods.document import Method
@@ -14,15 +13,12 @@ from zkp_nb.formats.methods.explanation.conventions import convention_sentences
 from zkp_nb.formats.methods.explanation.outline import explain_outputs
 from zkp_nb.formats.methods.explanation.sentences import Sentence
 from zkp_nb.formats.methods.explanation.shown_results import result_line
-from zkp_nb.verification.output_files.shown import Figure
-from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.shown_cells import Passage, ShownCell, ShownNotebook
 from zkp_nb.verification.shown_text import (
+    DRAFT,
     UNCONFIRMED,
-    Paragraph,
     file_of,
     mark_of,
-    paragraphs_of,
     remark_of,
     safe_line,
     tally_sentence,
@@ -30,6 +26,7 @@ from zkp_nb.verification.shown_text import (
 from zkp_nb.views.author_text import NO_MATH, code_view, markdown_view
 from zkp_nb.views.markup import Content, Element, element, folded
 from zkp_nb.views.method import sentence_view
+from zkp_nb.views.shown_content import ContentView, with_charts_joined
 
 _MAX_MARKDOWN: Final = 200_000
 """Characters that are parsed for one notebook. Later cells are shown as their source."""
@@ -40,15 +37,18 @@ class NotebookView:
 
     Args:
         verdict: the mark of the results that have proofs.
+        is_own_data: the author vouches for the data. Each result says so, since it can be embedded alone.
     """
 
-    def __init__(self, method: Method, verdict: str) -> None:
+    def __init__(self, method: Method, verdict: str, *, is_own_data: bool = False) -> None:
+        self._is_own_data = is_own_data
         self._method = method
-        self._verdict = verdict
+        self.verdict = verdict
         self._explanations = explain_outputs(method)
         self._steps = method.steps
         results = method.notebook.results() if method.notebook else ()
         self._sentences = {result.name: result for result in results if result.values}
+        self._content = ContentView()
         self._markdown_size = 0
         self._defined: set[str] = set()
 
@@ -71,14 +71,18 @@ class NotebookView:
         halves = "A figure that lies halfway between two rounded values can differ from Python's in its last digit."
         conventions.append(element("p", halves))
         notebook = self._method.notebook
+        if notebook is None:
+            return folded("How to read the definitions", conventions)
         words = (
-            "The proofs cover the highlighted figures and the tables under a mark. The text around them and the names "
-            "of columns are the author's words, so open a result's definition to see what was computed."
+            "Proofs cover the highlighted figures, and the tables and charts under a mark. All other text, with titles "
+            "and column names, is the author's and is not checked. A result's definition says what was computed."
         )
-        return [
-            element("p", f"{tally_sentence(notebook)} {words}", class_="zkp-quiet") if notebook else None,
+        return element(
+            "div",
+            element("p", f"{tally_sentence(notebook)} {words}", class_="zkp-quiet"),
             folded("How to read the definitions", conventions),
-        ]
+            class_="zkp-key-to-marks",
+        )
 
     def markdown(self, source: str) -> Element:
         """Returns a Markdown cell."""
@@ -87,30 +91,19 @@ class NotebookView:
 
     def passage(self, passage: Passage) -> Element:
         """Returns one output with its mark and its definition."""
-        mark = mark_of(passage, self._verdict)
-        status = "unconfirmed" if mark == UNCONFIRMED else passage.status
-        paragraphs = [*paragraphs_of(passage)]
-        remarks: list[Content] = [remark_of(passage)]
-        if file := file_of(passage):
-            remarks.insert(0, element("code", file))
-        if passage.reason:
-            remarks.append(["The author's reason: ", element("q", element("em", safe_line(passage.reason)))])
-        if passage.outputs and any(isinstance(block, str) and block.strip() for block in passage.blocks):
-            remarks.append("Text that is not highlighted is the author's.")
+        mark = mark_of(passage, self.verdict)
+        status = {UNCONFIRMED: "unconfirmed", DRAFT: "draft"}.get(mark, passage.status)
+        if status == "confirmed" and self._is_own_data:
+            status = "vouched"
+        content = [*self._content.draw(passage)]
+        if status == "constant" and not passage.file:
+            return element("div", content, class_=f"zkp-author zkp-printed {NO_MATH}", title=mark)
+        definition = [*map(self._placement, passage.names), *map(self._definition, passage.outputs)]
         return element(
             "div",
-            element(
-                "p",
-                element("small", mark)
-                if status == "constant"
-                else element("mark", mark, class_=f"zkp-is-{status}"),
-                element("small", ([" ", remark] for remark in remarks if remark)),
-                class_="zkp-quiet",
-            ),
-            map(_paragraph_view, paragraphs),
-            folded("Definition", map(self._placement, passage.names), map(self._definition, passage.outputs))
-            if passage.outputs
-            else None,
+            _mark_line(passage, mark, status),
+            content,
+            folded("Definition", definition) if passage.outputs else None,
             class_=f"zkp-shown zkp-shown-{status} {NO_MATH}",
         )
 
@@ -119,7 +112,7 @@ class NotebookView:
         return [
             source_view(shown.cell.source) if shown.cell.source.strip() else None,
             problem_view(shown.problem) if shown.problem else None,
-            [*map(self.passage, shown.passages)],
+            [*map(self.passage, with_charts_joined(shown.passages))],
         ]
 
     def _placement(self, name: str) -> Content:
@@ -143,33 +136,21 @@ def problem_view(problem: str) -> Element:
     return element("p", safe_line(problem), class_=f"zkp-warning {NO_MATH}")
 
 
+def _mark_line(passage: Passage, mark: str, status: str) -> Element:
+    remarks: list[Content] = ["on the author's own data" if status == "vouched" else None]
+    if file := file_of(passage):
+        remarks.append(element("code", file))
+    remarks.append(remark_of(passage))
+    badge = (
+        element("small", mark) if status == "constant" else element("mark", mark, class_=f"zkp-is-{status}")
+    )
+    line = [badge, element("small", ([" ", remark] for remark in remarks if remark))]
+    if not passage.reason:
+        return element("p", line, class_="zkp-quiet")
+    reason = element("p", "The author's reason: ", element("q", element("em", safe_line(passage.reason))))
+    return element("details", element("summary", line), reason)
+
+
 def _definition_sentence(sentence: Sentence) -> Content:
     items = [element("li", sentence_view(safe_line(item))) for item in sentence.items]
     return [element("p", sentence_view(safe_line(sentence.text))), element("ul", items) if items else None]
-
-
-def _paragraph_view(paragraph: Paragraph) -> Element:
-    if isinstance(paragraph, ShownTable):
-        return _table_view(paragraph)
-    return element(
-        "pre", (["\n" if number else "", map(_part_view, line)] for number, line in enumerate(paragraph))
-    )
-
-
-def _part_view(part: str | Figure) -> Content:
-    # With `dir`, right-to-left text around a figure cannot reorder its signs.
-    return element("mark", part.text, class_="zkp-figure", dir="ltr") if isinstance(part, Figure) else part
-
-
-def _table_view(table: ShownTable) -> Element:
-    def row_view(row: Sequence[str], headings: int) -> Element:
-        cells = (
-            element("th" if number < headings else "td", safe_line(text), class_="zkp-cell")
-            for number, text in enumerate(row)
-        )
-        return element("tr", cells)
-
-    head = element("thead", (row_view(row, len(row)) for row in table.header))
-    body = element("tbody", (row_view(row, table.labels) for row in table.rows))
-    footer = element("p", element("small", table.footer)) if table.footer else None
-    return element("div", element("table", head, body), footer, class_="zkp-scroll")

@@ -4,19 +4,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Coroutine
-from functools import cache
-from threading import Lock
-from typing import Annotated, Any, Final
+from typing import Annotated, Any
 from urllib.parse import quote
 
 from fastapi import APIRouter, Path, Query, Request
 from fastapi.exceptions import RequestValidationError
-from fastapi.responses import HTMLResponse, RedirectResponse, Response, StreamingResponse
+from fastapi.responses import RedirectResponse, Response
 from fastapi.routing import APIRoute
 
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import with_history
-from zkp_nb.formats.documents import sha256_hex
 from zkp_nb.formats.methods.document import file_stem
 from zkp_nb.formats.methods.ids import AGREED, reference_of
 from zkp_nb.formats.register import REFERENCE, AgreementEvent, ResultEvent
@@ -26,9 +23,9 @@ from zkp_nb.server.register.access import ReadableRegister, count_anonymous
 from zkp_nb.server.register.agreement_page import AgreementPage
 from zkp_nb.server.register.layout import page_response
 from zkp_nb.server.register.list_page import Search, list_html
+from zkp_nb.server.register.verifier_page import archive_response, verifier_response
 from zkp_nb.verification.result_check import parse_id
 from zkp_nb.views.markup import element, prose, to_html
-from zkp_nb.views.page.writing import page_html
 
 
 class _PageRoute(APIRoute):
@@ -61,9 +58,6 @@ router = APIRouter(include_in_schema=False, route_class=_PageRoute)
 
 Reference = Annotated[str, Path(pattern=f"^{REFERENCE}$")]
 Text = Annotated[str, Query(max_length=300, pattern=r"^[^\x00]*$")]
-
-_CHUNK_BYTES: Final = 2**18
-_assembling: Final = Lock()
 
 
 @router.get("/")
@@ -102,13 +96,14 @@ async def show_list(
 async def show_verifier(request: Request) -> Response:
     """The verifier page. It holds nothing from the register, so it needs no token."""
     await count_anonymous(request)
-    chunks, etag = await node_of(request).work(_verifier)
-    # The page states the rest of its policy itself.
-    headers = {"ETag": etag, "Cache-Control": "no-cache", "Content-Security-Policy": "frame-ancestors 'none'"}
-    if etag in request.headers.get("if-none-match", ""):
-        return Response(status_code=304, headers=headers)
-    # In pieces, or each slow reader would hold a copy of it in a send buffer.
-    return StreamingResponse(iter(chunks), headers=headers, media_type=HTMLResponse.media_type)
+    return await node_of(request).work(verifier_response, request.headers)
+
+
+@router.get("/register/check/{digest}.tgz")
+async def download_verifier_archive(request: Request, digest: str) -> Response:
+    """A part of the verifier page."""
+    await count_anonymous(request)
+    return await node_of(request).work(archive_response, digest)
 
 
 @router.get("/register/{reference}")
@@ -130,6 +125,16 @@ async def download_method(request: Request, register: ReadableRegister, referenc
     node = node_of(request)
     agreed = (await node.work(register.state, reference)).agreement
     return _download(await node.work(register.stored_file, agreed.file), agreed, "method")
+
+
+@router.get("/register/{reference}/latest.result")
+async def go_to_latest_result(request: Request, register: ReadableRegister, reference: Reference) -> Response:
+    """Leads to the last result that was filed, so that a published link outlasts a correction."""
+    state = await node_of(request).work(register.state, reference)
+    for entry in reversed(state.entries):
+        if isinstance(entry.event, ResultEvent):
+            return RedirectResponse(f"{entry.position}.result", headers={"Cache-Control": "no-store"})
+    raise Problem("not-found", "The agreement has no result yet.")
 
 
 @router.get("/register/{reference}/{position}.result")
@@ -155,15 +160,3 @@ def _download(content: bytes, agreed: AgreementEvent, suffix: str) -> Response:
         "Cache-Control": "no-store",
     }
     return Response(content, headers=headers, media_type="application/octet-stream")
-
-
-def _verifier() -> tuple[list[bytes], str]:
-    with _assembling:
-        return _assembled_verifier()
-
-
-@cache
-def _assembled_verifier() -> tuple[list[bytes], str]:
-    html = page_html(is_served=True).encode()
-    chunks = [html[start : start + _CHUNK_BYTES] for start in range(0, len(html), _CHUNK_BYTES)]
-    return chunks, f'"{sha256_hex(html)[:32]}"'

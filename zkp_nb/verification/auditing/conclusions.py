@@ -24,6 +24,7 @@ from zkp_nb.verification.signers import TableSigner, table_signers
 from zkp_nb.verification.trust import Trust, setup_trust
 
 if TYPE_CHECKING:
+    from zkp_nb.formats.methods.document import Method
     from zkp_nb.verification.auditing.findings import Audit
 
 _NAMED: Final = 5
@@ -114,7 +115,29 @@ def source_signers(audit: Audit, source: Table) -> list[TableSigner]:
     """Who signed a source. A key is required only if the rule for this very table names it."""
     files = [receipt.file for receipt in audit.trace.receipts if receipt.file]
     required = () if _has_senders_method(audit) else audit.required_signers.get(source.id, ())
-    return table_signers(files, source.id, required)
+    signers = table_signers(files, source.id, required)
+    if audit.method and audit.method.author_vouches:
+        return [signer._replace(is_author=True) for signer in signers]
+    return signers
+
+
+def author_vouches(audit: Audit) -> bool:
+    """Whether a source of the method rests on the author's word, as no other party signed or pinned it."""
+    if audit.method is None or audit.status == "failed":
+        return False
+    if audit.method.author_vouches:
+        return True
+    files = [receipt.file for receipt in audit.trace.receipts if receipt.file]
+    for source in audit.trace.sources:
+        signers = table_signers(files, source.id, audit.required_signers.get(source.id, ()))
+        if source.id not in audit.policy.pinned_ids and not any(signer.is_custodian for signer in signers):
+            return True
+    return False
+
+
+def is_authors_draft(method: Method | None) -> bool:
+    """Whether its author alone chose the data, the steps and a private setup, and so could forge its proofs."""
+    return method is not None and method.author_vouches and not (method.setup and method.setup.is_public)
 
 
 def _has_senders_method(audit: Audit) -> bool:
@@ -217,6 +240,8 @@ def _setup_risks(audit: Audit) -> Iterator[Risk]:
             yield Risk(
                 "Setup", False, f"{sentence} The policy trusts {'one of them' if makers[1:] else 'it'}."
             )
+        elif is_authors_draft(audit.method):
+            yield Risk("Setup", True, "The author made it, and so could forge every proof.")
         elif agreed and agreed.confirms_setup and trust and accepts_setup(agreed.file, trust):
             yield Risk("Setup", False, f"{sentence} Whoever supplied the agreement id vouches for it.")
         elif agreed and agreed.file.setup and trust and accepts_setup(agreed.file, trust):
@@ -236,7 +261,7 @@ def _data_risks(audit: Audit) -> Iterator[Risk]:
         elif any(signer.is_required and signer.is_author for signer in source_signers(audit, table)):
             sentence = (
                 f"The author could have made up or edited {fence(table.name)}: "
-                "one key signed both the data and the proofs, so the author is also the custodian."
+                "the author's own key signed it, so the author is also the custodian."
             )
             yield Risk("Data", True, sentence)
         else:
@@ -270,6 +295,10 @@ def _method_risk(audit: Audit) -> Risk:
     if _has_senders_method(audit):
         return Risk(
             "Method", True, f"The author could have written {name} to suit the result: it is not confirmed."
+        )
+    if audit.method.author_vouches:
+        return Risk(
+            "Method", True, f"The author wrote {name} with the data at hand, and could suit it to them."
         )
     return Risk("Method", False, f"The author could not add, drop or change a step of {name}.")
 

@@ -12,7 +12,7 @@ from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.util.text import printable
-from zkp_nb.verification.auditing.conclusions import Risk, outcomes
+from zkp_nb.verification.auditing.conclusions import Risk, author_vouches, is_authors_draft, outcomes
 from zkp_nb.verification.auditing.endorsements import Endorsement
 from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.handovers import accepted_sentence
@@ -55,6 +55,9 @@ Rule: TypeAlias = Literal[
 ]
 
 Status: TypeAlias = Literal["confirmed", "unconfirmed", "failed"]
+
+AUTHOR_MADE_SETUP: Final = "The proofs are valid, but the author could have forged them."
+AUTHOR_VOUCHES: Final = "The author vouches for the data: there is no independent custodian."
 
 MARKS: Final[Mapping[Status, str]] = {"confirmed": "✓", "unconfirmed": "?", "failed": "✗"}
 
@@ -254,6 +257,15 @@ class Audit:
         return fill_notebook(self.method, self.trace, self.method_tables)
 
     @property
+    def _mark(self) -> str:
+        """The mark of each shown result that has proofs."""
+        from zkp_nb.verification.shown_text import CONFIRMED, DRAFT, UNCONFIRMED
+
+        if self.status != "confirmed":
+            return UNCONFIRMED
+        return DRAFT if is_authors_draft(self.method) else CONFIRMED
+
+    @property
     def is_draft(self) -> bool:
         """Whether this machine's own development setup is the only reason that it fails."""
         return bool(self.advice) and len(self.failures) == 1
@@ -282,6 +294,9 @@ class Audit:
 
     def headline(self, who_has: str = "you have") -> str:
         """The verdict on an audit that has not failed, with any correction or accepted finding on its data."""
+        return f"{self._verdict(who_has)} {accepted_sentence(self.handovers.values())}".rstrip()
+
+    def _verdict(self, who_has: str = "you have") -> str:
         if self.standing and self.standing.verdict:
             verdict = self.standing.verdict
         else:
@@ -290,7 +305,10 @@ class Audit:
             fence(statement.reason) for statement in self.handovers.values() if statement.reason
         )
         correction = f"The data are a correction: {listed(reasons)}." if reasons else ""
-        return " ".join(filter(None, [verdict, correction, accepted_sentence(self.handovers.values())]))
+        if self.status == "confirmed" and is_authors_draft(self.method):
+            verdict = f"{verdict.replace('Confirmed', 'Draft', 1).rstrip()} {AUTHOR_MADE_SETUP}"
+        own_data = AUTHOR_VOUCHES if author_vouches(self) else ""
+        return " ".join(filter(None, [verdict, correction, own_data]))
 
     def verdict_lines(self) -> Iterator[str]:
         """Yields the summary, then the next steps unless the audit failed."""
@@ -310,9 +328,9 @@ class Audit:
     def lines(self) -> Iterator[str]:
         """Yields the results, then each finding with its steps. One that passed leaves out steps quoted above it."""
         if self._shown:
-            from zkp_nb.verification.shown_text import CONFIRMED, UNCONFIRMED, notebook_lines
+            from zkp_nb.verification.shown_text import notebook_lines
 
-            yield from notebook_lines(self._shown, CONFIRMED if self.status == "confirmed" else UNCONFIRMED)
+            yield from notebook_lines(self._shown, self._mark)
         for table in () if self._shown else self.trace.published.values():
             caveat = _CAVEATS[self.status]
             yield printable(f"• published  {fence(self.trace.names[table.id])}{caveat}:")

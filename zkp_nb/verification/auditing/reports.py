@@ -59,9 +59,7 @@ def check_report(
         detail = f"NOT checked: the notebook in {path}, where no figure was found. Rely on the results of this audit."
         return Finding("unchecked", True, detail)
     values = ", and holds the published values of its receipts" if tables else ""
-    detail = (
-        f"{path} matches its checksum{values}. Its wording and layout are not proven: rely on this audit."
-    )
+    detail = f"{path} matches its checksum{values}. Its charts, wording and layout are not proven: rely on this audit."
     return Finding("file", True, detail)
 
 

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from zkp_nb.circuits.naming import fence
 from zkp_nb.formats.register import AgreementEvent, Event, HandoverEvent, WithdrawalEvent
 from zkp_nb.verification.handovers import handover_sentence, signer_name
+
+if TYPE_CHECKING:
+    from zkp_nb.formats.methods.document import Method
 
 
 def event_sentence(event: Event) -> str:
@@ -19,6 +24,14 @@ def event_sentence(event: Event) -> str:
     if isinstance(event, WithdrawalEvent):
         return f"{signer_name(event.key)} withdrew a handover, with the reason {fence(event.reason)}."
     return "A result passed the ledger's check and was filed."
+
+
+def verdict_link(method: Method) -> str:
+    """The address at which a browser checks the latest result of an agreement; "" if it names no ledger."""
+    if method.ledger is None:
+        return ""
+    fragment = f"result={method.reference}/latest.result&id={method.agreement_id}"
+    return f"{method.ledger.address}/register/check#{fragment}"
 
 
 def minute_text(time: str) -> str:

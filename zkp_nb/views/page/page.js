@@ -22,7 +22,11 @@ const embedded = new Set();
 const register = document.body.dataset.served === "true" && location.protocol.startsWith("http") ? new URL(".", location.origin + location.pathname).href : undefined;
 const linked = new URLSearchParams(register ? location.hash.slice(1) : "");
 const idField = document.getElementById("method_id");
-let isIdFromLink = false;
+const ID_WARNINGS = {
+  link: "The agreement id came from the link that you followed. Unless you entered it yourself, this verdict is only as reliable as the link's sender.",
+  page: "The agreement id came with this page, and so did the program that checked it. This verdict is only as reliable as the page's sender. For your own, save the result file below and check it elsewhere.",
+};
+let idOrigin; // a key of ID_WARNINGS, unless the reader entered the id
 let revision = 0; // of the inputs; an answer to an earlier one is dropped
 
 // The worker answers questions in the order in which they were asked.
@@ -51,7 +55,24 @@ function decoded(base64) {
   return data;
 }
 
-let queue = ask("start", Object.fromEntries(held("part"))).then(({ error }) => {
+// A register serves the archives apart from the page, so that browsers can keep them.
+async function fetchArchive(link) {
+  if (!register) throw new Error("this copy works only in its register. “zkp page” writes one that works offline.");
+  const response = await fetch(new URL(link.getAttribute("href"), register));
+  if (!response.ok) throw new Error(`the register answers with the status ${response.status}. Reload the page.`);
+  return [link.dataset.archive, new Uint8Array(await response.arrayBuffer())];
+}
+
+async function start() {
+  try {
+    const fetched = await Promise.all([...document.querySelectorAll("a[data-archive]")].map(fetchArchive));
+    return await ask("start", Object.fromEntries([...held("part"), ...fetched]));
+  } catch (error) {
+    return { error: error.message };
+  }
+}
+
+let queue = start().then(({ error }) => {
   announce(error === undefined ? "" : `The verifier does not start in this browser: ${error}`);
   document.body.dataset.ready = String(error === undefined);
 });
@@ -85,18 +106,29 @@ async function check(current) {
       ? { error: "The files are larger than 512 MiB. Add only the result, or use `zkp audit`." }
       : await ask("check", [...chosen.received], [...chosen.own], entered, register);
   if (current !== revision) return;
+  document.getElementById("preview").replaceChildren();
   if (error === undefined) draw(answer);
   else prose(add(verdict, "div", undefined, "zkp-banner"), "p", `Not checked. ${error}`);
   verdict.setAttribute("aria-busy", "false");
   const headlines = [...verdict.querySelectorAll(".zkp-banner > p:first-child")];
   announce(headlines.map((line) => line.textContent).join(" "), true);
+  const isConfirmed = verdict.querySelector("[data-status=confirmed]") !== null;
+  // Someone who is reading the article is interrupted only by bad news.
+  if (isConfirmed && document.body.dataset.layout === "article") return;
+  showForm();
   if (error === undefined) headlines[0]?.parentNode.scrollIntoView({ block: "nearest" });
+}
+
+function showForm() {
+  document.body.dataset.layout = "form";
 }
 
 function draw(answer) {
   build(verdict, answer.verdict);
-  for (const banner of isIdFromLink ? verdict.querySelectorAll("[data-status=confirmed]") : []) {
-    add(banner, "p", "The agreement id came from the link that you followed. Unless you entered it yourself, this verdict is only as reliable as the link's sender.", "zkp-warning");
+  for (const banner of idOrigin ? verdict.querySelectorAll("[data-status=confirmed]") : []) {
+    add(banner, "p", ID_WARNINGS[idOrigin], "zkp-warning");
+    // Whoever wrote the page could have made up its custodians.
+    if (idOrigin === "page") banner.classList.replace("zkp-banner-confirmed", "zkp-banner-vouched");
   }
   proofs.hidden = answer.receipts.length === 0;
   for (const [name, view] of answer.receipts) {
@@ -206,6 +238,7 @@ for (const kind of ["dragenter", "dragover", "dragleave", "drop"]) {
     const step = event.target.closest?.("#own") ? "own" : "received";
     const isOver = kind === "dragenter" || kind === "dragover";
     for (const zone of document.querySelectorAll(".drop")) zone.classList.toggle("over", isOver && zone.id === step);
+    showForm();
     if (kind === "drop") takeDropped(step, [...event.dataTransfer.items].filter((item) => item.kind === "file"));
   });
 }
@@ -216,11 +249,15 @@ for (const [given, data] of held("receipt")) {
   chosen.received.set(name, new File([data], name));
   embedded.add(chosen.received.get(name));
 }
+for (const [name, data] of held("result")) {
+  chosen.received.set(name, new File([data], name));
+  embedded.add(chosen.received.get(name));
+}
 if (embedded.size > 0) take("received", []);
 
 async function takeLinkedResult(path) {
   try {
-    if (!/^[0-9a-f]{40}\/\d+\.result$/.test(path)) throw new Error("the link is incomplete");
+    if (!/^[0-9a-f]{40}\/(\d+|latest)\.result$/.test(path)) throw new Error("the link is incomplete");
     const response = await fetch(new URL(path, register));
     if (!response.ok) throw new Error(`it answers with the status ${response.status}`);
     const name = decodeURIComponent(response.headers.get("Content-Disposition").split("''").pop());
@@ -233,12 +270,20 @@ async function takeLinkedResult(path) {
 }
 
 if (register) addEventListener("hashchange", () => location.reload());
-if (linked.has("id")) {
-  idField.value = linked.get("id");
-  isIdFromLink = true;
-  idField.addEventListener("input", () => (isIdFromLink &&= idField.value !== ""));
+document.getElementById("show-form").onclick = () => {
+  showForm();
+  idField.focus();
+};
+const suppliedId = linked.get("id") ?? document.body.dataset.agreement;
+if (suppliedId) {
+  idField.value = suppliedId;
+  idOrigin = linked.has("id") ? "link" : "page";
+  idField.addEventListener("input", () => {
+    if (idField.value === "") idOrigin = undefined;
+  });
 }
 if (linked.has("result")) {
-  if (!isIdFromLink) idField.focus();
+  if (suppliedId) document.body.dataset.layout = "article";
+  else idField.focus();
   await takeLinkedResult(linked.get("result"));
 }

@@ -38,7 +38,7 @@ INCLUDED: Final = (
 """The packages and modules of `zkp_nb` in the page. The verifier's wheel has them too."""
 
 _UNUSED: Final = re.compile(
-    r"stdlib/(_pyrepl/|multiprocessing/|pydoc|unittest/|wsgiref/|xmlrpc/|doctest|pdb|_pydecimal|_pyio|http/|mailbox|imaplib"
+    r"stdlib/(_pyrepl/|multiprocessing/|pydoc|unittest/|wsgiref/|xmlrpc/|doctest|pdb|_pydecimal|_pyio|http/(server|cookie)|mailbox|imaplib"
     r"|smtplib|ftplib|optparse|pickletools)"
     r"|page/(pydantic/(v1/|mypy)|ecdsa/test_|py_ecc/(optimized_)?bls)"
 )

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import base64
 import hashlib
-from collections.abc import Iterable
+import re
+from collections.abc import Iterable, Mapping
 from html import escape
 from importlib.resources import files
 from pathlib import Path
+from typing import NamedTuple
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.srs import cache_folder
@@ -35,6 +37,16 @@ class PageError(ZkpError):
     """The page cannot be put together."""
 
 
+class HeldResult(NamedTuple):
+    """A result file in a page. `preview` is the HTML that the page shows until it has checked the file."""
+
+    name: str
+    content: bytes
+    agreement_id: str
+    title: str
+    preview: str
+
+
 def write_page(path: Path, receipts: Iterable[tuple[str, bytes]] = ()) -> tuple[Path, str]:
     """Writes the page.
 
@@ -55,11 +67,32 @@ def write_page(path: Path, receipts: Iterable[tuple[str, bytes]] = ()) -> tuple[
     return save(path, ".html", html, "The page"), hashlib.sha256(html).hexdigest()
 
 
-def page_html(receipts: Iterable[tuple[str, bytes]] = (), *, is_served: bool = False) -> str:
-    """Returns the text of the page; see `write_page`. One that a register serves may contact that server."""
-    here, static = files(__package__), files("zkp_nb.views") / "static"
+def page_archives() -> dict[str, bytes]:
+    """Returns the verifier as .tar.gz archives, by their names. They are nearly all of a page's size."""
     runtime = read_bundle() or assemble(_fetched)
-    held = {"runtime": runtime.archive, "zkp_nb": _own_archive(runtime)}
+    return {"runtime": runtime.archive, "zkp_nb": _own_archive(runtime)}
+
+
+def page_html(
+    receipts: Iterable[tuple[str, bytes]] = (),
+    *,
+    result: HeldResult | None = None,
+    addresses: Mapping[str, str] | None = None,
+) -> str:
+    """Returns the text of the page; see `write_page`.
+
+    Args:
+        addresses: where a register serves each of `page_archives`. Such a page may contact that server.
+    """
+    here = files(__package__)
+    static = files("zkp_nb.views") / "static"
+    is_served = addresses is not None
+    if addresses is None:
+        held = [_data("part", name, data) for name, data in page_archives().items()]
+    else:
+        held = [f'<a hidden data-archive="{name}" href="{path}"></a>' for name, path in addresses.items()]
+    if result:
+        held.append(_data("result", result.name, result.content))
     script = (here / "page.js").read_text("utf-8")
     texts = [here / "worker.js", static / "receipt.js", static / "graph.js"]
     views = files("zkp_nb.views")
@@ -67,6 +100,10 @@ def page_html(receipts: Iterable[tuple[str, bytes]] = (), *, is_served: bool = F
     filled = {
         "policy": _policy(script) + ("; connect-src 'self'" if is_served else ""),
         "served": str(is_served).lower(),
+        "title": escape(result.title) if result else "Check a result",
+        "layout": "article" if result else "form",
+        "agreement": escape(result.agreement_id) if result else "",
+        "preview": result.preview if result else "",
         "privacy": _SERVED_PRIVACY if is_served else _PRIVACY,
         "style": "".join(each.read_text("utf-8") for each in styles),
         "version": package_version(),
@@ -74,16 +111,15 @@ def page_html(receipts: Iterable[tuple[str, bytes]] = (), *, is_served: bool = F
         "parts": "\n".join(
             [
                 *(_text(each.name, each.read_text("utf-8")) for each in texts),
-                *(_data("part", name, data) for name, data in held.items()),
+                *held,
                 *(_data("receipt", name, data) for name, data in receipts),
             ]
         ),
         "script": script,
     }
     html = (here / "page.html").read_text("utf-8")
-    for name, text in filled.items():
-        html = html.replace(f"{{{{{name}}}}}", text)
-    return html
+    # In one pass, since the author's text may look like a placeholder.
+    return re.sub(r"\{\{(\w+)\}\}", lambda placeholder: filled[placeholder[1]], html)
 
 
 def _policy(script: str) -> str:
@@ -91,7 +127,7 @@ def _policy(script: str) -> str:
     digest = base64.b64encode(hashlib.sha256(script.encode()).digest()).decode()
     return (
         f"default-src 'none'; script-src 'sha256-{digest}' blob: 'wasm-unsafe-eval'; worker-src blob:; "
-        "style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
+        "style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'"
     )
 
 

@@ -13,7 +13,8 @@ export function add(parent, tag, text, className) {
 export function build(parent, markup) {
   if (typeof markup === "string") return parent.append(markup);
   const [tag, attributes, children] = markup;
-  const made = add(parent, tag);
+  const namespace = tag === "math" ? "http://www.w3.org/1998/Math/MathML" : (parent.namespaceURI ?? "http://www.w3.org/1999/xhtml");
+  const made = parent.appendChild(document.createElementNS(namespace, tag));
   for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
   for (const child of children) build(made, child);
 }

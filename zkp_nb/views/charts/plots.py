@@ -1,0 +1,220 @@
+"""Draws one panel of a chart, with its legend. All panels have the same scales."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import Final
+
+from zkp_nb.formats.methods.charts import Scale
+from zkp_nb.verification.output_files.shown_charts import ShownChart
+from zkp_nb.views.charts.axes import Axis, category_axis, log_axis, number_axis, time_axis
+from zkp_nb.views.charts.frame import Frame
+from zkp_nb.views.charts.marks import Placed, bar_shapes, box_shapes, line_shapes, place_points
+from zkp_nb.views.charts.svg import (
+    Drawing,
+    colour_of,
+    one_line,
+    shape,
+    shortened,
+    stacked,
+    text,
+    text_width,
+    value_text,
+)
+from zkp_nb.views.markup import Element
+
+_HEIGHT: Final = 250
+_MAX_HEIGHT: Final = 1_000
+_ROW_HEIGHT: Final = 20
+_RADIUS: Final = 115
+_MAX_KEYS: Final = 60
+_SHAPES: Final = {"bar": bar_shapes, "histogram": bar_shapes, "box": box_shapes}
+
+_NEUTRAL: Final = (240, 244, 248)
+_BLUE: Final = (16, 78, 150)
+_RED: Final = (170, 36, 42)
+
+
+def draw_panel(chart: ShownChart, panel: int, width: int, extra_height: float = 0) -> Drawing:
+    """Raises `ValueError` or `ArithmeticError` if the values give no picture, such as a pie with a negative one."""
+    if chart.description.mark == "pie":
+        return _pie(chart, panel, width)
+    if chart.description.mark == "heatmap":
+        return _heat_map(chart, panel, width, extra_height)
+    return stacked(_legend(chart, width), _plot(chart, panel, width, extra_height))
+
+
+def _plot(chart: ShownChart, panel: int, width: int, extra_height: float) -> Drawing:
+    description = chart.description
+    placed = place_points(chart)
+    height = _HEIGHT
+    across = width // 70
+    right_margin = 0.0
+    if description.is_horizontal:
+        position = _position_axis(chart, placed, 7)
+        value = _value_axis(chart, placed, across)
+        right_margin = max(text_width(value_text(level)) for mark in placed for level in mark.levels)
+        if position.is_category:
+            bars = len(chart.series) if description.stacking == "grouped" else 1
+            height = _height_of_rows(len(chart.categories), max(28, 15 * min(bars, 5)))
+    else:
+        position = _position_axis(chart, placed, across)
+        value = _value_axis(chart, placed, 7)
+    frame = Frame(
+        position,
+        value,
+        width,
+        height + extra_height,
+        is_horizontal=description.is_horizontal,
+        right_margin=right_margin,
+    )
+    own = [mark for mark in placed if mark.point.panel == panel]
+    return frame.around([*_SHAPES.get(description.mark, line_shapes)(chart, own, frame)])
+
+
+def _height_of_rows(count: int, row_height: int) -> int:
+    return min(max(count * row_height, 120), _MAX_HEIGHT)
+
+
+def _position_axis(chart: ShownChart, placed: Sequence[Placed], ticks: int) -> Axis:
+    scale = chart.description.position
+    ends = [end for mark in placed for end in (mark.start, mark.end)]
+    if chart.axis_kind == "category":
+        axis = category_axis(chart.categories)._replace(is_reversed=chart.description.is_horizontal)
+    elif chart.axis_kind == "time":
+        axis = time_axis(ends, ticks)
+    elif scale.is_log:
+        axis = log_axis(ends, ticks)
+    else:
+        is_whole = all(point.position % 1 == 0 for point in chart.points)
+        axis = number_axis(ends, ticks + 1, is_whole=is_whole, may_be_years=True)
+    return _with_scale(axis, scale)
+
+
+def _value_axis(chart: ShownChart, placed: Sequence[Placed], ticks: int) -> Axis:
+    scale = chart.description.value
+    levels = [level for mark in placed for level in mark.levels]
+    if scale.is_log:
+        return _with_scale(log_axis(levels, ticks), scale)
+    if chart.description.mark in ("bar", "histogram", "area"):
+        levels.append(0)
+    return _with_scale(number_axis(levels, ticks, is_whole=all(level % 1 == 0 for level in levels)), scale)
+
+
+def _with_scale(axis: Axis, scale: Scale) -> Axis:
+    title = one_line(scale.title) + (" (log scale)" if axis.is_log else "")
+    return axis._replace(title=title.strip(), is_reversed=axis.is_reversed != scale.is_reversed)
+
+
+def _legend(chart: ShownChart, width: int) -> Drawing:
+    if chart.series in ([""], [one_line(chart.description.value.title)]):
+        return Drawing([], 0)
+    _check_keys(len(chart.series))
+    title = shortened(one_line(chart.description.series.title), width - 10)
+    shapes = [text(f"{title}:", 2, 10, "start")] if title else []
+    x = text_width(title) + 16 if title else 2
+    y = 10
+    for series, name in enumerate(chart.series):
+        label = shortened(name or f"#{series + 1}", width - 20)
+        if x + text_width(label) + 16 > width:
+            x = 2
+            y += _ROW_HEIGHT
+        shapes += _key(series, label, x, y)
+        x += text_width(label) + 30
+    return Drawing(shapes, y + 12)
+
+
+def _check_keys(count: int) -> None:
+    if count > _MAX_KEYS:
+        raise ValueError("The legend is too long.")
+
+
+def _key(series: int, label: str, x: float, y: float) -> list[Element]:
+    return [
+        shape("rect", x=x, y=y - 5, width=10, height=10, rx=2, fill=colour_of(series)),
+        text(label, x + 15, y, "start"),
+    ]
+
+
+def _pie(chart: ShownChart, panel: int, width: int) -> Drawing:
+    """The slices run clockwise from the top, in the order of the legend."""
+    slices = sorted(
+        (int(point.position), point.values[0] or 0) for point in chart.points if point.panel == panel
+    )
+    _check_keys(len(slices))
+    if len(chart.series) > 1 or any(value < 0 for _, value in slices):
+        raise ValueError("The values are not the parts of one whole.")
+    total = sum(value for _, value in slices)
+    wedges = []
+    keys = []
+    start = 0.0
+    for row, (category, value) in enumerate(slices):
+        share = value / total
+        # Two arcs, since one cannot be a whole circle.
+        corners = ["{:.2f} {:.2f}".format(*_on_circle(start + share * part, _RADIUS)) for part in (0, 0.5, 1)]
+        outline = f"A{_RADIUS} {_RADIUS} 0 0 1 ".join(corners)
+        wedges.append(shape("path", d=f"M0 0L{outline}Z", fill=colour_of(category), class_="gap"))
+        if share >= 0.08:
+            wedges.append(
+                text(f"{share:.1%}", *_on_circle(start + share / 2, _RADIUS * 0.7), class_="on-light")
+            )
+        y = 10 + row * _ROW_HEIGHT
+        keys += _key(category, shortened(chart.categories[category], width - 110), 20, y)
+        keys.append(text(f"{share:.1%}", width - 20, y, "end"))
+        start += share
+    disc = shape("g", wedges, transform=f"translate({width // 2} {_RADIUS + 6})")
+    return stacked(Drawing([disc], 2 * _RADIUS + 16), Drawing(keys, len(slices) * _ROW_HEIGHT + 4))
+
+
+def _on_circle(turns: float, radius: float) -> tuple[float, float]:
+    return radius * math.sin(turns * math.tau), -radius * math.cos(turns * math.tau)
+
+
+def _heat_map(chart: ShownChart, panel: int, width: int, extra_height: float) -> Drawing:
+    rows = _with_scale(category_axis(chart.categories)._replace(is_reversed=True), chart.description.position)
+    columns = _with_scale(category_axis(chart.series), chart.description.series)
+    height = _height_of_rows(len(chart.categories), 32) + extra_height
+    frame = Frame(rows, columns, width, height, is_horizontal=True)
+    cells = [(point, value) for point in chart.points for value in point.values if value is not None]
+    low = min(value for _, value in cells)
+    high = max(value for _, value in cells)
+    shapes = []
+    labels = []
+    for point, value in cells:
+        if point.panel != panel:
+            continue
+        box = frame.box(point.position - 0.5, point.position + 0.5, point.series - 0.5, point.series + 0.5)
+        heat = _heat(value, low, high)
+        shapes.append(shape("rect", **box, fill=_heat_colour(heat), class_="gap" if box["width"] > 8 else ""))
+        label = f"{value:.2f}" if 0.1 <= max(-low, high) <= 1 else value_text(value)
+        fits = text_width(label) < box["width"] and box["height"] >= 12
+        class_ = "value on-dark" if abs(heat) > 0.65 else "value on-light"
+        labels.append(
+            text(label, *frame.point(point.position, point.series), class_=class_) if fits else None
+        )
+    bar = _colour_bar(low, high, one_line(chart.description.value.title), width)
+    return stacked(bar, frame.around([shapes, labels if all(labels) else None]))
+
+
+def _heat(value: float, low: float, high: float) -> float:
+    """From 0 to 1, or from -1 to 1 around zero if the values have both signs."""
+    if low < 0 < high:
+        return value / max(-low, high)
+    return (value - low) / (high - low) if high > low else 0.5
+
+
+def _heat_colour(heat: float) -> str:
+    channels = zip(_NEUTRAL, _RED if heat < 0 else _BLUE, strict=True)
+    return "#" + bytes(round(pale + (full - pale) * abs(heat)) for pale, full in channels).hex()
+
+
+def _colour_bar(low: float, high: float, title: str, width: int) -> Drawing:
+    steps = 20
+    start = f"{shortened(title, width - 220)}: {value_text(low)}" if title else value_text(low)
+    left = text_width(start) + 8
+    shapes = [text(start, 2, 10, "start"), text(value_text(high), left + 5 * steps + 7, 10, "start")]
+    for step in range(steps):
+        heat = _heat(low + (high - low) * step / (steps - 1), low, high)
+        shapes.append(shape("rect", x=left + 5 * step, y=5, width=6, height=10, fill=_heat_colour(heat)))
+    return Drawing(shapes, 16)
