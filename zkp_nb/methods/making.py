@@ -21,6 +21,7 @@ from zkp_nb.methods.checking.report import CheckReport
 from zkp_nb.methods.choosing import Selection, variable_advice
 from zkp_nb.methods.compilation import ADD_DUMMY_DATA, Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler import compile_script
+from zkp_nb.methods.named_columns import named_columns
 from zkp_nb.methods.output_rules import with_rule
 from zkp_nb.methods.public_files import public_file_advice, read_public_files, require_public_files_read
 from zkp_nb.methods.script import Script, read_source
@@ -90,7 +91,7 @@ def make_method(
     ]:
         method = assemble_method(title, compilation, compiled, renames, signers)
         if output_rule and not problems:
-            method = with_rule(method, output_rule)
+            method = with_rule(method, output_rule, dummy_tables(method, compilation, renames or {}))
         report = check_method(method, script, compilation, renames, progress) if check else CheckReport()
         dummies = dummy_tables(method, compilation, renames or {})
         report = rehearse(method, dummies, report)
@@ -134,10 +135,14 @@ def _require_dummy_files(script: Script, compilation: Compilation) -> None:
     if missing := [
         f"✗ {problem}" for problem in dict.fromkeys(problems) if problem.rewrite == ADD_DUMMY_DATA
     ]:
+        code = "" if script.is_module else read_source(script.folder / script.path, script.folder).code
+        if columns := named_columns(code):
+            missing.append(f"From its code, it seems to need these columns: {listed(map(fence, columns))}.")
         raise ScriptRefused(
             f"{script.path} has no method, because it reads a file that is missing.",
             missing,
-            todo="A few made-up rows are enough. If the file is in another folder, run the command there.",
+            todo="A few made-up rows are enough, or whoever holds the real files runs: zkp method dummy FILE... "
+            "If the file is in another folder, run the command there.",
         )
 
 

@@ -14,17 +14,22 @@ from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.output_rules.ties import with_ties_by_keys
 from zkp_nb.formats.plan.guards import with_guards
 from zkp_nb.formats.plan.operators import Plan, tables_of
+from zkp_nb.methods.blanking.templates import with_blanks
 from zkp_nb.methods.evaluation import Tables, instantiate
 from zkp_nb.proving.project.output_rules import check_conditions, check_overlaps, fit_with_rule
 
 
-def with_rule(method: Method, rule: OutputRule) -> Method:
-    """An unsigned method with this rule."""
+def with_rule(method: Method, rule: OutputRule, dummies: Tables | None = None) -> Method:
+    """An unsigned method with this rule. One with the setting `blank` needs the dummy data."""
     outputs = {
         name: template.model_copy(update={"plan": with_ties_by_keys(template.plan, method.schemas)})
         for name, template in method.outputs.items()
     }
     fields = {name: getattr(method, name) for name in Method.model_fields}
+    if rule.blank:
+        assert dummies
+        outputs = with_blanks(outputs, rule.threshold, method.schemas, dummies)
+        fields["version"] = max(method.version, 4)
     return Method.model_validate(fields | {"rule": rule, "outputs": outputs})
 
 

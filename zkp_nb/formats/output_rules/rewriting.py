@@ -110,6 +110,7 @@ class Rewrite:
             plan.model_copy(update={"measures": read}),
             self._rule.threshold,
             is_assertion=all(use.test for use in self._uses[plan]),
+            may_blank=self._rule.blank,
         )
         rows = trace_rows(plan.input, self._schemas, self._register_check, self._version)
         # The plan's own conditions need not hold on the unfiltered rows.

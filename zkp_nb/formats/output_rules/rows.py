@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
-from zkp_nb.formats.output_rules.checks import with_unique_key_check
+from zkp_nb.formats.output_rules.checks import number, with_unique_key_check
 from zkp_nb.formats.output_rules.forms import as_threshold, branch_values, is_null_or_zero
 from zkp_nb.formats.output_rules.rule import OutputRuleError
 from zkp_nb.formats.plan import operators as op
@@ -17,6 +17,7 @@ from zkp_nb.formats.plan.expressions import (
     Expr,
     Literal,
     Node,
+    call,
     columns_of,
     conjuncts,
     rewrite,
@@ -139,31 +140,53 @@ def trace_rows(
     )
 
 
-def check_windows(plan: op.Plan, threshold: int, *, is_assertion: bool) -> None:
+def check_windows(plan: op.Plan, threshold: int, *, is_assertion: bool, may_blank: bool = False) -> None:
     """Refuses a window over source rows, unless it gives group sizes that are only compared with the threshold.
 
     An assertion may also compare sizes and row numbers with 1, to require distinct keys.
+    To choose cells to blank, a plan may also test whether a group exists, and whether it ranks first among large ones.
     """
     cuts = {threshold, 1} if is_assertion else {threshold}
+    if may_blank:
+        cuts.add(0)
     error = OutputRuleError(
         "A window gives single rows values that cannot be traced.",
         todo=f"Use filters and a group-by. A filter may test transform('count') > {threshold}.",
     )
 
-    def window_columns(operator: op.Plan, inputs: list[dict[str, bool]]) -> dict[str, bool]:
-        """For each column that a window gave, whether it may be compared."""
+    def window_columns(operator: op.Plan, inputs: list[dict[str, bool | None]]) -> dict[str, bool | None]:
+        """For each column that a window gave, whether it may be compared. None marks a rank by size."""
         sizes = {name: is_allowed for columns in inputs for name, is_allowed in columns.items()}
 
         def is_size(expr: Expr) -> bool:
             match expr:
                 case Call(function="case", args=(test, size, Literal(type="null"))):
                     return is_size(size) and sizes.keys().isdisjoint(columns_of(test))
-            return isinstance(expr, Column) and sizes.get(expr.name, False)
+            return isinstance(expr, Column) and bool(sizes.get(expr.name))
+
+        def is_large_size(expr: Expr) -> bool:
+            match expr:
+                case Call(function="case", args=(test, size, Literal(type="null"))):
+                    return is_size(size) and test == call(">", size, number(threshold))
+            return False
+
+        match operator:
+            case op.Window(partition=(), measures=(op.Measure(order=(size, label)) as rank,)) if (
+                may_blank
+                and rank == op.Measure(name=rank.name, function="dense_rank", order=rank.order)
+                and is_large_size(size.expr)
+                and sizes.keys().isdisjoint(columns_of(label.expr))
+            ):
+                return sizes | {rank.name: None}
 
         def drop_mask(node: Node) -> Node:
             match node:
                 case Call(function="=" | "!=", args=(size, Literal(value="1"))) if is_assertion and is_size(
                     size
+                ):
+                    return NULL
+                case Call(function="=", args=(Column(name=name), Literal(value="1"))) if (
+                    sizes.get(name, False) is None
                 ):
                     return NULL
                 case Call() if (

@@ -16,6 +16,7 @@ PRESETS: Final[Mapping[str, Mapping[str, int]]] = {
     "acro": {"threshold": 9, "dominance": 90},
 }
 
+_SWITCHES: Final = ("drop_small", "blank")
 _MAXIMA: Final = {"threshold": 10**6, "base": 10**6, "dominance": 100}
 
 
@@ -33,6 +34,7 @@ class OutputRule:
         dominance: the percentage of a sum or a mean that its two largest contributions may hold.
         drop_small: a group at or below the threshold has no row, so its labels are hidden too.
         lookups: the sources whose single rows need no protection. A method or a policy declares them.
+        blank: a method blanks its small cells, and further cells that would reveal them.
     """
 
     threshold: int
@@ -40,13 +42,17 @@ class OutputRule:
     dominance: int = 100
     drop_small: bool = False
     lookups: Annotated[tuple[str, ...], FailFast()] = ()
+    blank: bool = False
 
     def __post_init__(self) -> None:
         for name, maximum in _MAXIMA.items():
             if type(value := getattr(self, name)) is not int or not 1 <= value <= maximum:
                 raise _rule_error(f"Its {name} must be a whole number from 1 to {maximum:,}.")
-        if type(self.drop_small) is not bool:
-            raise _rule_error("Its drop_small must be true or false.")
+        for name in _SWITCHES:
+            if type(getattr(self, name)) is not bool:
+                raise _rule_error(f"Its {name} must be true or false.")
+        if self.blank and self.drop_small:
+            raise _rule_error("With blank a small group keeps its label, which drop_small forbids.")
         if not isinstance(self.lookups, tuple | list) or not all(
             isinstance(name, str) and name and name == name.strip() and "," not in name
             for name in self.lookups
@@ -90,6 +96,7 @@ class OutputRule:
             and self.base % other.base == 0
             and self.dominance <= other.dominance
             and self.drop_small >= other.drop_small
+            and self.blank <= other.blank
         )
 
     @property
@@ -101,6 +108,8 @@ class OutputRule:
         if self.dominance < 100:
             parts.append(f"no two rows hold more than {self.dominance}% of a sum or a mean")
         labels = "Smaller groups have no row." if self.drop_small else "Labels may name smaller groups."
+        if self.blank:
+            labels += " A larger group may be blank too, so that no total reveals a small one."
         return f"The output rule is proven: {'; '.join(parts)}. {labels}"
 
 
@@ -112,7 +121,7 @@ def _parse_setting(text: str) -> tuple[str, object]:
     if name == "lookup":
         return name, text.partition("=")[2].strip()
     if not equals:
-        return (name, True) if name == "drop_small" else ("preset", name)
+        return (name, True) if name in _SWITCHES else ("preset", name)
     if re.fullmatch("[0-9]{1,9}", value):
         return name, int(value)
     return name, {"true": True, "false": False}.get(value, value)

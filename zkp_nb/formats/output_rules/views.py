@@ -71,7 +71,7 @@ class Views:
         """The column that gives each row of a view a measure of its group."""
         partition, own = tuple(map(view.inline, keys)), op.map_expressions(measure, view.inline)
         value = call("case", all_of(view.terms), own.arg or TRUE, NULL) if view.terms else own.arg or TRUE
-        if measure.function == "row_number":
+        if measure.function in ("row_number", "dense_rank"):
             partition += (value,)
         else:
             own = own.model_copy(update={"arg": value})

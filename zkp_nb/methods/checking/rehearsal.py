@@ -15,6 +15,7 @@ from zkp_nb.formats.plan.guards import with_guards
 from zkp_nb.formats.plan.operators import Plan, tables_of
 from zkp_nb.formats.published import Rows
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.methods.blanking.templates import NOT_BLANKED, cannot_be_blanked
 from zkp_nb.methods.checking.comparison import typed_like_sources
 from zkp_nb.methods.checking.report import DUMMY, CheckReport, Difference, condition_cause
 from zkp_nb.methods.checking.variants import select_columns
@@ -48,6 +49,8 @@ def dummy_tables(method: Method, compilation: Compilation, renames: Mapping[str,
 
 def rehearse(method: Method, tables: Tables, report: CheckReport) -> CheckReport:
     """The report with why outputs cannot be published from the dummy data, and with notes on those that overlap."""
+    if unblanked := [name for name in method.outputs if cannot_be_blanked(method, name)]:
+        return report.with_differences([Difference(name, DUMMY, NOT_BLANKED) for name in unblanked])
     overlaps: list[Overlap] = []
     refusals: list[Difference] = []
     try:

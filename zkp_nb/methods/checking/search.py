@@ -17,6 +17,7 @@ from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan.expressions import distinct_nodes
+from zkp_nb.methods.blanking.templates import without_blanks
 from zkp_nb.methods.checking.admission import Admission, Admitted
 from zkp_nb.methods.checking.cases import Case
 from zkp_nb.methods.checking.constants import Constants
@@ -66,6 +67,7 @@ def check_method(
     Raises:
         ZkpError: the script cannot be read, or has a magic whose effect is unknown.
     """
+    method = without_blanks(method)
     compilation = compilation or Compilation()
     script = replace(script, answers=compilation.answers)
     if not (script.is_module or script.is_query or method.notebook):

@@ -74,7 +74,9 @@ class ShownMaker:
             "files": selection.files(),
         }
         method = Method.model_validate(fields | {"version": max(method.version, least_version(fields))})
-        return with_rule(method, self.rule) if self.rule else method
+        if self.rule is None:
+            return method
+        return with_rule(method, self.rule, dummy_tables(method, self.compilation, self.renames))
 
     def _without(self, method: Method, report: CheckReport, reason: str) -> Method:
         causes = {difference.output: next(difference.lines()) for difference in report.differences}
