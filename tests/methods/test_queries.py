@@ -9,6 +9,7 @@ import zkp_nb as zkp
 from tests.methods.running import LENIENT, zkp_in
 from zkp_nb.methods.checking.comparison import compare
 from zkp_nb.methods.evaluation import ConditionFailed, evaluate
+from zkp_nb.methods.making import make_method
 from zkp_nb.methods.queries import compile_queries, run_queries
 from zkp_nb.methods.script import Script
 
@@ -67,10 +68,29 @@ def test_all_problems_have_their_lines(tmp_path):
         [1],
         [],
         [6],
-        [8],
+        [5, 8],
     ]
     assert "line 7" in compiled.outputs[2].problems[0].cause
-    assert [str(problem)[:22] for problem in compiled.problems] == ["job.sql:5: This DELETE"]
+    assert str(compiled.outputs[3].problems[0]).startswith("job.sql:5: This DELETE")
+
+
+@pytest.mark.parametrize(
+    ("statement", "kept"),
+    [
+        ("SELECT sin(age) FROM stays", ["job_1", "job_3"]),
+        ("DESCRIBE stays", ["job_1", "job_2"]),
+        ("UPDATE other SET age = 1", ["job_1", "job_2"]),
+        ("UPDATE stays SET age = 1", ["job_1"]),
+        ("DELETE FROM main.stays", ["job_1"]),
+        ("CREATE OR REPLACE VIEW v AS FROM stays WHERE age > 50", ["job_1"]),
+        ("SET default_order = 'DESC'", ["job_1"]),
+    ],
+)
+def test_a_statement_costs_only_the_results_that_it_may_change(tmp_path, statement, kept):
+    text = f"CREATE VIEW v AS FROM stays; SELECT min(age) FROM v;\n{statement};\nSELECT max(age) FROM v"
+    method, report, _ = make_method(script(tmp_path, text), check=False)
+    assert [*method.outputs] == kept
+    assert "job.sql:2" in report[0]
 
 
 @pytest.mark.parametrize(

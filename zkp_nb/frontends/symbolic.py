@@ -25,6 +25,11 @@ if TYPE_CHECKING:
     from zkp_nb.circuits.models.objectives import Objective
     from zkp_nb.frontends.categories import Spreads
 
+NO_FITTING: Final = (
+    "A method or a published table cannot fit a scikit-learn model. "
+    "Use `ols` or `logit` of statsmodels for a regression, or read the model's predictions from a source."
+)
+
 SPLIT_OF: Final = "split of"
 """In the `attrs` of an added frame of places: the table whose rows they belong to."""
 
@@ -302,7 +307,7 @@ def refuse_source(frame: object, name: str) -> NoReturn:
     """The `add_source` of a plan that may read only its sources."""
     raise Unsupported(
         "It uses values that no source determines, such as a fitted model or an unseeded draw.",
-        todo="Give the draw a seed, or read the model's scores from a source.",
+        todo="Select the rows by a column, or read the model's scores from a source.",
     )
 
 

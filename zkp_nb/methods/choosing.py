@@ -52,8 +52,12 @@ class Selection:
 
     def drop_reports(self, causes: Mapping[Path, str]) -> bool:
         """Leaves out the reports with one of these outputs, if what was asked for is left. Returns whether it did."""
-        dropped = {it.report: causes[it.path] for it in self.outputs if it.report and it.path in causes}
-        others = [output for output in self.outputs if output.report not in dropped]
+        dropped = {
+            file: causes[it.path]
+            for it in self.outputs
+            if it.path in causes and (file := self._optional_file(it))
+        }
+        others = [output for output in self.outputs if self._optional_file(output) not in dropped]
         if not (dropped and others) or self._unmatched(others):
             return False
         self.outputs = others
@@ -61,6 +65,10 @@ class Selection:
             name = os.path.relpath(file, self._script.folder)
             self.notes.append(f"{name} is not part of the method, so do not send it. {cause}")
         return True
+
+    def _optional_file(self, output: CompiledOutput) -> Path | None:
+        """The results of a SQL file stand alone, like those that a notebook shows."""
+        return output.path if self._script.is_query else output.report
 
     def _matches(self, output: CompiledOutput, pattern: str) -> bool:
         return self._script.matches(output.report or output.path, pattern)

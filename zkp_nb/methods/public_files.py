@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -11,11 +12,12 @@ from typing import Final
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.public_files import MAX_PUBLIC_BYTES, PublicFile, check_public_files
-from zkp_nb.methods.compilation import Compilation
+from zkp_nb.methods.compilation import Compilation, Problem
 from zkp_nb.methods.script import Script
 from zkp_nb.util.files import beginning
 
-_MAX_SUGGESTED: Final = 3
+_MAX_TRIALS: Final = 3
+"""Of leaving out a file, once it is known that `--public` helps."""
 
 
 def read_public_files(script: Script) -> tuple[PublicFile, ...]:
@@ -58,26 +60,42 @@ def with_public_files_of(method: Method, script: Script) -> Script:
 def public_file_advice(script: Script, compilation: Compilation) -> str:
     """A sentence that names `--public`, if more outputs compile once the script's smallest files are public."""
     from zkp_nb.methods.compiler import compile_script  # Proving needs no compiler.
+    from zkp_nb.methods.compiler.public_advice import public_option_advice
 
+    if any("add --public" in problem.rewrite for problem in _problems_of(compilation)):
+        return ""
+
+    def count_with(names: Sequence[str]) -> int:
+        trial = replace(script, public=(*script.public, *names), answers=compilation.answers)
+        return _count_compiled(compile_script(trial))
+
+    names = _small_files(script, compilation)
+    if not names or (best := count_with(names)) <= _count_compiled(compilation):
+        return ""
+    for name in names[::-1][:_MAX_TRIALS]:
+        others = [other for other in names if other != name]
+        if others and count_with(others) >= best:
+            names = others
+    return f" {public_option_advice(names)}"
+
+
+def _problems_of(compilation: Compilation) -> Iterator[Problem]:
+    for output in compilation.outputs:
+        yield from output.problems
+    for result in compilation.shown:
+        yield from result.problems
+
+
+def _small_files(script: Script, compilation: Compilation) -> list[str]:
+    """Those that could be public together, the smallest first. The largest file is taken to hold the data."""
     files = [path for path in compilation.opened_files if path.is_file() and not script.is_public(path)]
     files.sort(key=lambda path: (path.stat().st_size, path))
     names: list[str] = []
-    # The largest file is taken to hold the confidential data.
-    for path in files[:-1][:_MAX_SUGGESTED]:
-        names.append(_relative_path(path, script))
-        trial = replace(script, public=(*script.public, *names), answers=compilation.answers)
-        try:
-            read_public_files(trial)
-        except ZkpError:
-            names.pop()
-            continue
-        if _count_compiled(compile_script(trial)) > _count_compiled(compilation):
-            options = " ".join(f"--public {name}" for name in names)
-            return (
-                f" If there is nothing confidential in {' or '.join(names)}, add {options}."
-                " A public file is part of the method, and every reader sees it."
-            )
-    return ""
+    for name in (_relative_path(path, script) for path in files[:-1]):
+        with suppress(ZkpError):
+            read_public_files(replace(script, public=(*script.public, *names, name)))
+            names.append(name)
+    return names
 
 
 def _count_compiled(compilation: Compilation) -> int:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -43,6 +43,7 @@ from zkp_nb.util.files import beginning
 from zkp_nb.verification.differences import check_inner_order
 
 _MAX_BYTES: Final = 1024 * 1024
+_ANY_REWRITE: Final = "Correct that part of the statement, or leave it out."
 _KINDS: Final[dict[type, str]] = {
     pl.String: "text", pl.Categorical: "text", pl.Enum: "text", pl.Boolean: "bool", pl.Datetime: "timestamp",
     pl.Null: "int",
@@ -131,6 +132,13 @@ class Queries:
         compiled = [
             statement for statement, output in zip(self._outputs, outputs, strict=True) if output.template
         ]
+        notes: list[str] = []
+        if is_method and compiled:
+            notes = [
+                f"{problem.location} is left out, as no result needs it. {problem.cause}"
+                for problem in others
+            ]
+            others = []
         seen = {
             table
             for statement in compiled
@@ -154,14 +162,27 @@ class Queries:
             for _, name in exactly_typed_columns(partial(plan_of, statement.query, names), kinds)
         )
         return Compilation(
-            sources, tuple(outputs), tuple(others), frozenset(self._constants()), exactly_typed_columns=exact
+            sources,
+            tuple(outputs),
+            tuple(others),
+            frozenset(self._constants()),
+            exactly_typed_columns=exact,
+            assumptions=tuple(notes),
         )
 
-    def run(self, frames: Mapping[str, object]) -> dict[Path, pl.DataFrame]:
-        """As `run_queries`, by path. It leaves out outputs that could not be parsed, or whose tables are not given."""
+    def run(
+        self, frames: Mapping[str, object], only: Container[str] | None = None
+    ) -> dict[Path, pl.DataFrame]:
+        """As `run_queries`, by path. It leaves out outputs that could not be parsed, or whose tables are not given.
+
+        Args:
+            only: the names of the outputs to run, if not all.
+        """
         tables = {name: pl.DataFrame(frame) for name, frame in frames.items()}  # type: ignore[arg-type]
         results = {}
         for statement, path in self._outputs.items():
+            if only is not None and output_name(path) not in only:
+                continue
             has_tables = {*map(folded, statement.tables)} <= {*map(folded, tables)}
             if has_tables and not any(step.error for step in (*statement.steps, statement)):
                 if (frame := execute(statement.query, tables)) is None:
@@ -219,7 +240,9 @@ class Queries:
         )
 
     def _problem(self, statement: Statement, error: ZkpError) -> Problem:
-        return Problem(self._location(statement.line), f"{error.what} {error.why}".strip(), error.todo)
+        return Problem(
+            self._location(statement.line), f"{error.what} {error.why}".strip(), error.todo or _ANY_REWRITE
+        )
 
 
 def _template(

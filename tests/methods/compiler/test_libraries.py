@@ -31,7 +31,7 @@ def test_a_pure_python_library_is_compiled(job, library):
 
 def test_the_advice_for_a_library_that_may_change_a_table_works(job, library):
     code = "from own_library import wave\nwave({})\nout = df.pay.sum()"
-    with pytest.raises(MethodError, match=r"job.py:3: .*might change.*\.copy\(\)"):
+    with pytest.raises(MethodError, match=r"job.py:3: .*might change.*`sin` is not supported.*\.copy\(\)"):
         job.make(code.format("df"))
     job.assert_same(code.format("df.copy()"))
 
@@ -59,3 +59,8 @@ def test_the_encoding_that_reads_the_dummy_file_is_listed(job):
     """)
     assert method.sources["more"].reading.options == {"encoding": "'latin1'"}
     assert "several encodings" in report[-1]
+
+
+def test_a_missing_library_is_named(job):
+    with pytest.raises(MethodError, match="`own_absent` is not installed"):
+        job.make("import own_absent\nout = own_absent.total(df)")

@@ -14,6 +14,7 @@ from zkp_nb.notebook.scripts import run
 
 TEAMS = "team,title,rate,of\na,Depot,1.5,pay\nb,Office,2,hours\nc,,3,pay\n"
 READ = "teams = pd.read_csv('teams.csv')\n"
+POLARS = "import polars as pl\nteams = pl.read_csv('teams.csv')\n"
 NAMES_COLUMNS = READ + "out = pd.read_csv('staff.csv', usecols=[*teams['of'].unique()]).sum()"
 
 
@@ -96,3 +97,33 @@ def test_an_unsuitable_file_is_refused(job, content, cause):
     Path("teams.csv").write_bytes(content)
     with pytest.raises(MethodError, match=cause):
         job.make("out = len(df)")
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "names = teams.filter(pl.col('rate') > 1.5)['of'].to_list()",
+        "names = [name for name, rate in zip(teams['of'], teams['rate']) if rate < 2]",
+        "names = [row['of'] for row in teams.lazy().head(2).collect().iter_rows(named=True)]",
+    ],
+)
+def test_a_polars_table_decides_how_the_data_are_read(job, code):
+    job.assert_same(f"{POLARS}{code}\nout = pd.read_csv('staff.csv', usecols=names).sum()")
+
+
+def test_a_polars_table_meets_the_data(job):
+    job.assert_same(POLARS + "out = teams.filter(pl.col('rate') < len(df) / 5).height")
+    job.assert_same(POLARS + "teams.columns = [*'abcd']\nout = len(df) + len(teams.columns[0])")
+
+
+def test_the_advice_names_every_file_that_decides_the_reading(job):
+    names = [f"part{number}.csv" for number in range(5)]
+    for name in names:
+        Path(name).write_text("of\n" + "pay\n" * 99)
+    code = f"used = [of for name in {names} for of in pd.read_csv(name)['of']]\n"
+    code += "out = pd.read_csv('staff.csv', usecols=used).sum()"
+    job.public = ()
+    with pytest.raises(MethodError, match=" ".join(f"--public {name}" for name in names)):
+        job.make(code)
+    job.public = tuple(names)
+    job.assert_same(code)

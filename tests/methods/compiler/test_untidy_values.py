@@ -8,7 +8,7 @@ from tests.methods.compiler.test_dummy_facts import POLARS, hand_over
 from tests.methods.compiler.test_unlike_dummy import method_of
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare_table
-from zkp_nb.methods.checking.evaluation import ConditionFailed, bind_frames, evaluate
+from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate
 
 IS_PANDAS_2 = pd.__version__.startswith("2.")
 CAUGHT = """

@@ -177,7 +177,7 @@ def _refuse_in_methods() -> None:
     if CONTEXT.get().spreads is not None:
         raise Unsupported(
             "A sample or a split depends on the row count, which a method or a published output does not hold. "
-            "Select the rows by a column instead, such as an id or a date."
+            "Select the rows by a column instead, as in `df[df.id % 5 == 0]`. A seed does not help."
         )
 
 

@@ -20,7 +20,7 @@ from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.polars import api as polars
 from zkp_nb.frontends.polars.table import Table as PolarsTable
 from zkp_nb.frontends.sklearn.parameters import Parameters
-from zkp_nb.frontends.symbolic import CONTEXT, Source, Symbolic, ignore, refusal
+from zkp_nb.frontends.symbolic import CONTEXT, NO_FITTING, Source, Symbolic, ignore, refusal
 from zkp_nb.frontends.trees.table import ModelTable
 
 _NOT_LEARNED: Final = "What the estimator learned is not known. Keep the fitted estimator in a variable."
@@ -54,6 +54,11 @@ def holding(frame: DataFrame, columns: Iterable[tuple[Any, Col]]) -> DataFrame:
     )
 
 
+def why_not_fitted(reason: str) -> str:
+    """The reason, except in a method, where no real estimator is fitted at all."""
+    return NO_FITTING if CONTEXT.get().spreads else reason
+
+
 class Estimator(Symbolic):
     """An estimator.
 
@@ -82,6 +87,12 @@ class Estimator(Symbolic):
         self.target: Any = None
         self.trees: tuple[ModelTable, Source] | None = None
         self._table: tuple[Parameters, Source] | None = None
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        reason = f"`{name}` is not supported."
+        raise Unsupported(why_not_fitted(reason) if self.harmless is None else reason)
 
     def cloned(self) -> Self:
         """An unfitted copy."""
@@ -116,7 +127,7 @@ class Estimator(Symbolic):
         """An attribute of the real estimator. None of its methods is called."""
         attributes = getattr(self.real(), "__dict__", {})
         if name not in attributes:
-            raise Unsupported(_NOT_LEARNED)
+            raise Unsupported(why_not_fitted(_NOT_LEARNED))
         return attributes[name]
 
     def table_name(self) -> str:
@@ -130,7 +141,7 @@ class Estimator(Symbolic):
         if self._table is None:
             parameters = Parameters(self.real())
             if parameters.frame.empty:
-                raise Unsupported(_NOT_LEARNED)
+                raise Unsupported(why_not_fitted(_NOT_LEARNED))
             self._table = parameters, CONTEXT.get().add_source(parameters.frame, self.table_name())
             self.note_training(*self._table)
         return self._table
@@ -163,7 +174,7 @@ class Estimator(Symbolic):
         with self.as_whole():
             cells = self.stored()
         if not cells.keys() >= {*names}:
-            raise Unsupported(_NOT_LEARNED)
+            raise Unsupported(why_not_fitted(_NOT_LEARNED))
         return [cell for name in names for cell in cells[name]]
 
     def leaves(self) -> list[Estimator]:

@@ -19,7 +19,7 @@ from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.reductions import across
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
-from zkp_nb.frontends.sklearn.base import Estimator, features, holding
+from zkp_nb.frontends.sklearn.base import Estimator, features, holding, why_not_fitted
 from zkp_nb.frontends.sklearn.fitted import ModelUnclear, classes_of, parts_of, unwrap
 from zkp_nb.frontends.sklearn.parameters import Parameters
 from zkp_nb.frontends.sklearn.predictions import prediction
@@ -86,7 +86,9 @@ class Model(Estimator):
 
     def _why_opaque(self, method: str) -> str:
         if (real := self.real()) is None:
-            return "It is what a model predicts. Keep a fitted linear model or tree ensemble in a variable."
+            return why_not_fitted(
+                "It is what a model predicts. Keep a fitted linear model or tree ensemble in a variable."
+            )
         try:
             prediction(real, method)
         except ModelUnclear:

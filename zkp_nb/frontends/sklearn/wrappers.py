@@ -8,7 +8,7 @@ from typing import Any, Final, Self
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.frame import DataFrame
-from zkp_nb.frontends.sklearn.base import Estimator
+from zkp_nb.frontends.sklearn.base import Estimator, why_not_fitted
 from zkp_nb.frontends.sklearn.fitted import unwrap
 from zkp_nb.frontends.sklearn.models import Model, array_of, whole_output
 from zkp_nb.frontends.symbolic import CONTEXT, Result
@@ -34,7 +34,9 @@ class Wrapper(Model):
         if self._inner is None:
             real = self.real()
             if unwrap(real) is real:
-                raise Unsupported("The best estimator is not known. Keep the fitted search in a variable.")
+                raise Unsupported(
+                    why_not_fitted("The best estimator is not known. Keep the fitted search in a variable.")
+                )
             CONTEXT.get().computed = True  # Its settings are read from the session.
             inner: Estimator = of_real(unwrap(real))
             if self.training is not None:

@@ -26,6 +26,10 @@ _COPY: Final = re.compile(
     rf"copy (?:\( (?P<query>.+)\) |(?P<table>{_NAME}))to (?P<file>' )(?:with )?(?P<options>.*)"
 )
 _DROP: Final = re.compile(rf"drop (?:view|table) if exists (?P<name>{_NAME})")
+_CHANGE: Final = re.compile(
+    rf"(?:delete from|update|insert into|drop (?:view|table)(?: if exists)?) (?P<name>{_NAME})(?!\.)"
+)
+_ONLY_READS: Final = re.compile(r"(describe|show|summarize|pivot|unpivot|values) ")
 _QUERY: Final = re.compile(r"(select|with|from|\() ")
 
 _OPTIONS: Final = {
@@ -64,7 +68,7 @@ def split_statements(text: str) -> list[Statement]:
         return [Statement(line, error=Unsupported("A quote or comment is not closed.", todo="Close it."))]
     reader = _Reader(text)
     runs = groupby(tokens, lambda token: token.token_type == TokenType.SEMICOLON)
-    return [reader.read([*run]) for is_end, run in runs if not is_end]
+    return [reader.with_changes(reader.read([*run])) for is_end, run in runs if not is_end]
 
 
 def _outline(tokens: Sequence[Token]) -> str:
@@ -78,6 +82,8 @@ class _Reader:
         self._text = text
         self._steps: dict[str, Statement] = {}
         self._taken: set[str] = set()
+        self._changes: dict[Statement, str | None] = {}
+        """The table that each unsupported statement changes; None if it may change any, as a setting does."""
 
     def read(self, tokens: Sequence[Token]) -> Statement:
         outline, line = _outline(tokens), tokens[0].line
@@ -101,7 +107,19 @@ class _Reader:
             f"This {outline.split(' ')[0].upper()} statement is not supported.",
             todo="Use only SELECT, CREATE VIEW name AS, CREATE TABLE name AS and COPY (query) TO 'file'.",
         )
-        return Statement(line, error=error)
+        statement = Statement(line, error=error)
+        if change := _CHANGE.match(outline):
+            self._changes[statement] = folded(part(change, "name")[0].text)
+        elif not _ONLY_READS.match(outline):
+            self._changes[statement] = None
+        return statement
+
+    def with_changes(self, statement: Statement) -> Statement:
+        """The statement, with the unsupported ones so far that may have changed what it reads among its steps."""
+        names = {None, *map(folded, statement.tables)}
+        names.update(name for name, step in self._steps.items() if step in statement.steps)
+        changes = [change for change, name in self._changes.items() if name in names]
+        return replace(statement, steps=(*statement.steps, *changes)) if statement.is_output else statement
 
     def _source(self, tokens: Sequence[Token]) -> str:
         return self._text[tokens[0].start : tokens[-1].end + 1]
@@ -112,7 +130,9 @@ class _Reader:
             error = Unsupported(
                 f"There is already a table {head[0].text!r}.", todo="Give this step a new name."
             )
-            return replace(step, error=error)
+            step = replace(step, error=error)
+            self._changes[step] = name
+            return step
         self._taken.add(name)
         step = replace(step, definition=f"{self._source(head)} AS ({self._source(body)})")
         if len(head) > 1:  # It renames its columns.

@@ -26,6 +26,7 @@ from zkp_nb.methods.compiler.files import open_file, print_text
 from zkp_nb.methods.compiler.flow import Join
 from zkp_nb.methods.compiler.imports import compile_code, find_local, run_module
 from zkp_nb.methods.compiler.modules import display
+from zkp_nb.methods.compiler.public_polars import with_shadows
 from zkp_nb.methods.compiler.schema.hooks import observing_schemas
 from zkp_nb.methods.compiler.session import SESSION, Session, Stop, current
 from zkp_nb.methods.compiler.shown.hooks import observing_builtins
@@ -59,6 +60,8 @@ def executed(session: Session, spreads: Spreads) -> Iterator[None]:
             stack.callback(LOG.reset, LOG.set(Log()))
             session.builtins = session.builtins | observing_builtins()
             session.builtins[HOOKS] = observing_schemas(session.builtins[HOOKS])
+        if script.public:
+            session.builtins = session.builtins | {HOOKS: with_shadows(session.builtins[HOOKS])}
         with suppress(Stop), decimal.localcontext():
             with flow.entered(end := Join("script", [context.state, session.environment])):
                 flow.run_path(end, _run_main)

@@ -16,7 +16,7 @@ import numpy as np
 from zkp_nb.formats.methods.reading import READERS
 from zkp_nb.frontends.equivalents.registry import has_equivalents
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
-from zkp_nb.frontends.symbolic import CONTEXT, Unknown
+from zkp_nb.frontends.symbolic import CONTEXT, NO_FITTING, Unknown
 from zkp_nb.methods.compiler import documents, files, readers
 from zkp_nb.methods.compiler.constant_calls import library_member
 from zkp_nb.methods.compiler.environment import Environment, from_environment, get_variable
@@ -126,7 +126,9 @@ class Module(Library):
         if not only_reads:
             current().unsupported_members.add(path)
         rewrite = (
-            "" if path.startswith(("pandas.", "polars.")) else "Compute the value with pandas or polars."
+            NO_FITTING
+            if re.match(r"sklearn\.(model_selection|inspection)|xgboost|lightgbm|catboost", path)
+            else ""
         )
         reason = current().reason(f"`{path}` is not supported.", rewrite)
         return library_member(Foreign(reason, only_reads=only_reads, name=path.rpartition(".")[2]), path)

@@ -26,12 +26,13 @@ from zkp_nb.formats.plan.guards import with_guards
 from zkp_nb.frontends.categories import Spread, Spreads
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.symbolic import TypeUses
+from zkp_nb.methods.advice import with_advice
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, CompiledResult, Problem
 from zkp_nb.methods.compiler.execution import executed
 from zkp_nb.methods.compiler.guards import TooManyPaths
 from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
 from zkp_nb.methods.compiler.probing import relevant_pivots
-from zkp_nb.methods.compiler.pure_libraries import libraries_to_compile
+from zkp_nb.methods.compiler.pure_libraries import libraries_to_compile, with_library_cause
 from zkp_nb.methods.compiler.restriction_search import least_restricted
 from zkp_nb.methods.compiler.schema.empty_columns import value_guards
 from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session, Site
@@ -43,6 +44,9 @@ from zkp_nb.proving.planner.templates import canonical_plan, general_template, l
 
 _MAX_PROBING: Final = 2 * MAX_OPERATIONS
 """Operations of the runs that find the spreads which an output ignores. Beyond that, all are taken to matter."""
+
+_MAX_SKIPPED: Final = 5
+"""Statements that a compilation may skip. Each takes another run."""
 
 _MAX_PROBED_PIVOTS: Final = 1_000
 """The most pivots in all probing runs together. A pivot takes much longer than most other operations."""
@@ -94,7 +98,9 @@ class _Passes:
         self._canonical = cache(lambda plan: canonical_plan(plan, files.schemas))
         self._libraries = frozenset[str]()
         self._guards: dict[Path, list[op.Plan]] = {}
-        self._first = self._with_libraries(least_restricted(self._run))
+        self._skipped: dict[int, Problem] = {}
+        self._library_problems: list[Problem] = []
+        self._first = self._with_libraries(self._past_stops(least_restricted(self._run)))
         self._restrictions = self._first.session.restrictions
         self._guard_against_empty_columns()
         self._with_rare_categories: set[Path] = set()
@@ -106,18 +112,42 @@ class _Passes:
         shown = self._first.shown
         if shown and self._first.spreads:
             shown = [*without_dummy_texts(shown, self._general.shown)]
+        outputs = tuple(replace(output, problems=self._explained(output.problems)) for output in outputs)
+        shown = [replace(result, problems=self._explained(result.problems)) for result in shown]
         code = "\n".join([*(text.code for text in session.texts.values()), *self._script.arguments])
         sources = {
             name: session.headers.describe(name, file, code) for name, file in self._files.files.items()
         }
         return Compilation(
-            sources, outputs, tuple(session.problems), frozenset(session.constants),
+            sources, outputs, self._explained(session.problems), frozenset(session.constants),
             frozenset(session.branches), frozenset(session.fallible), tuple(dict.fromkeys(self._assumptions())),
             tuple(self._answers), self._first.variables,
             shown=tuple(shown),
             typed_columns=frozenset(session.types.families),
             exactly_typed_columns=frozenset(session.types.exact),
         )  # fmt: skip
+
+    def _explained(self, problems: Sequence[Problem]) -> tuple[Problem, ...]:
+        session = self._first.session
+        return tuple(
+            with_library_cause(with_advice(problem), session, self._library_problems) for problem in problems
+        )
+
+    def _past_stops(self, best: _Run) -> _Run:
+        """The run that skips the statements at which the compiler gave up, where that is safe."""
+        for _ in range(_MAX_SKIPPED):
+            line = best.session.unfinished_line
+            problems = best.session.problems
+            # Where the script itself fails, Python would not go on either.
+            if not (line and problems) or problems[-1].cause.startswith("The script fails"):
+                break
+            self._skipped = {**self._skipped, line: problems[-1]}
+            trial = least_restricted(self._run)
+            if trial.session.unfinished_line == line:
+                break
+            best = trial
+        self._skipped = {**best.session.skipped}
+        return best
 
     def _with_libraries(self, best: _Run) -> _Run:
         """The run that also compiles the pure-Python libraries that caused problems, if that gives more outputs."""
@@ -127,6 +157,8 @@ class _Passes:
             trial = least_restricted(self._run)
             if {*filter(trial.plan_of, trial.drafts)} > {*filter(best.plan_of, best.drafts)}:
                 best = trial
+        own = {*best.all_problems}
+        self._library_problems = [problem for problem in trial.all_problems if problem not in own]
         self._libraries = best.session.compiled_libraries
         return best
 
@@ -166,6 +198,7 @@ class _Passes:
             has_placeholders=is_written is not None,
             restrictions=restrictions,
             compiled_libraries=self._libraries,
+            skipped=self._skipped,
             types=TypeUses(takes_texts_for_floats=takes_texts_for_floats),
         )
 

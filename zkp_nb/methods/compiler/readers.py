@@ -22,6 +22,7 @@ from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.files import OpenFile, path_of, unknown_path
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import LibraryError, in_library
+from zkp_nb.methods.compiler.public_advice import advice_for_constant
 from zkp_nb.methods.compiler.reading_back import read_back
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import Value, is_constant, parts_of, unknowns_in
@@ -185,7 +186,10 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
     if isinstance(file, str) and "://" in file:
         return session.unknown(*_NOT_LOCAL)
     if path is None:
-        return unknown_path(file)
+        advice = advice_for_constant(file)
+        return (
+            session.unknown("The data decide which file is read.", advice) if advice else unknown_path(file)
+        )
     if isinstance(file, OpenFile) and file.encoding:
         options = {"encoding": file.encoding, **options}
     infers_gzip = path.suffix == ".gz" and reader != "pandas.read_fwf"
@@ -217,7 +221,7 @@ def _read_public(reader: str, path: Path, file: object, options: Mapping[str, Va
     if not (READERS.fullmatch(reader) and is_constant(options)):
         return current().unknown(
             f"The public file {path.name} cannot be read in this way.",
-            "Use `read_csv` with constant options.",
+            advice_for_constant(options) or "Use `read_csv` with constant options.",
         )
     is_open_file = isinstance(file, TextIOWrapper | BytesIO)
     if is_open_file:
@@ -231,10 +235,11 @@ def _read_public(reader: str, path: Path, file: object, options: Mapping[str, Va
 def _constant_table(reader: str, text: object, options: Mapping[str, Value]) -> Value:
     """A table in the script's own text is part of the method, and no source."""
     frame = resolve_name(reader)(text, **options)
-    if is_of(frame, "polars", "LazyFrame"):
-        return front_end("polars").DataFrame(frame.collect().to_dict(as_series=False)).lazy()
-    if is_of(frame, "polars", "DataFrame"):
-        return front_end("polars").DataFrame(frame.to_dict(as_series=False))
+    if reader.startswith("polars"):
+        table = front_end("polars").DataFrame(frame.lazy().collect().to_dict(as_series=False))
+        table = table.lazy() if is_of(frame, "polars", "LazyFrame") else table
+        current().shadows[id(table)] = table, frame
+        return table
     labels = index_columns(frame)
     cells = frame.reset_index(drop=not labels)
     table = front_end("pandas").DataFrame(cells.to_dict("list"))
@@ -245,9 +250,12 @@ def _constant_table(reader: str, text: object, options: Mapping[str, Value]) -> 
 
 def _stand_in_for(reader: str, path: Path, options: dict[str, Value]) -> Value:
     if not is_constant(options):
-        unknowns = unknowns_in(options)
+        advice = advice_for_constant(options, path)
+        if not advice and (unknowns := unknowns_in(options)):
+            raise Unsupported(current().joint_reason(unknowns))
         raise Unsupported(
-            current().joint_reason(unknowns) if unknowns else "The data decide how this file is read."
+            "The data decide how this file is read.",
+            todo=advice or "Write the reader's options in the script.",
         )
     files = current().files
     if "sql" in options:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from itertools import count
@@ -93,6 +93,9 @@ class Session:
         unsupported_members: the dotted names that the script took from unknown libraries.
         compiled_libraries: those that this run compiles like local modules. Their `library_files` are not among
             `texts`, so a location is always a line of the script.
+        shadows: see `public_polars`.
+        skipped: by their lines, the top-level statements that this run skips, each with its problem.
+        unfinished_line: that of the running top-level statement, if shown results are outputs.
     """
 
     script: Script
@@ -134,6 +137,9 @@ class Session:
     unsupported_members: set[str] = field(default_factory=set)
     compiled_libraries: frozenset[str] = frozenset()
     library_files: set[str] = field(default_factory=set)
+    shadows: dict[int, tuple[Value, Value]] = field(default_factory=dict)
+    skipped: Mapping[int, Problem] = field(default_factory=dict)
+    unfinished_line: int = 0
     restrictions: frozenset[Site] = frozenset()
     sites: set[Site] = field(default_factory=set)
     sides: list[Site] = field(default_factory=list)
@@ -195,6 +201,10 @@ class Session:
     def reason(self, cause: str, rewrite: str = "") -> str:
         """The key in `causes` of a problem at this line. Stand-ins pass it on as the reason of an unknown value."""
         return cause if cause in self.causes else self._register([Problem(self.location(), cause, rewrite)])
+
+    def reason_for(self, problem: Problem) -> str:
+        """The key of a problem at any line."""
+        return self._register([problem])
 
     def joint_reason(self, unknowns: Iterable[Unknown]) -> str:
         """The key of the problems of several values."""

@@ -36,7 +36,7 @@ MUTATORS: Final = frozenset(
 )  # fmt: skip
 """Methods of containers, arrays and frames that may change their object."""
 
-_CHANGE_ARGUMENTS: Final = ("copyto", "fill_diagonal", "place", "put", "putmask", "shuffle", "at")
+CHANGE_ARGUMENTS: Final = ("copyto", "fill_diagonal", "place", "put", "putmask", "shuffle", "at")
 """The functions of numpy that write into an argument."""
 
 _UNKNOWN_CALL_IN_LIBRARY: Final = 200
@@ -137,7 +137,7 @@ def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str,
             current().count_operation(_UNKNOWN_CALL_IN_LIBRARY)
     if not known.is_display or known.aliases:
         run_callbacks([*given, *known.aliases], known)
-        if not known.only_reads or known.name in _CHANGE_ARGUMENTS or is_in_place(options):
+        if not known.only_reads or known.name in CHANGE_ARGUMENTS or is_in_place(options):
             spoil_all(given, known if known.only_reads else _possibly_changed(known))
     if known.name in MUTATORS or is_in_place(options):
         spoil_all([known], known)
