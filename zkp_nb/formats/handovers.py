@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Mapping, Sequence
-from typing import Annotated, Final, Self, TypeAlias
+from typing import Annotated, Final, Literal, Self, TypeAlias
 
 from pydantic import AfterValidator, Field, model_validator
 
@@ -67,6 +67,20 @@ class AcceptedFinding(Frozen):
     column: str = Field(default="", max_length=10_000, exclude_if=lambda column: not column)
 
 
+LeftOutReason: TypeAlias = Literal["condition", "single-people", "choice"]
+Gap: TypeAlias = Literal[LeftOutReason, "unaccepted"]
+"""Why a view lacks an agreed result. Only a register's public page has the last reason."""
+
+_ResultName: TypeAlias = Annotated[str, Field(min_length=1, max_length=200)]
+
+
+class LeftOut(Frozen):
+    """A shown result of the method that is not proven or published. The reason is only the custodian's word."""
+
+    result: Annotated[str, Field(pattern=r"^(cell|line)(_[0-9]{1,9}){1,2}$")]
+    reason: LeftOutReason
+
+
 class HandoverStatement(Document):
     """A custodian's word that a table is the real one. A signature on its record only shows who committed it.
 
@@ -79,6 +93,9 @@ class HandoverStatement(Document):
         reason: why it corrects an earlier handover; "" if it is no correction.
         corrects: the id of the statement or withdrawal that it follows; "" if the custodian has no record of one.
         accepted: the findings on the file that the custodian signed it in spite of.
+        left_out: the shown results of the method that no result from this table may have.
+        unaccepted: the results that a register must keep off its public pages, since the custodian has not
+            accepted a finding of the review on them.
     """
 
     dataset: str
@@ -94,6 +111,20 @@ class HandoverStatement(Document):
     accepted: tuple[AcceptedFinding, ...] = Field(
         default=(), max_length=10_000, exclude_if=lambda findings: not findings
     )
+    left_out: tuple[LeftOut, ...] = Field(
+        default=(), max_length=2_000, exclude_if=lambda results: not results
+    )
+    unaccepted: tuple[_ResultName, ...] = Field(
+        default=(), max_length=10_000, exclude_if=lambda results: not results
+    )
+
+    @model_validator(mode="after")
+    def _check_results(self) -> Self:
+        if (self.left_out or self.unaccepted) and not self.method:
+            raise NoteError("A handover that lists results must name their method.")
+        if len({item.result for item in self.left_out}) < len(self.left_out):
+            raise NoteError("A handover leaves out one result twice.")
+        return self
 
     @model_validator(mode="after")
     def _check_correction(self) -> Self:
@@ -117,6 +148,8 @@ class HandoverStatement(Document):
         corrects: str = "",
         reason: str = "",
         accepted: Sequence[AcceptedFinding] = (),
+        left_out: Sequence[LeftOut] = (),
+        unaccepted: Sequence[str] = (),
     ) -> HandoverStatement:
         """Signs it now."""
         unsigned = cls(
@@ -131,6 +164,8 @@ class HandoverStatement(Document):
             reason=reason,
             corrects=corrects,
             accepted=tuple(accepted),
+            left_out=tuple(left_out),
+            unaccepted=tuple(unaccepted),
         )
         signature = base64.b64encode(signer.private.sign(unsigned._message())).decode()
         return unsigned.model_copy(update={"signature": signature})

@@ -67,6 +67,9 @@ _HANDED_OVER: Final = 7
 _CORRECTED: Final = 8
 """The version in which a handover statement can be a correction, or carry accepted findings."""
 
+_REVIEWED: Final = 9
+"""The version in which a handover statement can list results."""
+
 MAX_STEPS: Final = 64
 """Steps of one change."""
 
@@ -76,6 +79,8 @@ _SAY_AGAIN: Final = "Ask for the receipt again from whoever gave it to you."
 
 
 def _version_for(handovers: Sequence[HandoverStatement]) -> int:
+    if any(statement.left_out or statement.unaccepted for statement in handovers):
+        return _REVIEWED
     return (
         _CORRECTED if any(statement.reason or statement.accepted for statement in handovers) else _HANDED_OVER
     )

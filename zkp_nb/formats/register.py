@@ -113,6 +113,38 @@ class ResultEvent(Document):
     file: _Digest
 
 
+class UnpublishRequest(Document):
+    """A custodian asks a register to stop serving some results to the public. It changes no verdict, and is no event.
+
+    Attributes:
+        positions: those of the results' entries.
+    """
+
+    agreement: Reference
+    positions: Annotated[
+        tuple[Annotated[int, Field(ge=0, lt=2**31)], ...], Field(min_length=1, max_length=1024)
+    ]
+    key: _Text
+    signature: _Text
+
+    @classmethod
+    def sign(cls, signer: Signer, agreement: str, positions: tuple[int, ...]) -> UnpublishRequest:
+        """Signs a request."""
+        unsigned = cls(agreement=agreement, positions=positions, key=str(signer.key), signature="")
+        signature = base64.b64encode(signer.private.sign(unsigned._message())).decode()
+        return unsigned.model_copy(update={"signature": signature})
+
+    def check_signature(self) -> None:
+        """Raises `NoteError` unless its key signed it."""
+        key = VerifierKey.parse(self.key, "signer")
+        if not key.verify(self._message(), decode_base64(self.signature, "a signature")):
+            raise NoteError(f"The signature of {key.name} on the request is wrong.")
+
+    def _message(self) -> bytes:
+        content = canonical_json(self.model_dump(mode="json", exclude={"signature"}))
+        return f"zkp-nb/unpublish/v1\n{sha256_hex(content)}\n".encode()
+
+
 CustodyEvent: TypeAlias = HandoverEvent | WithdrawalEvent
 Event: TypeAlias = AgreementEvent | HandoverEvent | WithdrawalEvent | ResultEvent
 

@@ -36,6 +36,7 @@ class ShownOptions(NamedTuple):
         with_rows: the names of results to publish although they show rows of the data.
         without: the names of results to leave out.
         has_rule: an output rule guards every row, and cannot follow the shortening of a long table.
+        is_reviewed: a handover will review them on the real data, so only rows by construction are withheld.
     """
 
     is_on: bool = False
@@ -43,6 +44,7 @@ class ShownOptions(NamedTuple):
     with_rows: tuple[str, ...] = ()
     without: tuple[str, ...] = ()
     has_rule: bool = False
+    is_reviewed: bool = False
 
     @staticmethod
     def of(shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str]) -> ShownOptions:

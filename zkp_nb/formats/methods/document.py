@@ -74,6 +74,8 @@ def least_version(fields: Mapping[str, object]) -> int:
     notebook = fields.get("notebook")
     if any(map(fields.get, _VERSION_4_FIELDS)) or (isinstance(notebook, Notebook) and notebook.has_charts):
         return 4
+    if isinstance(notebook, Notebook) and any(result.needs_review for result in notebook.results()):
+        return 4
     return 3 if any(map(fields.get, _VERSION_3_FIELDS)) else 2
 
 

@@ -99,6 +99,7 @@ class ShownResult(Frozen):
         file: the name of the file that it is written to.
         values: the output with a row for each time that the result is shown. Without it, it is shown once.
         loops: a number for each loop over the data around it, the outermost first. The results of one loop take turns.
+        needs_review: it looked like rows on the dummy data, so the custodian's review decides. From version 4 on.
     """
 
     name: Annotated[str, Field(pattern=r"^(cell|line)(_[0-9]{1,9}){1,2}$")]
@@ -109,6 +110,7 @@ class ShownResult(Frozen):
     parts: Annotated[tuple[Part, ...], Field(max_length=MAX_PARTS)] = ()
     values: _Name | None = None
     loops: Annotated[tuple[Annotated[int, Field(ge=0, lt=2**31)], ...], Field(max_length=MAX_LOOP_DEPTH)] = ()
+    needs_review: bool = False
 
     @model_validator(mode="after")
     def _check(self) -> Self:

@@ -51,6 +51,18 @@ class Identifiers:
         return self._counts[plan]
 
 
+class NoIdentifiers(Identifiers):
+    """Answers as if no column told people apart."""
+
+    def __init__(self, identifiers: Identifiers) -> None:
+        vars(self).update(vars(identifiers))
+        self.names = dict.fromkeys(self.names, frozenset())
+
+    def identifies(self, aggregate: op.Aggregate) -> bool:
+        """Never."""
+        return False
+
+
 def _are_many(values: int, rows: int) -> bool:
     return values >= _MIN_GROUPS and 2 * values > rows
 

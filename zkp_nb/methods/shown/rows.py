@@ -8,15 +8,16 @@ proves that no group is small.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from zkp_nb.circuits.plans.shared.steps import separate
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, columns_of, substitute
 from zkp_nb.formats.plan.functions import FUNCTIONS, UNKNOWN
-from zkp_nb.methods.shown.identifiers import Identifiers
+from zkp_nb.methods.shown.identifiers import Identifiers, NoIdentifiers
 
 _MAX_DISTINCT_KEYS: Final = 3
 """The distinct combinations of more columns are rows of the data."""
@@ -96,13 +97,30 @@ class _Relation:
         return False
 
 
-def shows_rows(plan: op.Project, identifiers: Identifiers) -> bool:
-    """Whether the result has a row for each of some source rows, or the value of a single one."""
+def distinct_rows(rows: op.Project) -> op.Project:
+    """The plan without its repeated rows."""
+    columns = tuple(op.Named(name=column.name, expr=Column(name=column.name)) for column in rows.columns)
+    return op.Project(input=op.Aggregate(input=rows, keys=columns), columns=columns)
+
+
+def always_shows_rows(plan: op.Project, identifiers: Identifiers) -> bool:
+    """Whether it shows rows even if no column tells people apart, and whichever of its tables is about people."""
+    _, member = separate(plan, identifiers.schemas)  # Its conditions may read further tables.
+    tables = {*op.tables_of(member.plan)}
+    return all(shows_rows(plan, NoIdentifiers(identifiers), tables - {table}) for table in tables)
+
+
+def shows_rows(plan: op.Project, identifiers: Identifiers, lookups: Container[str] = ()) -> bool:
+    """Whether the result has a row for each of some source rows, or the value of a single one.
+
+    Args:
+        lookups: the tables whose rows do not count.
+    """
     schemas = identifiers.schemas
 
     def step(operator: op.Plan, inputs: list[_Relation]) -> _Relation:
         match operator:
-            case op.Scan():
+            case op.Scan() if operator.table not in lookups:
                 places = frozenset([operator.position] if operator.position else [])
                 cells = places.union(schemas[operator.table])
                 return _Relation(

@@ -20,7 +20,6 @@ from zkp_nb.formats.methods.document import MAX_PLANS_BYTES
 from zkp_nb.formats.methods.files import OutputFile, WriteOptions
 from zkp_nb.formats.methods.notebook import ShownResult, Status, TablePart
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.plan.sharing import to_shared
 from zkp_nb.formats.published import output_name
 from zkp_nb.methods.choosing import joined_files
@@ -31,7 +30,7 @@ from zkp_nb.methods.script import Script
 from zkp_nb.methods.shown.cells import removed_cells
 from zkp_nb.methods.shown.identifiers import Identifiers
 from zkp_nb.methods.shown.names import next_name
-from zkp_nb.methods.shown.rows import shows_rows
+from zkp_nb.methods.shown.rows import always_shows_rows, distinct_rows, shows_rows
 from zkp_nb.methods.variables import variable_path
 
 _MAX_OUTPUTS: Final = 500
@@ -151,7 +150,8 @@ class ShownSelection:
             self.problems[name] = problems[0]
         elif name not in (*self._script.shown.with_rows, *self._named_files):
             try:
-                if any(map(self._shows_rows, outputs)):
+                plans = [plan for output in outputs for plan in self._plans_with_rows(output)]
+                if plans and not self._can_defer(compiled, plans):
                     self.leave_out(name, "withheld")
                 elif any(output.lists_rare_category for output in outputs):
                     # One unexpected category would fail the handover, and with it all other results.
@@ -159,16 +159,29 @@ class ShownSelection:
                     self.details[name] = (
                         f"{_RARE_CATEGORY} Give each category ten dummy rows, or use `groupby`."
                     )
+                elif plans:
+                    result = compiled.result.model_copy(update={"needs_review": True})
+                    self._results[name] = replace(compiled, result=result)
             except ZkpError as error:
                 self.leave_out(name, "unconfirmed", FAILS_ON_DUMMY)
                 self.details[name] = str(error)
 
-    def _shows_rows(self, output: CompiledOutput) -> bool:
+    def _can_defer(self, compiled: CompiledResult, plans: Sequence[op.Project]) -> bool:
+        """Whether the custodian can decide. They cannot leave out a written table, or the categories in a method."""
+        templates = filter(None, (self._outputs[path].template for path in compiled.outputs))
+        return (
+            self._script.shown.is_reviewed
+            and bool(compiled.result.outputs)
+            and not any(rule.values for template in templates for rule in template.categories)
+            and not any(always_shows_rows(plan, self._identifiers) for plan in plans)
+        )
+
+    def _plans_with_rows(self, output: CompiledOutput) -> list[op.Project]:
         assert output.template
         # The categories of a pivot are published as the names of its columns.
-        categories = [_distinct(rule.rows) for rule in output.template.categories]
+        categories = [distinct_rows(rule.rows) for rule in output.template.categories]
         plans = [*categories, instantiate(output.template, self._tables)]
-        return any(shows_rows(plan, self._identifiers) for plan in plans)
+        return [plan for plan in plans if shows_rows(plan, self._identifiers)]
 
     def leave_out(self, name: str, status: Status, reason: str = "") -> None:
         """Gives a result this status, and removes its outputs."""
@@ -235,8 +248,3 @@ class ShownSelection:
                     tables=tuple(file.tables[0].model_copy(update={"options": options}) for file in files),
                     shown=tuple(compiled.result for compiled in results),
                 )
-
-
-def _distinct(rows: op.Project) -> op.Project:
-    columns = tuple(op.Named(name=column.name, expr=Column(name=column.name)) for column in rows.columns)
-    return op.Project(input=op.Aggregate(input=rows, keys=columns), columns=columns)

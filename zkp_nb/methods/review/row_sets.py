@@ -1,0 +1,129 @@
+"""Sets of source rows. Each has a number, so that an array can hold one for every cell of a column."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Sequence
+from typing import Final
+
+import numpy as np
+import numpy.typing as npt
+
+from zkp_nb.circuits.plans.integers import Places
+from zkp_nb.formats.cells.vectors import Mask
+
+EMPTY: Final = -1
+
+
+class RowSets:
+    """The rows of all sources are numbered in sequence, and the set of one row has the number of that row.
+
+    Args:
+        person_of_row: numbers below its length, or -1 for a row that is in no set.
+    """
+
+    def __init__(self, person_of_row: Places) -> None:
+        self._person_of_row = person_of_row
+        self._row_count = len(person_of_row)
+        self._are_rows_people = np.bincount(person_of_row + 1)[1:].max(initial=0) <= 1
+        random = np.random.default_rng(int.from_bytes(os.urandom(16)))
+        self._weights, self._points = random.integers(2**64, size=(2, self._row_count), dtype=np.uint64)
+        self._numbers: dict[int, int] = {}
+        self._members: list[Places] = []
+        self._people: list[int] = []
+
+    def rows_in(self, number: int) -> Places:
+        """The rows of a set."""
+        if number < self._row_count:
+            return np.array([] if number == EMPTY else [number], np.int64)
+        return self._members[number - self._row_count]
+
+    def count_people(self, sets: Places) -> Places:
+        """The number of people in each set."""
+        counts = (sets != EMPTY).astype(np.int64)
+        is_stored = sets >= self._row_count
+        if is_stored.any():
+            counts[is_stored] = np.array(self._people)[sets[is_stored] - self._row_count]
+        return counts
+
+    def person_in(self, sets: Places) -> Places:
+        """The only person in each of these sets."""
+        rows = sets.copy()
+        is_stored = sets >= self._row_count
+        rows[is_stored] = [self.rows_in(number)[0] for number in sets[is_stored].tolist()]
+        return self._person_of_row[rows]
+
+    def unite_by_group(self, sets: Places, groups: Places, count: int) -> Places:
+        """The union of the sets in each of `count` groups. A set with the group -1 is skipped."""
+        is_used = (groups >= 0) & (sets != EMPTY)
+        sets = sets[is_used]
+        groups = groups[is_used]
+        united = np.full(count, EMPTY)
+        united[groups] = sets
+        sizes = np.bincount(groups, minlength=count)
+        ends = sizes.cumsum()
+        # numpy sorts short integers in linear time.
+        ordered = sets[np.argsort(groups.astype(np.min_scalar_type(count)), kind="stable")]
+        for group in np.flatnonzero(sizes > 1).tolist():
+            united[group] = self.unite(ordered[ends[group] - sizes[group] : ends[group]])
+        return united
+
+    def unite(self, sets: Places) -> int:
+        """The union of at least one set, none of which is empty."""
+        sets = self._distinct(sets)
+        if len(sets) == 1:
+            return int(sets[0])
+        stored = map(self.rows_in, sets[sets >= self._row_count].tolist())
+        return self._store(self._distinct(np.concatenate([sets[sets < self._row_count], *stored])))
+
+    def unite_pairs(self, first: Places, second: Places) -> Places:
+        """The union of each pair."""
+        return _map_pairs(lambda one, other: self.unite(np.array([one, other])), first, second)
+
+    def subtract_pairs(self, first: Places, second: Places) -> Places:
+        """For each pair in which one set contains the other, the rest of the larger; otherwise `EMPTY`."""
+
+        def subtract(one: int, other: int) -> int:
+            smaller, larger = sorted(map(self.rows_in, (one, other)), key=len)
+            rest = larger[~np.isin(larger, smaller)]
+            return self.unite(rest) if 0 < len(rest) == len(larger) - len(smaller) else EMPTY
+
+        return _map_pairs(subtract, first, second)
+
+    def fingerprints(self, sets: Sequence[int]) -> npt.NDArray[np.uint64]:
+        """For each set, the sums of w, w x and w x² modulo 2^64, where each row has a random w and each person an x."""
+        sums = np.zeros((len(sets), 3), np.uint64)
+        for place, rows in enumerate(map(self.rows_in, sets)):
+            weights = self._weights[rows]
+            points = self._points[self._person_of_row[rows]]
+            sums[place] = weights.sum(), weights @ points, (weights * points) @ points
+        return sums
+
+    def _distinct(self, numbers: Places) -> Places:
+        if (numbers[1:] > numbers[:-1]).all():
+            return numbers
+        is_dense = 16 * len(numbers) > self._row_count
+        return np.flatnonzero(np.bincount(numbers)) if is_dense else np.unique(numbers)
+
+    def _store(self, rows: Places) -> int:
+        checksum = int(self._weights[rows].sum())
+        if checksum not in self._numbers:
+            self._numbers[checksum] = self._row_count + len(self._members)
+            self._members.append(rows)
+            people = rows if self._are_rows_people else self._distinct(self._person_of_row[rows])
+            self._people.append(len(people))
+        return self._numbers[checksum]
+
+
+def differ_by_one_person(fingerprint: npt.NDArray[np.uint64], others: npt.NDArray[np.uint64]) -> Mask:
+    """Which of some sets differ from another one, and only in the rows of a single person.
+
+    The fingerprints of such sets differ by (d, d x, d x²), so the square of the middle is the product of the ends.
+    """
+    weights, linear, quadratic = (others - fingerprint).T
+    return np.asarray((weights != 0) & (weights * quadratic == linear * linear))
+
+
+def _map_pairs(function: Callable[[int, int], int], first: Places, second: Places) -> Places:
+    pairs, places = np.unique(first << 32 | second, return_inverse=True)
+    return np.array([function(*divmod(pair, 2**32)) for pair in pairs.tolist()], np.int64)[places]
