@@ -76,7 +76,9 @@ def fill(app: FastAPI, size: int) -> dict[str, str]:
         check=False,
         force=True,
     )
-    zkp.prove_result(zkp.make_handover("staff.csv", agreement, project=f"project-{size}"))
+    zkp.prove_result(
+        zkp.make_handover("staff.csv", agreement, project=f"project-{size}", accept="small-group")
+    )
     register = Register(app.state.node, app.state.node.namespaces.home)
     reference = agreement.method.reference
     event = register.state(reference).agreement

@@ -154,7 +154,9 @@ def take_register(browser: Browser) -> None:
                 ledger=server.url,
             )
         with member_of(server, "provider"):
-            handover = zkp.make_handover(job / "provider/payroll.csv", agreement)
+            handover = zkp.make_handover(
+                job / "provider/payroll.csv", agreement, accept=["small-group", "extreme"]
+            )
         with member_of(server, "employer"):
             zkp.prove_result(handover)
         for theme in ("light", "dark"):

@@ -134,6 +134,7 @@ def test_example(name: str, request: pytest.FixtureRequest) -> None:
         "write_confirmed_notebook",
         "file_result",
         "withdraw_handover",
+        "unpublish_results",
     ):
         test.globs.update(vars(request.getfixturevalue("job")))
     if name.endswith("connect"):

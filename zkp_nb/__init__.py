@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from zkp_nb.parties.handover import make_handover
     from zkp_nb.parties.keys import public_key
     from zkp_nb.parties.methods import make_method
-    from zkp_nb.parties.register import file_result, withdraw_handover
+    from zkp_nb.parties.register import file_result, unpublish_results, withdraw_handover
     from zkp_nb.parties.result import prove_result
     from zkp_nb.parties.setup_file import Setup
     from zkp_nb.proving.claims import *  # noqa: F403
@@ -90,6 +90,7 @@ _HOMES = {
     "make_handover": "zkp_nb.parties.handover",
     "make_method": "zkp_nb.parties.methods",
     "file_result": "zkp_nb.parties.register",
+    "unpublish_results": "zkp_nb.parties.register",
     "withdraw_handover": "zkp_nb.parties.register",
     "make_slips": "zkp_nb.parties.custody.slips",
     "of": "zkp_nb.notebook.accessors",
@@ -149,6 +150,7 @@ __all__ = [
     "set_prover",
     "sql",
     "trace",
+    "unpublish_results",
     "verify",
     "withdraw_handover",
     "write_confirmed_notebook",

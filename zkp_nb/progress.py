@@ -84,6 +84,12 @@ def with_progress_bar(function: Callable[_Parameters, _Result]) -> Callable[_Par
     return call
 
 
+def clear_bar(progress: Progress | None) -> None:
+    """Takes our own bar off the screen, as before a question. It comes back when the work goes on."""
+    if isinstance(progress, _Watch):
+        progress.close()
+
+
 def time_left(elapsed_s: float, done: int, total: int) -> str:
     """The estimated remaining time at the pace so far, in words; empty if there is no estimate yet."""
     if elapsed_s < STEADY_S or done <= 0 or total <= done:
@@ -127,6 +133,7 @@ class _Watch:
     def close(self) -> None:
         if self._bar is not None:
             self._bar.close()
+            self._bar = None
 
 
 class _TerminalBar:

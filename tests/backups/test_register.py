@@ -99,7 +99,7 @@ def test_one_handover_wins_each_race_and_a_restore_keeps_the_results(home, monke
         agreement = zkp.agree(
             "total.py", by="Union", custodians=zkp.create_key("payroll"), check=False, **terms
         )
-        result = zkp.prove_result(zkp.make_handover(PAYROLL, agreement))
+        result = zkp.prove_result(zkp.make_handover(PAYROLL, agreement, accept="small-group"))
         assert zkp.check_result(result, agreement.id, online=True)
 
         assert run(["cluster", "backup"]) == 0

@@ -7,7 +7,7 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.parties.custody.files.findings import DataRefused
 from zkp_nb.parties.custody.inspection import Inspection
-from zkp_nb.parties.custody.preflight import check_sources
+from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.table import DataFile
 
 HEADER = "id,sex,pay,day\n"
@@ -46,7 +46,7 @@ def refusal_of(lines, real):
     for source in method.sources:
         inspection.add(DataFile(f"{source}.csv"), source)
     with pytest.raises(DataRefused) as refusal:
-        inspection.conclude(lambda tables: check_sources(method, tables, {}))
+        inspection.conclude(Trial(method).run)
     return refusal.value
 
 

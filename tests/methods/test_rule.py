@@ -12,7 +12,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.methods.making import ScriptRefused
 from zkp_nb.methods.output_rules import with_rule
-from zkp_nb.parties.custody.preflight import check_sources
+from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.proving.project.outputs import OutputStep
 
 BOTH = "t.to_csv('out/t.csv')\nu.to_csv('out/u.csv')"
@@ -66,7 +66,7 @@ def test_an_edited_method_does_not_get_round_the_check(monkeypatch):
     write_staff(3)
     method = with_rule(agree(COUNTS + TOTAL, BOTH), OutputRule.read("acro"))
     with pytest.raises(OutputRuleError, match="`t` and `u` overlap"):
-        check_sources(method, {"staff": pd.read_csv("staff.csv")}, {})  # As a handover does
+        Trial(method).run({"staff": pd.read_csv("staff.csv")})  # As a handover does
     assert [output.status for output in attempt(method, "job.py").outputs] == ["failed", "failed"]
     monkeypatch.setattr(OutputStep, "_guards_across_outputs", lambda _: [])  # A dishonest prover
     assert [output.status for output in attempt(method, "job.py").outputs] == ["proven", "proven"]

@@ -32,7 +32,7 @@ def test_a_dry_run_names_small_figures_and_signs_nothing(job):
     preview = zkp.make_handover(payroll, "total.agreement", correction="New", dry_run=True)
     assert preview.tables["total"].values == (("F", "50"), ("M", "40"))
     assert preview.small_figures == (("total", "pay", ("M",), 4),)
-    assert "fewer than 5 rows" in str(preview)
+    assert "2 figures about fewer than 10 people, the smallest about 4 people" in str(preview)
     assert custodian_files() == before
 
 

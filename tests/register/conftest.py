@@ -74,7 +74,9 @@ def corrected_job(server, tmp_path_factory):
         for name, table, reason in ("first", PAYROLL, None), ("second", PAYROLL.assign(pay=3333), REASON):
             with member_of(server, "custodian"), pytest.MonkeyPatch.context() as profile:
                 profile.setenv("ZKP_NB_PROVER", "remote")  # It must not upload the table.
-                handover = zkp.make_handover(table, agreement, correction=reason, out=name)
+                handover = zkp.make_handover(
+                    table, agreement, correction=reason, accept="small-group", out=name
+                )
             with member_of(server, "analyst"):
                 zkp.prove_result(handover, out=name)
     return SimpleNamespace(folder=folder, cache=cache, key=key, id=agreement.id, method=agreement.method)

@@ -60,6 +60,7 @@ ROLE_OF: tuple[tuple[str, str, tuple[str, ...]], ...] = (
     ("POST", "/api/v1/register/agreements", ("submitter",)),
     ("POST", "/api/v1/register/handovers", ("submitter",)),
     ("POST", "/api/v1/register/results", ("submitter",)),
+    ("POST", "/api/v1/register/unpublished", ("submitter",)),
     ("GET", f"/register/{'0' * 40}/history", ("reader",)),
     ("GET", "/api/v1/keys", ("admin",)),
     ("POST", "/api/v1/keys", ("admin",)),

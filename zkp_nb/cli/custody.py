@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -11,10 +12,11 @@ import click
 
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, details_option, project_option, quiet_option, say, tell
-from zkp_nb.cli.parties import withdraw
+from zkp_nb.cli.parties import unpublish_earlier, withdraw
 from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
 
 if TYPE_CHECKING:
+    from zkp_nb.cli.handover_output import HandoverPrinter
     from zkp_nb.parties.custody.driver import HandoverOptions
     from zkp_nb.table import DataFile
 
@@ -45,7 +47,23 @@ _custodian_option = click.option(
     "--accept",
     multiple=True,
     metavar="FINDING",
-    help="Sign in spite of a finding that a refusal names. Readers are told. May be repeated.",
+    help="Sign in spite of a finding that a refusal or the review names. May be repeated.",
+)
+@click.option(
+    "--person",
+    multiple=True,
+    metavar="[SOURCE=]COLUMN",
+    help="The column that identifies a person, or each-row, or none. Default: inferred. May be repeated.",
+)
+@click.option(
+    "--leave-out",
+    multiple=True,
+    metavar="RESULT",
+    help="Do not publish a shown result, such as cell_4. May be repeated.",
+)
+@click.option("--ask/--no-ask", default=None, help="Ask about the review's findings. Default: in a terminal.")
+@click.option(
+    "--unpublish", is_flag=True, help="Take corrected and withdrawn results off the register's public pages."
 )
 @click.option("--any-method", is_flag=True, help="Do not limit the handover to --method.")
 @click.option("--outputs-only", is_flag=True, help="Pad the table, so that its row count stays private.")
@@ -76,6 +94,10 @@ def handover(
     folder: Path,
     dry_run: bool,
     accept: Sequence[str],
+    person: Sequence[str],
+    leave_out: Sequence[str],
+    ask: bool | None,
+    unpublish: bool,
     details: bool,
     quiet: bool,
 ) -> int:
@@ -86,25 +108,49 @@ def handover(
 
     An agreement fixes how FILE is read, so it takes no reading options such as --sheet or --skip-rows.
     """
-    from zkp_nb.cli.handover_output import print_dry_run, print_handover, print_refusal
+    from zkp_nb.cli.handover_output import HandoverPrinter, print_refusal
     from zkp_nb.formats.bundles import bundle_kind
+    from zkp_nb.formats.methods.document import Method
     from zkp_nb.parties.custody.driver import HandoverOptions
     from zkp_nb.parties.custody.files.findings import DataRefused
     from zkp_nb.parties.handover import HandoverFile, write_handover
     from zkp_nb.progress import progress_bar
 
-    if withdrawal is not None:
-        others = (files, correction is not None, organisation, period, out, to, dry_run, accept)
+    if ask is None:
+        ask = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))
+    if withdrawal is not None or (unpublish and not files):
+        others = (
+            files,
+            correction is not None,
+            organisation,
+            period,
+            out,
+            to,
+            dry_run,
+            accept,
+            person,
+            leave_out,
+        )
         if method is None or any(others):
-            raise click.UsageError("--withdraw needs --method, and takes only --name besides.")
-        withdraw(method, withdrawal, name)
+            option = "--unpublish without FILE" if withdrawal is None else "--withdraw"
+            raise click.UsageError(f"{option} needs --method, and takes only --name besides.")
+        if withdrawal is not None:
+            withdraw(method, withdrawal, name, ask=ask and not unpublish)
+        if unpublish:
+            unpublish_earlier(method)
         return 0
+    if unpublish and (dry_run or not (method and Method.read(method).ledger)):
+        raise click.UsageError("--unpublish needs an agreement with a ledger, and excludes --dry-run.")
     if not files:
         raise click.UsageError("Missing argument 'FILE...'.")
     if dry_run and method is None:
         raise click.UsageError("--dry-run shows the figures of a method, so it needs --method.")
     sources = [reading.file(file, files) for file in files]
-    options = HandoverOptions(organisation, period, any_method, correction, accept, dry_run)
+    printer = HandoverPrinter(details)
+    show_review = printer.print_before_questions if ask else None
+    options = HandoverOptions(
+        organisation, period, any_method, correction, accept, dry_run, person, leave_out, show_review
+    )
     try:
         if not (method and bundle_kind(method)):
             if to:
@@ -118,7 +164,7 @@ def handover(
                 folder,
                 options,
                 outputs_only=outputs_only,
-                details=details,
+                printer=printer,
                 quiet=quiet,
             )
             return 0
@@ -127,15 +173,25 @@ def handover(
         tables = {name: sources[0]} if name else sources
         with progress_bar(quiet) as progress:
             outcome = write_handover(
-                tables, method, options, progress, outputs_only=outputs_only, out=out, project=folder, to=to
+                tables,
+                method,
+                options,
+                progress,
+                outputs_only=outputs_only,
+                out=out,
+                project=folder,
+                to=to,
+                unpublish=unpublish,
             )
     except DataRefused as refusal:
         print_refusal(refusal, details=details)
         return 1
     if isinstance(outcome, HandoverFile):
-        print_handover(outcome, details=details)
+        printer.print_handover(outcome)
+        if unpublish:
+            unpublish_earlier(method)
     else:
-        print_dry_run(outcome, details=details)
+        printer.print_dry_run(outcome)
     return 0
 
 
@@ -147,11 +203,10 @@ def _sign_beside_file(
     options: HandoverOptions,
     *,
     outputs_only: bool,
-    details: bool,
+    printer: HandoverPrinter,
     quiet: bool,
 ) -> None:
     """`zkp handover` without an agreement."""
-    from zkp_nb.cli.handover_output import print_dry_run, print_preview, print_signed_tables
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.ledger.keys import required_signer
     from zkp_nb.parties.custody.driver import hand_over
@@ -164,15 +219,10 @@ def _sign_beside_file(
     method = Method.read(method_path) if method_path else None
     with progress_bar(quiet) as progress:
         outcome = hand_over(project, [(file, name)], method, options, progress)
-    if preview := outcome.preview:
-        if options.dry_run:
-            print_dry_run(preview, details=details)
-            return
-        # The other notes are printed with the signed tables.
-        warning = preview._privacy_warning()
-        print_preview(replace(preview, notes=(warning,) if warning else ()), details=details)
-    first = outcome.of_single_file()
-    print_signed_tables([first, *first.others], file.name)
+    if outcome.preview and options.dry_run:
+        printer.print_dry_run(outcome.preview)
+    else:
+        printer.print_signed_file(outcome, file.name)
 
 
 @click.command()

@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.cli.output import say, tell
 from zkp_nb.cli.step_output import agreed_method_lines, filed_lines
+from zkp_nb.parties.custody.corrections import DIFFERENCING_RISK
 from zkp_nb.verification.handovers import accepted_sentence, handover_sentence
 
 if TYPE_CHECKING:
+    from zkp_nb.parties.custody.decision import Decision
+    from zkp_nb.parties.custody.driver import HandoverOutcome
     from zkp_nb.parties.custody.files.findings import DataRefused
     from zkp_nb.parties.custody.handover import Handover
     from zkp_nb.parties.custody.preview import HandoverPreview
@@ -20,6 +24,8 @@ if TYPE_CHECKING:
 
 _MAX_BAD_ROWS: Final = 100
 _MAX_NOTES: Final = 3
+_MAX_PLACES: Final = 2
+_MAX_FINDINGS: Final = 12
 
 
 def print_refusal(refusal: DataRefused, *, details: bool) -> None:
@@ -28,28 +34,97 @@ def print_refusal(refusal: DataRefused, *, details: bool) -> None:
         say(line, err=True)
 
 
-def print_preview(preview: HandoverPreview, *, details: bool) -> None:
-    """Prints the method, its figures on the custodian's data, and the first notes."""
-    for line in agreed_method_lines(preview.method, details=details, names_left_out=details):
-        say(line)
-    say("")
-    say(preview._reading_sentence())
-    for line in preview._figure_lines(is_complete=details):
-        say(line)
-    _print_first("Note", preview.notes, details=details)
+@dataclass
+class HandoverPrinter:
+    """Prints one handover. Its review comes last, or just before the questions on it."""
+
+    details: bool
+    _has_asked: bool = False
+
+    def print_before_questions(self, preview: HandoverPreview) -> None:
+        """Prints the figures and the whole review, since an answer covers every finding."""
+        self._print_figures(preview, preview._other_notes())
+        say("")
+        for line in preview._review_lines(places=None if self.details else _MAX_PLACES):
+            say(line)
+        self._has_asked = True
+
+    def print_dry_run(self, preview: HandoverPreview) -> None:
+        """Prints all that `--dry-run` shows."""
+        self._print_figures(preview, preview._other_notes())
+        _print_first("Accepted", preview.accepted, details=self.details)
+        self._print_review(preview, is_signed=bool(preview._decision.standing))
+        say("Nothing was signed. To sign, run the same command without --dry-run.")
+
+    def print_handover(self, handover: HandoverFile) -> None:
+        """Prints what was signed for an agreement, and the next step."""
+        assert handover.preview
+        self._print_figures(handover.preview, handover.preview._other_notes())
+        _print_statements(handover, details=self.details)
+        self._print_review(handover.preview, is_signed=True)
+
+    def print_signed_file(self, outcome: HandoverOutcome, file_name: str) -> None:
+        """Prints what was signed without an agreement, and the next step."""
+        if preview := outcome.preview:
+            # The other notes are printed with the signed tables.
+            self._print_figures(
+                preview, [note for note in preview.notes if note.startswith(DIFFERENCING_RISK)]
+            )
+        first = outcome.of_single_file()
+        _print_signed_tables([first, *first.others], file_name)
+        if preview:
+            self._print_review(preview, is_signed=True)
+
+    def _print_figures(self, preview: HandoverPreview, notes: Sequence[str]) -> None:
+        if self._has_asked:
+            return
+        for line in agreed_method_lines(preview.method, details=self.details, names_left_out=self.details):
+            say(line)
+        say("")
+        say(preview._reading_sentence())
+        for line in preview._figure_lines(is_complete=self.details):
+            say(line)
+        _print_first("Note", notes, details=self.details)
+
+    def _print_review(self, preview: HandoverPreview, *, is_signed: bool) -> None:
+        if self._has_asked:
+            return
+        heading, *findings = preview._review_lines(places=None if self.details else _MAX_PLACES)
+        shown = findings if self.details else findings[:_MAX_FINDINGS]
+        for line in (heading, *shown):
+            say(line)
+        if len(shown) < len(findings):
+            say(f"… and {count_of(len(findings) - len(shown), 'more finding')}. Add --details for all.")
+        if advice := " ".join(_review_advice(preview._decision, is_signed=is_signed)):
+            say(advice)
 
 
-def print_dry_run(preview: HandoverPreview, *, details: bool) -> None:
-    """Prints all that `--dry-run` shows."""
-    print_preview(preview, details=details)
-    _print_first("Accepted", preview.accepted, details=details)
-    say("Nothing was signed. To sign, run the same command without --dry-run.")
+def _review_advice(decision: Decision, *, is_signed: bool) -> Iterator[str]:
+    options = []
+    if decision.open_findings:
+        hidden = ", but the register's public pages do not show them" if decision.unaccepted else ""
+        yield f"Readers get the results that are marked with !{hidden}."
+    if decision.open_findings and decision.unaccepted:
+        kinds = dict.fromkeys(f"--accept {finding.kind}" for finding in decision.open_findings)
+        options.append(f"{' '.join(kinds)} to show them there")
+    if optional := [
+        finding.result for finding in decision.open_findings if finding.result in decision.optional
+    ]:
+        options.append(f"--leave-out {optional[0]} to leave a result out")
+    if listing := [name for name, reason in decision.left_out.items() if reason == "single-people"]:
+        options.append(f"--accept single-people:{listing[0]} to publish one that is left out")
+    if options or decision.open_findings:
+        options.append("--person COLUMN or --person none to count people otherwise")
+        start = (
+            "Before you send anything, you can sign again with --correction REASON and"
+            if is_signed
+            else "Add"
+        )
+        yield f"{start} {listed(options, 'or')}."
 
 
-def print_handover(handover: HandoverFile, *, details: bool) -> None:
-    """Prints what was signed for an agreement, and the next step."""
+def _print_statements(handover: HandoverFile, *, details: bool) -> None:
     assert handover.preview
-    print_preview(handover.preview, details=details)
     if details or len(handover.statements) == 1:
         for statement in handover.statements:
             tell("✓", handover_sentence(statement, names_method=False))
@@ -77,8 +152,7 @@ def print_handover(handover: HandoverFile, *, details: bool) -> None:
     )
 
 
-def print_signed_tables(handovers: Sequence[Handover], file_name: str) -> None:
-    """Prints what was signed without an agreement, and the next step."""
+def _print_signed_tables(handovers: Sequence[Handover], file_name: str) -> None:
     for signed in handovers:
         assert signed.statement
         tell("✓", signed.dataset.receipt.sentence)

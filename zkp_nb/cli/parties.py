@@ -76,14 +76,30 @@ def agree(
         say(f"Wrote the example {example}, which shows dummy rows and the script.")
 
 
-def withdraw(agreement: Path, reason: str, source: str | None) -> None:
+def withdraw(agreement: Path, reason: str, source: str | None, *, ask: bool) -> None:
     """`zkp handover --withdraw`."""
     from zkp_nb.circuits.naming import fence
     from zkp_nb.parties.register import withdraw_handover
 
-    for name in withdraw_handover(agreement, reason, sources=source or ()):
+    for name in withdraw_handover(agreement, reason, sources=source or (), ask=ask):
         tell("✓", f"The handover of {fence(name)} is withdrawn, so no result from it is current.")
     say(f"To replace it, run: zkp handover FILE --method {agreement} --correction REASON --to KEY")
+
+
+def unpublish_earlier(agreement: Path) -> None:
+    """`zkp handover --unpublish`."""
+    from zkp_nb.circuits.wording import count_of
+    from zkp_nb.parties.register import unpublish_results
+
+    if count := unpublish_results(agreement):
+        tell(
+            "✓",
+            f"The public pages no longer serve {count_of(count, 'earlier result')}. The log keeps its entries.",
+        )
+    else:
+        say(
+            "The register has no corrected or withdrawn result. To withdraw the current one, add --withdraw REASON."
+        )
 
 
 def write_result(

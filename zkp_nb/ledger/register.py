@@ -14,7 +14,7 @@ from zkp_nb.formats.history import History
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.ledger import MethodLedger, server_of
 from zkp_nb.formats.note import Checkpoint, VerifierKey
-from zkp_nb.formats.register import CustodyEvent, RegisterError
+from zkp_nb.formats.register import CustodyEvent, RegisterError, UnpublishRequest
 from zkp_nb.ledger.http import Http, Refused, nonsense, safe_url
 from zkp_nb.ledger.remote import PATIENCE, RemoteLedger
 from zkp_nb.progress import Progress
@@ -99,6 +99,10 @@ class RegisterClient:
                 "The result is no longer current.", todo="Ask each custodian for their latest handover."
             )
         return history
+
+    def unpublish(self, request: UnpublishRequest) -> None:
+        """Has the register take some earlier results off its public pages."""
+        self._history(f"{_API}/unpublished", method="POST", json=request.model_dump())
 
     def _history(self, path: str, query: dict[str, str] | None = None, **request: Any) -> History:
         """Returns the verified answer to a request, and keeps it as evidence of what the ledger acknowledged."""

@@ -11,11 +11,13 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.left_out import left_out_by, narrowed
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, walk
 from zkp_nb.methods.running.reads import rehearse_reading
 from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.adopted import AdoptedTable, differing_columns
 from zkp_nb.proving.project.outputs import Input, OutputStep
 from zkp_nb.proving.project.source_files import SIGN_FOR_METHOD, check_own_reading
@@ -23,6 +25,7 @@ from zkp_nb.proving.project.source_fit import check_schema
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.table import ColumnType, DataFile, Table, from_frame
 from zkp_nb.table.recorded.columns import committable_part, refuse_nan, typed_table
+from zkp_nb.verification.handovers import matching_handovers, newest_first
 
 
 def adopted_frames(workspace: Workspace, method: Method) -> dict[str, tuple[Path, object]]:
@@ -48,6 +51,17 @@ def adopted_frames(workspace: Workspace, method: Method) -> dict[str, tuple[Path
             check_own_reading(frame, DataFile(adopted.file), method, name)
         frames[name] = Path(adopted.file), frame
     return frames
+
+
+def handed_over_part(project: Project, method: Method) -> Method:
+    """The method without the results that the handovers of its adopted sources leave out."""
+    candidates = {}
+    for name, source in method.sources.items() if method.notebook else ():
+        adopted = _adopted_as(project.workspace, method, name)
+        statements = project.endorser.handovers_of(adopted.record.id) if adopted else ()
+        if own := newest_first(statements, source.signed_by):
+            candidates[name] = own
+    return narrowed(method, left_out_by(method, matching_handovers(method, candidates)))
 
 
 class MethodSources:

@@ -97,7 +97,7 @@ def agree(
         >>> zkp.agree("total.py", by="Union", custodians=key, period="2027", out="next", check=False).id
         'agreed-...'
     """
-    showing = ShownOptions.of(shown, with_code, with_rows, without)
+    showing = ShownOptions.of(shown, with_code, with_rows, without)._replace(is_reviewed=True)
     if script is None:
         name = name or notebook_title()
         script = write_cells(file_stem(name), is_shown=showing.is_on or (False if variables else None))

@@ -18,14 +18,16 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties.custody.driver import HandoverOptions, hand_over
 from zkp_nb.parties.custody.preview import HandoverPreview
+from zkp_nb.parties.custody.questions import may_ask, print_findings
 from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path, restored_on_failure
 from zkp_nb.parties.encryption import check_stays_encrypted, parse_recipients, write_encrypted
-from zkp_nb.parties.register import filed_state
+from zkp_nb.parties.register import filed_state, offer_to_unpublish
 from zkp_nb.parties.setups import under_setup
-from zkp_nb.progress import Progress, with_progress_bar
+from zkp_nb.progress import Progress, clear_bar, with_progress_bar
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.signed_files import default_name
 from zkp_nb.table.files import data_file
+from zkp_nb.util.connection import current_connection
 from zkp_nb.util.scratch import confidential_folder
 
 CONFIDENTIAL: Final = (
@@ -72,6 +74,9 @@ def make_handover(
     to: str | Sequence[str] = (),
     correction: str | None = None,
     accept: str | Sequence[str] = (),
+    person: str | Sequence[str] = (),
+    leave_out: str | Sequence[str] = (),
+    ask: bool | None = None,
     dry_run: Literal[False] = False,
     progress: Progress | None = None,
 ) -> HandoverFile: ...
@@ -90,6 +95,9 @@ def make_handover(
     to: str | Sequence[str] = (),
     correction: str | None = None,
     accept: str | Sequence[str] = (),
+    person: str | Sequence[str] = (),
+    leave_out: str | Sequence[str] = (),
+    ask: bool | None = None,
     dry_run: Literal[True],
     progress: Progress | None = None,
 ) -> HandoverPreview: ...
@@ -108,6 +116,9 @@ def make_handover(
     to: str | Sequence[str] = (),
     correction: str | None = None,
     accept: str | Sequence[str] = (),
+    person: str | Sequence[str] = (),
+    leave_out: str | Sequence[str] = (),
+    ask: bool | None = None,
     dry_run: bool = False,
     progress: Progress | None = None,
 ) -> HandoverFile | HandoverPreview:
@@ -122,7 +133,14 @@ def make_handover(
         project: the folder of your project, which logs the commitments.
         to: the analyst's `encryption_key`, or several keys. Only their owners can then open the file.
         correction: the public reason why these tables replace ones that you handed over for the same terms.
-        accept: the findings on the files to sign them in spite of, as a refusal names them. Readers are told of each.
+        accept: the findings to sign in spite of. Those on the files are named by a refusal, and readers are told of
+            them. Those on the results have names such as "extreme:cell_4"; a kind alone covers all results.
+        person: the column that identifies a person, or "each-row", or "none" if the data are not about people.
+            Write "SOURCE=COLUMN" for one source. By default it is inferred, and the preview says how.
+        leave_out: the shown results not to publish, such as "cell_4". One that lists single people is left out
+            unless you accept it. Readers see each gap.
+        ask: whether to ask about the other findings; by default only in a notebook. Otherwise those results are
+            published, but not on the public pages of a register.
         dry_run: run every check, sign nothing, and return a preview of the figures that would be published.
         progress: is called with a stage, the work done and its total. If it is left out, a bar is shown.
 
@@ -136,7 +154,16 @@ def make_handover(
         >>> zkp.make_handover(payroll, "total.agreement", organisation="Acme Ltd").path.name
         'payroll.handover'
     """
-    options = HandoverOptions(organisation, period, correction=correction, accept=accept, dry_run=dry_run)
+    options = HandoverOptions(
+        organisation,
+        period,
+        correction=correction,
+        accept=accept,
+        dry_run=dry_run,
+        person=person,
+        leave_out=leave_out,
+        show_review=print_findings if may_ask(ask) else None,
+    )
     return write_handover(
         tables, agreement, options, progress, outputs_only=outputs_only, out=out, project=project, to=to
     )
@@ -152,8 +179,9 @@ def write_handover(
     out: str | os.PathLike[str] | None,
     project: str | Path | None,
     to: str | Sequence[str],
+    unpublish: bool = False,
 ) -> HandoverFile | HandoverPreview:
-    """See `make_handover`."""
+    """See `make_handover`. With `unpublish`, the caller takes earlier results down, so that is not asked."""
     recipients = parse_recipients(to)
     with open_bundle(agreement, "agreement") as bundle, confidential_folder() as scratch:
         method = Method.in_bundle(bundle)
@@ -209,6 +237,9 @@ def write_handover(
         )
         if recipients:
             write_encrypted(plain, target, recipients)
+    if filed and filed.result and options.correction and options.show_review and not unpublish:
+        clear_bar(progress)
+        offer_to_unpublish(method)
     return HandoverFile(
         target,
         method,
@@ -222,9 +253,9 @@ def write_handover(
 
 def _open_project(folder: str | Path | None, *, may_upload: bool) -> Project:
     """A remote prover sees the rows, which a custodian who files or encrypts a handover does not expect."""
-    server = os.environ.get("ZKP_NB_SERVER")
-    if server and os.environ.get("ZKP_NB_PROVER") == "remote" and not may_upload:
-        return Project.connect(server, os.environ.get("ZKP_NB_TOKEN") or None, folder=folder)
+    connection = current_connection()
+    if connection.server and connection.prover == "remote" and not may_upload:
+        return Project.connect(connection.server, connection.token or None, folder=folder)
     return Project.open(folder)
 
 

@@ -12,9 +12,10 @@ from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.bundles import open_bundle, with_history
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import AnyMethod, Method
-from zkp_nb.formats.register import HandoverEvent, RegisterError, WithdrawalEvent
+from zkp_nb.formats.register import HandoverEvent, RegisterError, UnpublishRequest, WithdrawalEvent
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties.custody.corrections import parse_reason
+from zkp_nb.parties.custody.questions import may_ask, wants_to_unpublish
 from zkp_nb.util.files import save
 
 if TYPE_CHECKING:
@@ -55,7 +56,7 @@ def file_agreement(method: Method, path: Path) -> list[str]:
 
 
 def withdraw_handover(
-    agreement: AnyMethod, reason: str, *, sources: str | Sequence[str] = ()
+    agreement: AnyMethod, reason: str, *, sources: str | Sequence[str] = (), ask: bool | None = None
 ) -> tuple[str, ...]:
     """Withdraws your current handovers in the agreement's ledger, and returns the names of their sources.
 
@@ -65,6 +66,7 @@ def withdraw_handover(
         agreement: the file of `agree`.
         reason: what was wrong. Every reader sees it.
         sources: which to withdraw; by default all of which you are a custodian.
+        ask: whether to offer `unpublish_results`; by default only in a notebook.
 
     Raises:
         ZkpError: the agreement names no ledger, or you have no current handover in it.
@@ -93,7 +95,37 @@ def withdraw_handover(
             f"You have no current handover of {fence(others[0])}.", todo=f"Name one such as {fence(own[0])}."
         )
     register.file_custody([WithdrawalEvent.sign(signer, current[source], reason) for source in chosen])
+    if may_ask(ask):
+        offer_to_unpublish(method)
     return chosen
+
+
+def unpublish_results(agreement: AnyMethod) -> int:
+    """Takes an agreement's corrected and withdrawn results off the register's public pages, and returns their number.
+
+    Their entries stay in the log, and readers with a token can still download them. It cannot be undone.
+
+    Raises:
+        ZkpError: the agreement names no ledger, or you are not one of its custodians.
+
+    Examples:
+        >>> zkp.unpublish_results("total.agreement")
+        Traceback (most recent call last):
+        zkp_nb.errors.MethodError: The agreement names no ledger, ...
+    """
+    method = Method.read(agreement)
+    if method.ledger is None:
+        raise MethodError("The agreement names no ledger, so no register serves its results.")
+    register = _client(method)
+    if positions := register.state().earlier_results:
+        register.unpublish(UnpublishRequest.sign(required_signer(), method.reference, positions))
+    return len(positions)
+
+
+def offer_to_unpublish(method: Method) -> None:
+    """Asks whether to unpublish the earlier results, if there are any."""
+    if _client(method).state().earlier_results and wants_to_unpublish():
+        unpublish_results(method)
 
 
 def file_result(result: str | os.PathLike[str]) -> Method:

@@ -14,8 +14,10 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import FILES, METHOD, SETUP, Bundle, bundle_path, write_bundle
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.left_out import unread_sources
+from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.methods.proving import prove_outputs
-from zkp_nb.methods.sources import adopted_frames
+from zkp_nb.methods.sources import adopted_frames, handed_over_part
 from zkp_nb.parties.custody.handover import adopt_file
 from zkp_nb.parties.encryption import open_handover
 from zkp_nb.parties.register import file_result, filed_state
@@ -23,6 +25,7 @@ from zkp_nb.parties.setups import under_setup
 from zkp_nb.parties.sizes import check_unpacked_size
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
+from zkp_nb.util.files import save
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import audit
@@ -92,11 +95,18 @@ def prove_result(
             under_setup(bundles[0].extract(SETUP, scratch), method, progress, bundles[0].name)
         )
         project = stack.enter_context(closing(Project.open(scratch / "project")))
-        statements = _adopt_sources(project, method, bundles, scratch)
+        signed = _adopt_sources(project, method, bundles, scratch)
+        statements = [own for table, receipt in signed.items() for own in receipt.handovers_of(table)]
         if filed:
             filed.check_current(statement_ids(statements))
-        comparison = _compare_script(script, project, method, progress) if script else []
-        proven = prove_outputs(project, method, scratch / FILES, progress)
+        covered = handed_over_part(project, method)
+        comparison = _compare_script(script, project, covered, progress) if script else []
+        proven = prove_outputs(project, covered, scratch / FILES, progress)
+        for source, file_name in unread_sources(covered).items():
+            (table,) = project.workspace.tables.adopted().named(source)
+            proven.paths.append(
+                save(scratch / FILES / file_name, "", signed[table.record.id].to_bytes(), "The receipt")
+            )
         checked = audit(scratch / FILES, {"method": {"file": method, "id": method.agreement_id}})
         checked = without_standing(checked)
         if not checked.ok:
@@ -140,18 +150,19 @@ def _common_method(bundles: Sequence[Bundle]) -> Method:
 
 def _adopt_sources(
     project: Project, method: Method, bundles: Sequence[Bundle], scratch: Path
-) -> list[HandoverStatement]:
-    statements = []
+) -> dict[str, ReceiptFile]:
+    """Returns the custodian's receipt for each table, by its id."""
+    receipts = {}
     for number, bundle in enumerate(bundles):
         folder = bundle.extract(FILES, scratch / str(number))
         check_unpacked_size(bundle, folder, method)
         for table in bundle.manifest.tables:
             for dataset, receipt in adopt_file(project, folder / table):
-                statements += receipt.handovers_of(dataset.id)
+                receipts[dataset.id] = receipt
     adopted = project.workspace.tables.adopted()
     if odd := [fence(name) for name in method.sources if len(adopted.named(name)) != 1]:
         raise MethodError(
             f"The handovers do not hold exactly one table for {listed(odd)}.",
             todo="Give the latest handover of each custodian, all in one command.",
         )
-    return statements
+    return receipts

@@ -6,9 +6,9 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import listed
+from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError
-from zkp_nb.formats.handovers import FINDING_KINDS, HandoverStatement
+from zkp_nb.formats.handovers import FINDING_KINDS, Gap, HandoverStatement
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
@@ -20,6 +20,17 @@ PLAIN_SIGNATURE: Final = (
     "That does not show that it was handed over as the real table, or for which organisation and period: "
     "a key signs every table that its owner commits, also in a trial run."
 )
+GAP_SENTENCES: Final[Mapping[Gap, str]] = {
+    "condition": "The custodian states that the data do not meet a condition of this result.",
+    "single-people": "The custodian states that this result would describe single people.",
+    "choice": "The custodian chose not to publish this result.",
+    "unaccepted": "The custodian has not cleared this result for a public page.",
+}
+_GAP_PHRASES: Final[Mapping[Gap, str]] = {
+    "choice": "by choice",
+    "condition": "for an unmet condition",
+    "single-people": "as describing single people",
+}
 
 
 def signer_name(key: str) -> str:
@@ -33,11 +44,29 @@ def handover_sentence(statement: HandoverStatement, *, names_method: bool = True
     correction = (
         f" It is a correction, with the reason {fence(statement.reason)}." if statement.reason else ""
     )
+    gaps = {item.result: item.reason for item in statement.left_out}
+    left_out = f" It leaves out {_gaps_text(gaps)}." if gaps else ""
     return (
         f"{signer_name(statement.key)} handed over {fence(statement.name)} (id {statement.dataset[:12]}) "
-        f"on {statement.date[:10]} {_coverage_text(statement)}{method}.{correction}"
+        f"on {statement.date[:10]} {_coverage_text(statement)}{method}.{correction}{left_out}"
         f" {accepted_sentence([statement])}"
     ).rstrip()
+
+
+def coverage_sentence(left_out: Mapping[str, Gap], agreed: int) -> str:
+    """How many of the agreed results a verdict covers, and which it does not."""
+    return (
+        f"It covers {agreed - len(left_out):,} of the {agreed:,} agreed results: "
+        f"the custodian left out {_gaps_text(left_out)}."
+    )
+
+
+def _gaps_text(left_out: Mapping[str, Gap]) -> str:
+    parts = []
+    for gap, phrase in _GAP_PHRASES.items():
+        if names := [fence(name) for name, own in left_out.items() if own == gap]:
+            parts.append(f"{listed(first_few(names, 4))} {phrase}")
+    return "; ".join(parts)
 
 
 def accepted_sentence(statements: Iterable[HandoverStatement]) -> str:
@@ -53,8 +82,10 @@ def accepted_sentence(statements: Iterable[HandoverStatement]) -> str:
 
 def newest_first(statements: Iterable[HandoverStatement], keys: Collection[str]) -> list[HandoverStatement]:
     """The statements of these keys. The caller verifies them."""
-    signed = (statement for statement in statements if statement.key in keys)
-    return sorted(signed, key=lambda statement: statement.date, reverse=True)
+    signed = [statement for statement in statements if statement.key in keys]
+    # A correction can have the date of the statement that it replaces.
+    corrected = {statement.corrects for statement in signed}
+    return sorted(signed, key=lambda statement: (statement.id not in corrected, statement.date), reverse=True)
 
 
 def matching_handovers(

@@ -27,6 +27,7 @@ from zkp_nb.formats.handovers import METHOD_ID
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.methods.files import with_default_files
 from zkp_nb.formats.methods.ids import AGREED, is_mistyped, with_check_digits
+from zkp_nb.formats.methods.left_out import narrowed, unread_sources
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import is_apple_double
 from zkp_nb.util.shared_work import sharing_work
@@ -125,17 +126,18 @@ def _audit_bundle(result: AnyBundle, policy: AuditPolicy, given_id: str, verifie
         if not any(folder.rglob(f"*{SUFFIX}")):
             raise BundleError(f"{bundle.name} holds no receipts.", todo="Ask its sender for it again.")
         # One foreign member fails the result. A few are still audited, since that may explain why they are there.
-        for name in _foreign_members(bundle, method)[_MAX_FOREIGN_MEMBERS:]:
+        for name in _foreign_members(bundle, method)[_MAX_FOREIGN_MEMBERS + len(method.sources) :]:
             if name.startswith(f"{FILES}/"):
                 Path(scratch, name).unlink(missing_ok=True)
         checked = _with_relative_paths(audit(folder, _with_id(policy, given_id), verifier=verifier), folder)
         layout = check_fixed_layout(checked, is_result_file=True)
-        return replace(checked, findings=(*checked.findings, *layout, *_check_members(bundle, method)))
+        members = _check_members(bundle, narrowed(method, checked.left_out))
+        return replace(checked, findings=(*checked.findings, *layout, *members))
 
 
 def _foreign_members(bundle: Bundle, method: Method) -> list[str]:
     """Those that the method does not write, the receipts first."""
-    agreed = {Path(MANIFEST), Path(METHOD)}
+    agreed = {Path(MANIFEST), Path(METHOD), *(Path(FILES, name) for name in unread_sources(method).values())}
     if method.ledger:
         agreed.add(Path(HISTORY))
     for file in with_default_files(method.files, method.outputs):

@@ -10,6 +10,8 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.errors import TableError
+from zkp_nb.formats.handovers import Gap
+from zkp_nb.formats.methods.left_out import NarrowedMethod
 from zkp_nb.formats.methods.notebook import (
     Kind,
     NotebookCell,
@@ -45,6 +47,7 @@ class Passage:
         outputs: the outputs of the method that its figures come from.
         file: the file that the script writes it to, if any.
         reason: the author's words for why it is unconfirmed.
+        left_out: why it is withheld, if its custodian decided that.
     """
 
     names: list[str]
@@ -54,6 +57,7 @@ class Passage:
     outputs: list[str] = field(default_factory=list)
     file: str = ""
     reason: str = ""
+    left_out: Gap | None = None
 
     @property
     def is_left_out(self) -> bool:
@@ -74,6 +78,7 @@ class ShownNotebook(NamedTuple):
 
     cells: Sequence[ShownCell]
     others: Sequence[Passage]
+    left_out: Mapping[str, Gap] = {}
 
     def passages(self) -> Iterator[Passage]:
         """Yields all outputs, in their order."""
@@ -115,7 +120,10 @@ def notebook_with(
         for name in _wholly_shown(result, tables)
     }
     others = [_plain_passage(name, table) for name, table in tables.items() if name not in shown]
-    return ShownNotebook(cells, others)
+    left_out = method.left_out if isinstance(method, NarrowedMethod) else {}
+    for passage in (passage for cell in cells for passage in cell.passages):
+        passage.left_out = left_out.get(passage.names[0])
+    return ShownNotebook(cells, others, left_out)
 
 
 def _wholly_shown(result: ShownResult, tables: Mapping[str, PublishedTable]) -> Iterator[str]:

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from itertools import groupby, pairwise
 from typing import TYPE_CHECKING, Final, TypeAlias
 
@@ -21,6 +21,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
 from zkp_nb.util.text import printable
+from zkp_nb.verification.handovers import GAP_SENTENCES
 from zkp_nb.verification.output_files.shown import Block, Figure
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.shown_cells import Passage, ShownNotebook
@@ -59,11 +60,13 @@ def safe_text(text: str) -> str:
 
 def mark_of(passage: Passage, verdict: str) -> str:
     """The mark of an output. `verdict` is the mark for those that have proven figures."""
-    return _MARKS.get(passage.status, verdict)
+    return "– Left out" if passage.left_out else _MARKS.get(passage.status, verdict)
 
 
 def remark_of(passage: Passage) -> str:
     """Our sentence after the mark, if one is needed."""
+    if passage.left_out:
+        return GAP_SENTENCES[passage.left_out]
     if passage.status == "withheld":
         return "This result would show rows of the data, or the agreement leaves it out."
     if passage.status == "unconfirmed":
@@ -154,10 +157,17 @@ def notebook_lines(shown: ShownNotebook, verdict: str) -> Iterator[str]:
             yield f"Cell {number} cannot be shown. {safe_line(cell.problem)}"
 
 
-def tally_sentence(notebook: Notebook) -> str:
+def tally_sentence(notebook: Notebook, left_out: Container[str] = ()) -> str:
     """How many results have proofs, and how many are left out."""
-    counts = Counter(result.status for result in notebook.results())
-    words = {"confirmed": "proven", "withheld": "withheld", "unconfirmed": "not proven"}
+    counts = Counter(
+        "left out" if result.name in left_out else result.status for result in notebook.results()
+    )
+    words = {
+        "confirmed": "proven",
+        "withheld": "withheld",
+        "unconfirmed": "not proven",
+        "left out": "left out by the custodian",
+    }
     parts = [f"{count:,} {words[status]}" for status, count in sorted(counts.items()) if status in words]
     sentence = f"Results of the notebook: {', '.join(parts) or 'none'}."
     pairs = (pair for cell in notebook.cells for pair in pairwise(cell.results))

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final, TypeAlias
 
 from zkp_nb.errors import ReceiptError
+from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.util.files import save
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.auditing.conclusions import author_vouches
@@ -71,7 +72,11 @@ def write_confirmed_notebook(audit: Audit, path: str | os.PathLike[str] = "confi
     target = notebook_path(path)
     if audit.status != "confirmed":
         raise ReceiptError(f"{target} was not written, since the result is not confirmed.", why=audit.summary)
-    shown = fill_notebook(audit.method, audit.trace, audit.method_tables) if audit.method else None
+    shown = (
+        fill_notebook(narrowed(audit.method, audit.left_out), audit.trace, audit.method_tables)
+        if audit.method
+        else None
+    )
     if audit.method is None or shown is None:
         raise ReceiptError(
             f"{target} was not written, since the audit has no method with published values.",
@@ -121,7 +126,7 @@ def _header(audit: Audit, view: NotebookView) -> Element:
         verdict_banner(audit),
         subject_line(audit),
         element("p", prose(_CHECK_IT_YOURSELF), class_="zkp-quiet"),
-        view.legend(),
+        view.legend(audit.left_out),
         folded("Which data, which method", data_and_method(audit)),
         folded("What is not proven, and what this relies on", not_proven(audit), who_could_cheat(audit)),
         class_=f"zkp-card {NO_MATH}",

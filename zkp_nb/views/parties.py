@@ -102,6 +102,8 @@ def handover_bundle(handover: HandoverFile) -> Bundle:
     cautions = ["The file is CONFIDENTIAL: it holds the data, unencrypted. This card holds none of them."]
     if handover.recipients:
         cautions = ["The file is encrypted. The analyst can read all the data in it."]
+    if handover.preview:
+        cautions += map(str, handover.preview._decision.open_findings)
     if handover.notes:
         cautions.append(
             f"Read `.notes` before you send it: {count_of(len(handover.notes), 'note')} on the data."

@@ -6,6 +6,7 @@ meaning: `mark` is only for our marks and for proven figures, and the author's t
 
 from __future__ import annotations
 
+from collections.abc import Container
 from typing import Final
 
 from zkp_nb.formats.methods.document import Method
@@ -56,14 +57,14 @@ class NotebookView:
         """Returns the legend, the cells and the outputs that no cell shows."""
         return element(
             "div",
-            self.legend(),
+            self.legend(shown.left_out),
             map(self._cell, shown.cells),
             element("h3", "Other outputs of the method") if shown.others else None,
             map(self.passage, shown.others),
             class_="zkp-notebook",
         )
 
-    def legend(self) -> Content:
+    def legend(self, left_out: Container[str]) -> Content:
         """Returns what the highlights mean, and the rules that all definitions share."""
         conventions = [
             element("p", safe_line(text)) for text in convention_sentences(self._explanations.values())
@@ -79,7 +80,7 @@ class NotebookView:
         )
         return element(
             "div",
-            element("p", f"{tally_sentence(notebook)} {words}", class_="zkp-quiet"),
+            element("p", f"{tally_sentence(notebook, left_out)} {words}", class_="zkp-quiet"),
             folded("How to read the definitions", conventions),
             class_="zkp-key-to-marks",
         )

@@ -8,7 +8,7 @@ import zkp_nb as zkp
 from tests.methods.standard.jobs import EU, NYC, RACES, SETTINGS, UK, people, results, standard_method
 from zkp_nb.cli import run
 from zkp_nb.errors import MethodError
-from zkp_nb.parties.custody.preflight import check_sources
+from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.proving.project.source_files import read_tables
 from zkp_nb.table import DataFile
 from zkp_nb.table.recorded.libraries import read_source
@@ -133,7 +133,7 @@ def test_one_undeclared_label_or_bad_amount_stops_the_handover(
         name: read_source(source.reading, tmp_path / "people.csv") for name, source in method.sources.items()
     }
     with pytest.raises(MethodError, match=f"(?s){condition}.*column `Gender`; men = `M`") as refusal:
-        check_sources(method, frames, {})
+        Trial(method).run(frames)
     assert "Secret" not in str(refusal.value)
 
 
@@ -146,4 +146,4 @@ def test_a_totals_row_is_not_counted_as_a_person_of_unknown_sex(name, tmp_path):
     table.to_csv(path := tmp_path / "people.csv", index=False)
     frames = {source: read.frame for source, read in read_tables(DataFile(path), None, method).items()}
     with pytest.raises(MethodError, match="nothing is signed"):
-        check_sources(method, frames, {})
+        Trial(method).run(frames)

@@ -12,9 +12,10 @@ from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.methods.heading_rules import READER, HeadingRules
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.methods.evaluation import evaluate
+from zkp_nb.parties.custody.decision import Decision
 from zkp_nb.parties.custody.files.findings import DataRefused
 from zkp_nb.parties.custody.inspection import Inspection
-from zkp_nb.parties.custody.preflight import check_sources
+from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.parties.custody.preview import make_preview
 from zkp_nb.table import DataFile
 from zkp_nb.table.recorded.by_headings.frame import read_by_headings
@@ -171,7 +172,7 @@ def test_the_handover_lists_bad_amounts_and_repeated_ids_by_their_rows_in_the_fi
     inspection = Inspection(method)
     inspection.add(DataFile(tmp_path / "people.csv"), None)
     with pytest.raises(DataRefused) as refusal:
-        inspection.conclude(lambda tables: check_sources(method, tables, {}))
+        inspection.conclude(Trial(method).run)
     assert re.findall(r"row (\d+):", refusal.value.report(None)) == ["4", "5", "6", "18", "19"]
 
 
@@ -209,9 +210,11 @@ def preview_of(folder, rows):
     workbook(Staff=[header, *rows]).save(folder / "people.xlsx")
     inspection = Inspection(method)
     inspection.add(DataFile(folder / "people.xlsx"), None)
-    results = {}
-    notes = inspection.conclude(lambda tables: check_sources(method, tables, {}, results=results))
-    return make_preview(method, inspection.sources, results, notes)
+    trial = Trial(method)
+    notes = inspection.conclude(trial.run)
+    return make_preview(
+        method, inspection.sources, trial.review, Decision(method, trial.review.findings), notes
+    )
 
 
 def staff_rows(on_leave):
@@ -222,7 +225,9 @@ def staff_rows(on_leave):
 def test_the_custodian_is_warned_of_a_small_headcount(tmp_path, on_leave, marked):
     preview = preview_of(tmp_path, staff_rows(on_leave))
     assert [figure.labels for figure in preview.small_figures] == marked
-    assert preview.notes[0].startswith("1 figure would rest on fewer than 10 rows")
+    assert any(
+        f"has a figure about {'one person' if marked else '7 people'}" in note for note in preview.notes
+    )
 
 
 def test_subheadings_footnotes_and_dashes_get_advice(tmp_path):

@@ -8,6 +8,7 @@ from os import PathLike
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.notebook import session
 from zkp_nb.parties.custody.handover import Handover, adopt_file
+from zkp_nb.parties.custody.questions import may_ask, print_findings
 from zkp_nb.receipt import Dataset
 from zkp_nb.table.files import data_file
 
@@ -22,6 +23,9 @@ def handover(
     any_method: bool = False,
     correction: str | None = None,
     accept: str | Sequence[str] = (),
+    person: str | Sequence[str] = (),
+    leave_out: str | Sequence[str] = (),
+    ask: bool | None = None,
     quiet: bool = False,
 ) -> Handover:
     """Commits and signs the table in a file, and returns the two files that an analyst needs beside it.
@@ -34,6 +38,7 @@ def handover(
         any_method: do not limit the handover to `method`.
         correction: the public reason why this table replaces one that you signed for the same terms.
         accept: the findings on the file to sign it in spite of, as a refusal names them. Readers are told of each.
+        person, leave_out, ask: for the review of the method's results, as in `make_handover`.
         quiet: show no progress bar.
 
     Raises:
@@ -48,11 +53,20 @@ def handover(
     from zkp_nb.parties.custody.driver import HandoverOptions, hand_over  # It imports pandas.
 
     agreed = None if method is None else Method.read(method)
-    options = HandoverOptions(organisation, period, any_method, correction, accept)
+    options = HandoverOptions(
+        organisation,
+        period,
+        any_method,
+        correction,
+        accept,
+        person=person,
+        leave_out=leave_out,
+        show_review=print_findings if may_ask(ask) else None,
+    )
     with session.watched(quiet) as progress:
         return hand_over(
             session.project(), [(data_file(path), name)], agreed, options, progress
-        ).of_single_file()
+        ).of_single_file(with_review=True)
 
 
 def adopt(path: str | PathLike[str], *, custodian: str | None = None) -> Dataset:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from pydantic import ValidationError
 
@@ -16,7 +16,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import Document, sha256_hex
-from zkp_nb.formats.handovers import AcceptedFinding, HandoverStatement, check_reason
+from zkp_nb.formats.handovers import AcceptedFinding, HandoverStatement, LeftOut, check_reason
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.register import CustodyEvent, HandoverEvent, WithdrawalEvent
@@ -33,6 +33,13 @@ DIFFERENCING_RISK: Final = (
 )
 _ENCRYPTED: Final = ".encrypted"
 """The suffix of an empty file beside a record. Earlier releases could not read a record with a further field."""
+
+
+class ResultLists(NamedTuple):
+    """The fields of a `HandoverStatement` that come from the review."""
+
+    left_out: tuple[LeftOut, ...] = ()
+    unaccepted: tuple[str, ...] = ()
 
 
 class _Signed(Document):
@@ -96,13 +103,28 @@ class StatementSigner:
             if isinstance(previous, WithdrawalEvent) or digest not in ("", table.digest.hex()):
                 raise _needs_correction(source, previous, is_different=True)
 
+    def standing_statement(self, source: str, terms: HandoverTerms) -> HandoverStatement | None:
+        """The statement that this handover repeats, if it has passed `check` and is no correction."""
+        previous = self._previous(source, terms)
+        return previous.statement if isinstance(previous, HandoverEvent) and not self._reason else None
+
+    def check_lists(self, source: str, terms: HandoverTerms, lists: ResultLists) -> None:
+        """Refuses other results for the same table, since the analyst could then choose between two handovers."""
+        earlier = self.standing_statement(source, terms)
+        if earlier and (earlier.left_out, earlier.unaccepted) != lists:
+            raise MethodError(
+                f"{fence(source)} was handed over on {earlier.date[:10]} with other results left out or accepted.",
+                todo="To change that, add --correction REASON (correction= in Python). Readers will see the reason.",
+            )
+
     def sign(
         self,
         source: str,
         table: Table,
         terms: HandoverTerms,
         record: DatasetRecord,
-        accepted: Sequence[AcceptedFinding] = (),
+        accepted: Sequence[AcceptedFinding],
+        lists: ResultLists,
     ) -> HandoverStatement:
         """Returns the statement on a committed table. Handing the same table over again repeats its statement."""
         previous = self._previous(source, terms)
@@ -110,11 +132,18 @@ class StatementSigner:
         # Readers must learn of a new finding. One that no longer applies is dropped only by a correction.
         stated = {*earlier.accepted} if earlier else set()
         has_findings = stated == {*accepted} if self._reason else stated >= {*accepted}
-        if earlier and earlier.dataset == record.id and has_findings:
+        if (
+            earlier
+            and earlier.dataset == record.id
+            and has_findings
+            and (earlier.left_out, earlier.unaccepted) == lists
+        ):
             statement = earlier
         elif previous is None or self._reason:
             corrects = previous.id if previous else ""
-            statement = HandoverStatement.sign(self._signer, record, *terms, corrects, self._reason, accepted)
+            statement = HandoverStatement.sign(
+                self._signer, record, *terms, corrects, self._reason, accepted, *lists
+            )
         elif (
             earlier
             and self._filed is None
@@ -125,7 +154,7 @@ class StatementSigner:
         ):
             # Another commitment to the same values contradicts nothing, but a ledger could not see that.
             statement = HandoverStatement.sign(
-                self._signer, record, *terms, earlier.corrects, earlier.reason, accepted
+                self._signer, record, *terms, earlier.corrects, earlier.reason, accepted, *lists
             )
         else:
             raise _needs_correction(source, previous, is_different=False)

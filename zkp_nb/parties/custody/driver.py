@@ -4,21 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError, TableError
+from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.parties.custody.corrections import StatementSigner
+from zkp_nb.ledger.keys import required_signer
+from zkp_nb.parties.custody.corrections import DIFFERENCING_RISK, ResultLists, StatementSigner
+from zkp_nb.parties.custody.decision import Decision, as_names, is_review_finding, optional_results
 from zkp_nb.parties.custody.handover import Handover, sign_source
 from zkp_nb.parties.custody.inspection import InspectedSource, Inspection
-from zkp_nb.parties.custody.preflight import check_sources
-from zkp_nb.parties.custody.preview import CountedResult, HandoverPreview, make_preview
+from zkp_nb.parties.custody.preflight import Trial
+from zkp_nb.parties.custody.preview import HandoverPreview, make_preview, review_notes
+from zkp_nb.parties.custody.questions import ShowReview, ask_about, needs_answer
 from zkp_nb.parties.register import file_handovers
-from zkp_nb.progress import Progress
+from zkp_nb.progress import Progress, clear_bar
 from zkp_nb.proving.project.adopted import AdoptedTable
-from zkp_nb.proving.project.handover_terms import terms_for
+from zkp_nb.proving.project.handover_terms import HandoverTerms, terms_for
 from zkp_nb.proving.project.openings import SHARED_SETUP
 from zkp_nb.proving.project.output_rules import padding_for
 from zkp_nb.proving.project.source_files import ReadTable
@@ -35,7 +38,11 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class HandoverOptions:
-    """The custodian's choices, as in `make_handover` and `handover`."""
+    """The custodian's choices, as in `make_handover` and `handover`.
+
+    Attributes:
+        show_review: comes before the questions on the findings. Without it, nothing is asked.
+    """
 
     organisation: str = ""
     period: str = ""
@@ -43,6 +50,9 @@ class HandoverOptions:
     correction: str | None = None
     accept: str | Iterable[str] = ()
     dry_run: bool = False
+    person: str | Iterable[str] = ()
+    leave_out: str | Iterable[str] = ()
+    show_review: ShowReview | None = None
 
 
 class HandoverOutcome(NamedTuple):
@@ -52,10 +62,12 @@ class HandoverOutcome(NamedTuple):
     signed: Sequence[Sequence[Handover]] = ()
     check_notes: Sequence[str] = ()
 
-    def of_single_file(self) -> Handover:
+    def of_single_file(self, *, with_review: bool = False) -> Handover:
         """The tables of a file that is sent without an agreement."""
         ((first, *others),) = self.signed
         notes = [*first.notes, *self.check_notes]
+        if self.preview and with_review:
+            notes += review_notes(self.preview._decision)
         if first.dataset.receipt.origin == "dev":
             notes.append(f"It is under your development setup, which other users do not have. {SHARED_SETUP}")
         return replace(first, notes=tuple(notes), others=tuple(others))
@@ -90,31 +102,40 @@ def hand_over(
     terms = terms_for(method, options.organisation, options.period, options.any_method)
     if method and method.setup:
         require_setup(method, project._prover.verification_key())
-    inspection = Inspection(method, options.accept)
+    options = replace(options, accept=as_names(options.accept), leave_out=as_names(options.leave_out))
+    if method is None and (
+        options.person or options.leave_out or any(map(is_review_finding, options.accept))
+    ):
+        raise MethodError("Without a method there are no results to review.", todo="Give the method.")
+    inspection = Inspection(method, [name for name in options.accept if not is_review_finding(name)])
     names_by_file = [inspection.add(file, name) for file, name in files]
     sources = inspection.sources
     _check_size_and_owner(sources, own_sources)
 
-    preview = None
+    trial = None
     notes: list[str] = []
     if method:
-        results: dict[str, CountedResult] = {}
-        earlier = _signed_earlier(project, method, sources)
         with padding_for(method, project.workspace.gate):
-            pads = project.policy.pads_sources
-            notes = inspection.conclude(
-                partial(check_sources, method, earlier=earlier, pads=pads, results=results)
-            )
-        preview = make_preview(method, sources, results, notes, is_correction=bool(options.correction))
+            trial = _trial_of(project, method, sources, terms, options)
+            notes = inspection.conclude(trial.run)
+        notes += (finding.summary() for finding in inspection.condition_findings(trial.violations))
     for name, source in sources.items():
         signer.check(name, source.table.cells, terms)
         _read_back(source.file, source.table)
+    preview = None
+    lists = dict.fromkeys(sources, ResultLists())
+    if trial:
+        standing = {name: own for name in sources if (own := signer.standing_statement(name, terms))}
+        preview = _decide(trial, sources, notes, standing, options, progress)
+        lists = {name: preview._decision.lists_for(name) for name in sources}
+    for name in sources:
+        signer.check_lists(name, terms, lists[name])
     if options.dry_run:
         return HandoverOutcome(preview)
 
     with padding_for(method, project.workspace.gate):
         signed = {
-            name: sign_source(project, name, source, terms, signer, progress)
+            name: sign_source(project, name, source, terms, signer, lists[name], progress)
             for name, source in sources.items()
         }
     if method and len(method.sources) > len(names_by_file[0]):
@@ -123,6 +144,51 @@ def hand_over(
         file_handovers(method, [table.statement for table in signed.values() if table.statement])
     signer.remember()
     return HandoverOutcome(preview, [[signed[name] for name in names] for names in names_by_file], notes)
+
+
+def _trial_of(
+    project: Project, method: Method, sources: Collection[str], terms: HandoverTerms, options: HandoverOptions
+) -> Trial:
+    # A reader takes the list of results only from a custodian's statement for this method.
+    key = str(required_signer().key)
+    vouched = [name for name in sources if terms.method and key in method.sources[name].signed_by]
+    optional = optional_results(method, vouched, as_names(options.leave_out))
+    earlier = _signed_earlier(project, method, sources)
+    return Trial(method, earlier, project.policy.pads_sources, options.person, optional)
+
+
+def _decide(
+    trial: Trial,
+    sources: Mapping[str, InspectedSource],
+    notes: Sequence[str],
+    standing: Mapping[str, HandoverStatement],
+    options: HandoverOptions,
+    progress: Progress | None,
+) -> HandoverPreview:
+    """Settles what is published, and asks the custodian if there is someone to ask."""
+    accept = frozenset(filter(is_review_finding, options.accept))
+    decision = Decision(
+        trial.method, trial.review.findings, trial.optional, accept, as_names(options.leave_out)
+    )
+    if standing.keys() == sources.keys() and not (accept or options.leave_out or options.person):
+        decision = replace(decision, standing=standing)
+    notes = [
+        *notes,
+        *(f"There is no finding {fence(name)} to accept." for name in decision.unused_acceptances()),
+    ]
+    if options.correction:
+        notes.insert(
+            0, f"{DIFFERENCING_RISK} Compare the figures yourself before the analyst gets this correction."
+        )
+    preview = make_preview(trial.method, sources, trial.review, decision, notes)
+    if options.show_review and not options.dry_run and needs_answer(decision):
+        clear_bar(progress)
+        options.show_review(preview)
+        decision = ask_about(decision)
+        preview = make_preview(trial.method, sources, trial.review, decision, notes)
+    decision.check_something_is_left()
+    trial.check_published(preview._covered)
+    return preview
 
 
 def _check_size_and_owner(

@@ -14,7 +14,7 @@ from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import type_family
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.parties.custody.corrections import StatementSigner
+from zkp_nb.parties.custody.corrections import ResultLists, StatementSigner
 from zkp_nb.parties.custody.inspection import InspectedSource
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.written import Written
@@ -98,6 +98,7 @@ def sign_source(
     source: InspectedSource,
     terms: HandoverTerms,
     signer: StatementSigner,
+    lists: ResultLists,
     progress: Progress | None,
 ) -> Handover:
     """Commits and signs a table, and writes its receipt and its opening beside its file."""
@@ -112,7 +113,7 @@ def sign_source(
     signature = Signature.of(
         required_signer(), receipt.ledger_id, receipt.inclusion.index, receipt.entry.leaf()
     )
-    statement = signer.sign(name, table.cells, terms, dataset.record, source.accepted)
+    statement = signer.sign(name, table.cells, terms, dataset.record, source.accepted, lists)
     # Earlier statements on the same table may be meant for other analysts.
     sent = receipt._without_handovers().endorsed([signature]).with_handovers([statement])
     opening_path = Opening.read(opening.to_bytes()).save(receipt_path.with_suffix(".opening"))

@@ -136,7 +136,7 @@ class Inspection:
             notes = check({name: source.cells for name, source in self.sources.items()})
         except UnmetConditions as error:
             raise DataRefused(
-                [*findings, *self._condition_findings(error.violations)],
+                [*findings, *self.condition_findings(error.violations)],
                 error.todo,
                 reading_notes(self.sources),
             ) from None
@@ -208,7 +208,8 @@ class Inspection:
             if column in table.frame.names:
                 findings += label_findings(table, column, use)
 
-    def _condition_findings(self, violations: Sequence[Violation]) -> Iterable[Finding]:
+    def condition_findings(self, violations: Sequence[Violation]) -> Iterable[Finding]:
+        """Yields the unmet conditions with the rows at fault."""
         locate = cache(lambda name: self.sources[name].locate())
 
         def list_rows(parts: Sequence[SourceCells]) -> Iterable[BadRow]:

@@ -2,90 +2,142 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import replace
-from typing import cast
+from dataclasses import dataclass, field
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import MethodError, SetupError, StatementError
+from zkp_nb.errors import MethodError, SetupError, StatementError, ZkpError
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.output_rules.rule import OutputRuleError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expressions import TRUE
 from zkp_nb.methods.evaluation import (
     ConditionFailed,
-    Result,
     Tables,
     bind_frames,
     evaluate_plan,
-    instantiate,
 )
-from zkp_nb.methods.output_rules import check_rule
+from zkp_nb.methods.output_rules import check_rule, check_together
+from zkp_nb.methods.review.reviewing import Evaluated, Review, Reviewer, hides_groups, people_in
 from zkp_nb.parties.custody.inspection import UnmetConditions, Violation
-from zkp_nb.parties.custody.preview import CountedResult
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
-from zkp_nb.proving.disclosure.small_cells import with_supports
 from zkp_nb.srs import check_grid, check_mixed_sizes, current_srs, table_depth, usable_rows
 from zkp_nb.table.padding import bucket_of, pad
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.standard.recognition import recognise
 
 
-@sharing_work()
-def check_sources(
-    method: Method,
-    frames: Mapping[str, object],
-    earlier: Mapping[str, object],
-    pads: bool = False,
-    *,
-    results: dict[str, CountedResult] | None = None,
-) -> list[str]:
-    """Checks the size of the setup, and the conditions that these sources decide. Returns notes on what is left.
+@dataclass
+class Trial:
+    """One evaluation of a method on the tables of a handover.
 
-    Args:
+    Attributes:
         earlier: sources that are signed already. A join or a union with them may need a larger setup.
         pads: the sources get padding, which counts towards that size.
-        results: if given, it gets the outputs that these sources decide, for a preview.
-
-    Raises:
-        MethodError, SetupError: a run on them would fail.
+        optional: the results whose failure does not refuse the others.
+        review, violations: set by `run`. The latter are the unmet conditions of optional results.
     """
-    tables, notes = _bind(frames, pads), []
-    _check_setup(max(bound.table.n_rows for bound in tables.values()))
-    together = _bind({**earlier, **frames}, pads) if earlier else tables
-    for name, template in method.outputs.items():
-        others = [source for source in template.sources if source not in tables]
-        try:
-            if not others:
-                _check_output(method, name, tables, results)
-            elif len(others) < len(template.sources):
-                _check_own_steps(method, template, tables)
-                notes += _check_with_earlier(method, name, together, results)
-        except ConditionFailed as error:
-            from zkp_nb.parties.custody.violations.listing import find_violations  # Only a refusal needs it.
 
-            sentence = f"The data do not meet a condition of the method for {fence(name)}. {error.describe(template)}"
-            violations = find_violations(method, bind_frames(frames)) or [Violation(sentence, ())]
-            raise UnmetConditions(violations, _condition_advice(method, name)) from None
-        except StatementError as error:
-            from zkp_nb.parties.custody.violations.unprovable import (
-                unprovable_rows,
-            )  # Only a refusal needs it.
+    method: Method
+    earlier: Mapping[str, object] = field(default_factory=dict)
+    pads: bool = False
+    person: str | Iterable[str] = ()
+    optional: Collection[str] = ()
+    review: Review = field(default_factory=Review, init=False)
+    violations: list[Violation] = field(default_factory=list, init=False)
+    _tables: Tables = field(default_factory=dict, init=False)
 
-            # The inspection lists all infinite numbers itself.
-            if "infinite" not in error.why and (violations := unprovable_rows(template, frames, error)):
-                raise UnmetConditions(violations, _condition_advice(method, name)) from None
-            raise MethodError(
-                f"{fence(name)} cannot be proven on these data, so nothing is signed.",
-                why=f"{error.what} {error.why}".strip(),
-                todo=error.todo or "Agree on another method.",
-            ) from None
-    check_rule(method, tables)
-    return [*dict.fromkeys(notes)]
+    @sharing_work()
+    def run(self, frames: Mapping[str, object]) -> list[str]:
+        """Checks the size of the setup, and the conditions that these sources decide. Returns notes on what is left.
+
+        Raises:
+            MethodError, SetupError: a run on them would fail.
+        """
+        method = self.method
+        plain = bind_frames({**self.earlier, **frames})
+        tables = _padded(plain) if self.pads else plain
+        self._tables = {name: tables[name] for name in frames}
+        _check_setup(max(bound.table.n_rows for bound in self._tables.values()))
+        outputs = [name for name, template in method.outputs.items() if frames.keys() & template.sources]
+        reviewer = Reviewer(method, outputs, tables, people_in(method, plain, self.person))
+
+        notes: list[str] = []
+        failures: dict[str, ZkpError] = {}
+        for name in outputs:
+            try:
+                notes += self._check_output(name, reviewer, tables)
+            except (MethodError, StatementError, OutputRuleError) as error:
+                failures[name] = error
+        required = narrowed(method, dict.fromkeys(self.optional, "condition")).outputs
+        for name, failure in failures.items():
+            # An `assert` is a condition of every result.
+            if name in required or len(failures) == len(outputs):
+                raise _refusal(method, name, failure, frames) from None
+        if failures:
+            refusal = _refusal(method, *next(iter(failures.items())), frames)
+            self.violations = [*refusal.violations] if isinstance(refusal, UnmetConditions) else []
+        if not self.optional:
+            check_rule(method, self._tables)
+        reviewer.errors |= failures
+        self.review = reviewer.review()
+        return [*dict.fromkeys(notes)]
+
+    def check_published(self, published: Method) -> None:
+        """Raises `OutputRuleError` unless the results that are not left out meet the output rule together."""
+        if self.optional and published.rule and published.sources.keys() <= self._tables.keys():
+            check_together(published, self._tables)
+
+    def _check_output(self, name: str, reviewer: Reviewer, tables: Tables) -> Iterator[str]:
+        """Raises if the tables of this handover are at fault. Yields a note if others may be."""
+        template = self.method.outputs[name]
+        if name in reviewer.evaluated:
+            _check_evaluated_size(self.method, reviewer.evaluated[name], tables)
+        error = reviewer.errors.get(name)
+        if {*template.sources} <= self._tables.keys():
+            if error:
+                raise error
+            if self.optional:
+                check_rule(self.method.model_copy(update={"outputs": {name: template}}), self._tables)
+        elif name not in reviewer.evaluated:
+            _check_own_steps(self.method, template, self._tables)
+            if error:  # The custodian may be about to replace the earlier table.
+                cause = error.describe(template) if isinstance(error, ConditionFailed) else error.what
+                yield f"With the tables that you signed earlier, the run will fail for {fence(name)}. {cause}"
+            else:
+                missing = listed(fence(source) for source in template.sources if source not in tables)
+                yield f"The setup's size and any conditions also depend on {missing}, so they are checked later."
+
+
+def _refusal(method: Method, name: str, error: ZkpError, frames: Mapping[str, object]) -> ZkpError:
+    """The failure of an output, with the cells at fault."""
+    # Only a failure needs these.
+    from zkp_nb.parties.custody.violations.listing import find_violations
+    from zkp_nb.parties.custody.violations.unprovable import unprovable_rows
+
+    template = method.outputs[name]
+    if isinstance(error, ConditionFailed):
+        sentence = (
+            f"The data do not meet a condition of the method for {fence(name)}. {error.describe(template)}"
+        )
+        violations = find_violations(method, bind_frames(frames)) or [Violation(sentence, ())]
+        return UnmetConditions(violations, _condition_advice(method, name))
+    if not isinstance(error, StatementError):
+        return error
+    # The inspection lists all infinite numbers itself.
+    if "infinite" not in error.why and (violations := unprovable_rows(template, frames, error)):
+        return UnmetConditions(violations, _condition_advice(method, name))
+    return MethodError(
+        f"{fence(name)} cannot be proven on these data, so nothing is signed.",
+        why=f"{error.what} {error.why}".strip(),
+        todo=error.todo or "Agree on another method.",
+    )
 
 
 def _condition_advice(method: Method, output: str) -> str:
@@ -101,67 +153,37 @@ def _condition_advice(method: Method, output: str) -> str:
     return f"Correct the data, or agree on other settings than these. {settings}"
 
 
-def _bind(frames: Mapping[str, object], pads: bool) -> Tables:
-    """The frames as they will be committed."""
-    tables = bind_frames(frames)
-    for name, bound in tables.items() if pads else ():
+def _padded(plain: Tables) -> Tables:
+    """The tables as they will be committed."""
+    tables = {}
+    for name, bound in plain.items():
         table = pad(bound.table, bucket_of(bound.table.n_rows, usable_rows(current_srs())))
         record = uncommitted(table, name).record.model_copy(update={"version": 6})  # that of padded records
         tables[name] = BoundTable(record.id, record, table)
     return tables
 
 
-def _check_with_earlier(
-    method: Method, name: str, tables: Tables, results: dict[str, CountedResult] | None
-) -> list[str]:
-    """A failed condition is only a note here, since the custodian may be about to replace the earlier table."""
-    template = method.outputs[name]
-    if missing := [fence(source) for source in template.sources if source not in tables]:
-        return [
-            f"The setup's size and any conditions also depend on {listed(missing)}, so they are checked later."
-        ]
+def _check_evaluated_size(method: Method, evaluated: Evaluated, tables: Tables) -> None:
+    plan = evaluated.result.plan
+    assert plan
     try:
-        _check_output(method, name, tables, results)
-    except (ConditionFailed, StatementError) as error:
-        cause = error.describe(template) if isinstance(error, ConditionFailed) else error.what
-        return [f"With the tables that you signed earlier, the run will fail for {fence(name)}. {cause}"]
-    return []
-
-
-def _check_output(
-    method: Method, name: str, tables: Tables, results: dict[str, CountedResult] | None
-) -> None:
-    plan = instantiate(method.outputs[name], tables)
-    if results is None:
+        _check_sizes(plan, evaluated.result.sizes | evaluated.lowering.table_sizes(), tables)
+    except (
+        SetupError,
+        StatementError,
+    ):  # Its tables may be too large only together with those of other outputs.
         _check_plan(method, plan, tables)
-        return
-    # One evaluation gives the figures and the rows behind them. If it fails, the plan alone decides.
-    with suppress(ConditionFailed, StatementError, SetupError, RecursionError):
-        wider, positions = with_supports(plan, {name: table.data_names for name, table in tables.items()})
-        results[name] = _split_supports(_check_plan(method, wider, tables), len(plan.columns), positions)
-        return
-    results[name] = CountedResult(_check_plan(method, plan, tables), None)
 
 
-def _split_supports(result: Result, width: int, positions: Mapping[int, int]) -> CountedResult:
-    supports = [
-        [
-            cast("int | None", row[positions[at]]) if at in positions and row[at] is not None else None
-            for at in range(width)
-        ]
-        for row in result.cells
-    ]
-    own = replace(result, columns=result.columns[:width], cells=[row[:width] for row in result.cells])
-    return CountedResult(own, supports)
+def _check_plan(method: Method, plan: op.Project, tables: Tables) -> None:
+    result = evaluate_plan(plan, tables, hides_groups=hides_groups(method, tables), runs_deferred=True)
+    _check_sizes(plan, result.sizes, tables)
 
 
-def _check_plan(method: Method, plan: op.Project, tables: Tables) -> Result:
-    withholds = bool(method.rule) or any(table.record.is_padded for table in tables.values())
-    result = evaluate_plan(plan, tables, hides_groups=withholds, runs_deferred=True)
-    _check_setup(result.most_rows)
+def _check_sizes(plan: op.Project, sizes: frozenset[int], tables: Tables) -> None:
+    _check_setup(max(sizes))
     source_sizes = {tables[name].table.n_rows for name in op.tables_of(plan)}
-    check_mixed_sizes(current_srs(), result.sizes | source_sizes)
-    return result
+    check_mixed_sizes(current_srs(), sizes | source_sizes)
 
 
 def _check_setup(rows: int) -> None:

@@ -3,63 +3,31 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import Final, NamedTuple
+from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.errors import TableError
+from zkp_nb.formats.handovers import LeftOutReason
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.files import with_default_files
-from zkp_nb.formats.methods.notebook import ROW_COUNT
+from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.formats.published import MAX_CELLS, Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.methods.evaluation import Result
-from zkp_nb.parties.custody.corrections import DIFFERENCING_RISK
+from zkp_nb.methods.review import Review, ReviewFinding
+from zkp_nb.methods.review.figures import SmallFigure as SmallFigure
+from zkp_nb.parties.custody.decision import Decision
 from zkp_nb.parties.custody.inspection import InspectedSource, reading_notes
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.table import from_frame
 from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.util.text import printable
-from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 from zkp_nb.verification.published import PublishedTable
 
-FEW_PEOPLE: Final = 5
 _SHOWN_ROWS: Final = 50
-
-
-class SmallFigure(NamedTuple):
-    """A cell of an output that rests on fewer than five rows. `labels` are those of its row in the output."""
-
-    output: str
-    column: str
-    labels: tuple[str, ...]
-    rows: int
-
-    def __str__(self) -> str:
-        where = f" for {', '.join(self.labels)}" if self.labels else ""
-        return f"In {fence(self.output)}, {fence(self.column)}{where} rests on {count_of(self.rows, 'row')}."
-
-
-class CountedResult(NamedTuple):
-    """An output, and the number of source rows behind each of its cells: None for a label or an empty cell.
-
-    `supports` is None if they cannot be counted.
-    """
-
-    result: Result
-    supports: Sequence[Sequence[int | None]] | None
-
-    def small_figures(self, name: str, limit: int = FEW_PEOPLE) -> Iterator[SmallFigure]:
-        """Yields its cells that rest on fewer rows than the limit."""
-        supports = self.supports or ()
-        keys = [at for at in range(len(self.result.columns)) if all(row[at] is None for row in supports)]
-        for cells, counts in zip(self.result.cells, supports, strict=False):
-            labels = tuple(str(cells[at]) for at in keys if cells[at] is not None)
-            for column, count in zip(self.result.columns, counts, strict=True):
-                if count and count < limit and column != ROW_COUNT:
-                    yield SmallFigure(name, column, labels, count)
 
 
 @dataclass(frozen=True, repr=False)
@@ -68,17 +36,42 @@ class HandoverPreview:
 
     Attributes:
         rows: the number of rows that the method reads from each source.
-        accepted: a sentence for each finding that you accept.
-        notes: sentences on what was left out or assumed.
+        accepted: a sentence for each finding on the files that you accept.
+        notes: sentences on what was left out or assumed, and on the findings that you have not accepted.
     """
 
     method: Method
     rows: Mapping[str, int]
     accepted: tuple[str, ...]
     notes: tuple[str, ...]
-    _places: Mapping[str, str] = field(default_factory=dict)
-    _results: Mapping[str, CountedResult] = field(default_factory=dict)
-    _is_correction: bool = False
+    _places: Mapping[str, str]
+    _review: Review
+    _decision: Decision
+
+    @property
+    def findings(self) -> tuple[ReviewFinding, ...]:
+        """How the results could tell something about a person, and why any is left out by default."""
+        return self._decision.findings
+
+    @property
+    def assumptions(self) -> tuple[str, ...]:
+        """A sentence for each source on who counts as a person."""
+        return self._review.assumptions
+
+    @property
+    def left_out(self) -> Mapping[str, LeftOutReason]:
+        """The shown results that will not be published: for a "condition", as "single-people", or by "choice"."""
+        return self._decision.left_out
+
+    @cached_property
+    def _covered(self) -> Method:
+        return narrowed(self.method, self.left_out)
+
+    @cached_property
+    def _results(self) -> dict[str, Result]:
+        return {
+            name: result for name, result in self._review.results.items() if name in self._covered.outputs
+        }
 
     @cached_property
     def tables(self) -> dict[str, PublishedTable]:
@@ -93,14 +86,12 @@ class HandoverPreview:
     @cached_property
     def small_figures(self) -> tuple[SmallFigure, ...]:
         """The figures that rest on fewer than five rows."""
-        return tuple(
-            figure for name, counted in self._results.items() for figure in counted.small_figures(name)
-        )
+        return tuple(figure for figure in self._review.small_figures if figure.output in self._results)
 
     @cached_property
     def _published(self) -> dict[str, tuple[DatasetRecord, Rows]]:
         published = {}
-        for name, (result, _) in self._results.items():
+        for name, result in self._results.items():
             if len(result.cells) * len(result.columns) > MAX_CELLS:
                 continue
             try:
@@ -118,44 +109,40 @@ class HandoverPreview:
     def _figure_lines(self, *, is_complete: bool) -> Iterator[str]:
         if self.tables:
             yield "These figures will be published:"
-        if self.method.notebook and self.tables.keys() == self.method.outputs.keys():
+        if self.method.notebook and self.tables.keys() == self._covered.outputs.keys():
             from zkp_nb.verification.shown_cells import notebook_with  # Other methods need none of it.
             from zkp_nb.verification.shown_text import passage_lines
 
-            for passage in notebook_with(self.method, self.tables, self._published).passages():
+            for passage in notebook_with(self._covered, self.tables, self._published).passages():
                 if passage.status == "confirmed":
                     yield from _shortened([*passage_lines(passage, "Result", with_name=True)], is_complete)
         else:
             for name, table in self.tables.items():
                 yield from _shortened([fence(name), *_table_lines(table)], is_complete)
-        yield from _shortened([f"! {figure}" for figure in self.small_figures], is_complete)
-        if later := [fence(name) for name in self.method.outputs if name not in self._results]:
+        if later := [fence(name) for name in self._covered.outputs if name not in self._results]:
             yield f"The figures of {listed(first_few(later, 5))} also depend on other tables, so they are not shown."
         if unfit := [fence(name) for name in self._results if name not in self.tables]:
             yield f"{listed(unfit)} cannot be published: there are too many cells, or cells without a text form."
 
-    def _privacy_warning(self) -> str:
-        """It has no value, so it can be a note."""
-        sentences = []
-        if self._is_correction:
-            sentences.append(
-                f"{DIFFERENCING_RISK} Compare the figures yourself before the analyst gets this correction."
-            )
-        # `zkp prove` warns below FEW_ROWS, and the custodian must know of that before signing.
-        count = sum(len([*counted.small_figures(name, FEW_ROWS)]) for name, counted in self._results.items())
-        if count:
-            marked = len(self.small_figures)
-            smallest = f" ({marked:,} on fewer than {FEW_PEOPLE} rows)" if marked else ""
-            sentences.append(
-                f"{count_of(count, 'figure')} would rest on fewer than {FEW_ROWS} rows{smallest}, and can identify "
-                "individuals. If that is not acceptable, send no handover, and ask for an agreement on a script "
-                "that suppresses small groups."
-            )
-        if uncounted := [fence(name) for name, counted in self._results.items() if counted.supports is None]:
-            sentences.append(
-                f"The rows behind {listed(uncounted)} could not be counted. Check that no group is small."
-            )
-        return " ".join(sentences)
+    def _other_notes(self) -> Sequence[str]:
+        """Those that the review does not repeat."""
+        repeated = review_notes(self._decision)
+        return [note for note in self.notes if note not in repeated]
+
+    def _review_lines(self, *, places: int | None) -> Iterator[str]:
+        """Yields the review, with the labels of so many figures for each finding. None gives all that there is."""
+        decision = self._decision
+        lines = [f"– {sentence}" for sentence in _left_out_sentences(decision)]
+        for finding in decision.open_findings:
+            shown = finding.places[:places]
+            more = "; …" if len(shown) < len(finding.places) else ""
+            lines.append(f"! {finding}" + (f" See {'; '.join(shown)}{more}" if shown else ""))
+        accepted = sum(finding.is_accepted_by(decision.accept) for finding in self.findings)
+        outcome = (
+            f"you accepted {count_of(accepted, 'finding')}. " if accepted else "" if lines else "no finding. "
+        )
+        yield f"Privacy review: {outcome}{' '.join(self.assumptions)}"
+        yield from lines
 
     def __str__(self) -> str:
         lines = [
@@ -164,7 +151,8 @@ class HandoverPreview:
             self._reading_sentence(),
             *self._figure_lines(is_complete=True),
             *(f"Accepted: {sentence}" for sentence in self.accepted),
-            *self.notes,
+            *self._other_notes(),
+            *self._review_lines(places=None),
         ]
         return "\n".join(map(printable, lines))
 
@@ -174,13 +162,12 @@ class HandoverPreview:
 def make_preview(
     method: Method,
     sources: Mapping[str, InspectedSource],
-    results: Mapping[str, CountedResult],
+    review: Review,
+    decision: Decision,
     check_notes: Sequence[str],
-    *,
-    is_correction: bool = False,
 ) -> HandoverPreview:
     """The preview of sources that have passed their inspection."""
-    preview = HandoverPreview(
+    return HandoverPreview(
         method,
         rows={name: source.cells.n_rows for name, source in sources.items()},
         accepted=tuple(
@@ -188,18 +175,27 @@ def make_preview(
             for source in sources.values()
             for finding in source.findings
         ),
-        notes=(*check_notes, *reading_notes(sources)),
+        notes=(*review_notes(decision), *check_notes, *reading_notes(sources)),
         _places={
             name: f"the sheet {fence(source.sheet)} of {source.file.name}"
             if source.sheet
             else source.file.name
             for name, source in sources.items()
         },
-        _results=results,
-        _is_correction=is_correction,
+        _review=review,
+        _decision=decision,
     )
-    warning = preview._privacy_warning()
-    return replace(preview, notes=(warning, *preview.notes)) if warning else preview
+
+
+def review_notes(decision: Decision) -> list[str]:
+    """What is left out, and the findings that are not accepted."""
+    return [*_left_out_sentences(decision), *map(str, decision.open_findings)]
+
+
+def _left_out_sentences(decision: Decision) -> Iterator[str]:
+    causes = {finding.result: finding.sentence for finding in decision.findings}
+    for name in decision.left_out:
+        yield f"Left out: {causes.get(name, f'{fence(name)}.')}"
 
 
 def _table_lines(table: PublishedTable) -> Iterator[str]:

@@ -87,18 +87,6 @@ def count_small_cells(plan: op.Plan, tables: Mapping[str, BoundTable], output: B
     return {name: cells for name, cells in counts.items() if cells}
 
 
-def with_supports(plan: op.Project, schemas: op.Schemas) -> tuple[op.Project, dict[int, int]]:
-    """The plan with further columns, and for each of its own that has a support, the position of the one with it."""
-    source = _Counting(schemas).rewrite(plan.input)
-    added: dict[Expr, int] = {}
-    positions = {}
-    for number, column in enumerate(plan.columns):
-        if (support := source.support(column.expr)) != NULL:
-            positions[number] = added.setdefault(support, len(plan.columns) + len(added))
-    columns = (op.Named(name=f"\0rows {position}", expr=support) for support, position in added.items())
-    return op.Project(input=source.plan, columns=(*plan.columns, *columns)), positions
-
-
 def _evaluate(plan: op.Project, tables: Mapping[str, BoundTable], output: BoundTable) -> Relation:
     builder = Builder(records_of(*tables.values(), output))
     sources = {name: builder.table(bound.dataset_id, may_be_empty=True) for name, bound in tables.items()}

@@ -10,7 +10,7 @@ from pydantic import BaseModel, Field
 
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.formats.history import CHALLENGE, History
-from zkp_nb.formats.register import REFERENCE, CustodyEvent, Reference
+from zkp_nb.formats.register import REFERENCE, CustodyEvent, Reference, UnpublishRequest
 from zkp_nb.server.http import Admin, Submitter, allow, created, json_body, node_of, parse_body, read_body
 from zkp_nb.server.namespaces import Access
 from zkp_nb.server.problems import responses
@@ -136,6 +136,22 @@ async def file_result(request: Request, caller: Submitter, challenge: Challenge 
     async with node.turn:
         reference = await node.work(register.file_result, content, caller.subject)
     return await get_history(request, register, reference, challenge)
+
+
+@router.post(
+    "/api/v1/register/unpublished",
+    response_model=History,
+    responses=_REFUSALS,
+    openapi_extra=json_body(UnpublishRequest),
+    operation_id="unpublishResults",
+)
+async def unpublish_results(request: Request, caller: Submitter, challenge: Challenge = "") -> Response:
+    """Take corrected or withdrawn results off the public pages, at the signed request of a custodian."""
+    node = node_of(request)
+    register = Register(node, caller.namespace)
+    signed = parse_body(UnpublishRequest.model_validate_json, await _body(request, "application/json"))
+    await node.work(register.unpublish, signed, caller.subject)
+    return await get_history(request, register, signed.agreement, challenge)
 
 
 # Beside the pages, so that a browser which has signed in to them may also ask for this.

@@ -52,13 +52,17 @@ async def readable_register(request: Request, _: Credentials = None) -> Register
     name = request.scope["state"].get("namespace") or node.namespaces.home.name
     namespace = await node.work(node.namespaces.get, name)
     if namespace is not None:
-        register = Register(node, namespace)
+        register = Register(node, namespace, is_anonymous=True)
         if await node.work(register.is_public):
             return register
-    raise refusal or Problem(
+    raise refusal or token_needed("This register is private, and needs a token with the role reader.")
+
+
+def token_needed(sentence: str) -> Problem:
+    """The refusal at which a browser asks for a password."""
+    return Problem(
         "unauthenticated",
-        "This register is private, and needs a token with the role reader."
-        " In a browser, enter the token as the password, with any user name.",
+        f"{sentence} In a browser, enter the token as the password, with any user name.",
         {"WWW-Authenticate": 'Basic realm="register"'},
     )
 

@@ -3,24 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from threading import Lock
 from typing import Final
 from urllib.parse import urlencode
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.left_out import narrowed, unaccepted_by
 from zkp_nb.formats.register import RegisterEntry, RegisterError, ResultEvent, WithdrawalEvent
 from zkp_nb.server.cache import Cache
 from zkp_nb.server.register.layout import badge
 from zkp_nb.server.register.list_page import agreements_table
 from zkp_nb.server.register.service import Register, audit_result
 from zkp_nb.server.register.tables import Progress, listed, progress_of
+from zkp_nb.verification.auditing import Audit
+from zkp_nb.verification.handovers import GAP_SENTENCES
 from zkp_nb.verification.register.rules import AgreementState
 from zkp_nb.verification.register.wording import event_sentence, minute_text
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.frontpage import has_more_values, published_values
 from zkp_nb.views.markup import Content, Element, element, folded, prose, table, to_html
 from zkp_nb.views.method import method_view
+from zkp_nb.views.published import all_values
 from zkp_nb.views.report import all_published
 
 _MAX_RIVALS: Final = 10
@@ -45,6 +50,7 @@ class AgreementPage:
         self._state = state
         self._typed_id = typed_id
         self._row = listed(state)
+        self._hidden = unaccepted_by(state.handovers.values()) if register.is_anonymous else {}
 
     def html(self) -> str:
         """The body of the page."""
@@ -58,7 +64,8 @@ class AgreementPage:
             )
         ]
         if self._state.result and isinstance(result := self._state.result.event, ResultEvent):
-            parts.append(self._cached(result.file, lambda: self._result(result)))
+            key = f"{result.file} public part" if self._hidden else result.file
+            parts.append(self._cached(key, lambda: self._result(result)))
         parts.append(
             to_html(element("h2", "History"), self._history(), element("h2", "Files"), self._files())
         )
@@ -87,11 +94,32 @@ class AgreementPage:
             return warnings(
                 ["The result no longer passes this server's check, so its figures are not shown."]
             )
+        heading = [element("h2", "Result"), warnings([audit.coverage] if audit.coverage else [])]
+        if self._hidden:
+            return [heading, self._public_part(audit)]
         return [
-            element("h2", "Result"),
+            heading,
             published_values(audit, is_readers_check=False),
             folded("All published values", all_published(audit)) if has_more_values(audit) else None,
         ]
+
+    def _public_part(self, audit: Audit) -> Content:
+        """The results that the custodians have accepted, with a gap for each other one."""
+        audit = replace(audit, left_out={**self._hidden, **audit.left_out})
+        if audit._shown:
+            return published_values(audit, is_readers_check=False)
+        method = self._method()
+        public = narrowed(method, audit.left_out).outputs
+        gap = quiet([GAP_SENTENCES["unaccepted"]])
+        return [
+            [element("h3", name), all_values(audit.trace.published[table]) if name in public else gap]
+            for name, table in audit.method_tables.items()
+            if name in method.outputs
+        ]
+
+    def _restriction(self, entry: RegisterEntry) -> str:
+        why = self._register.restriction(self._state, entry)
+        return f"{why} Its file needs a token from the register's operator." if why else ""
 
     def _standing(self) -> Element:
         current = self._state.result
@@ -103,7 +131,9 @@ class AgreementPage:
                 content.append(element("p", prose(f"{fence(source)} was withdrawn: {fence(event.reason)}")))
             elif reason := event.statement.reason:
                 content.append(element("p", prose(f"{fence(source)} was corrected: {fence(reason)}")))
-        if current:
+        if current and (restriction := self._restriction(current)):
+            content.append(element("p", restriction))
+        if current and not self._hidden:
             button = element(
                 "a", "Check this result in your browser", href=self._check_link(current), class_="zkp-button"
             )
@@ -140,7 +170,7 @@ class AgreementPage:
                     element("a", "Download it", href=_result_path(entry)),
                     " or ",
                     element("a", "check it", href=self._check_link(entry)),
-                    ".",
+                    f". {self._restriction(entry)}".rstrip(),
                 ]
             rows.append((element("time", minute_text(entry.time)), text))
         return table("", (), rows, "zkp-ruled")

@@ -19,7 +19,7 @@ from zkp_nb.formats.methods.ids import AGREED, reference_of
 from zkp_nb.formats.register import REFERENCE, AgreementEvent, ResultEvent
 from zkp_nb.server.http import node_of
 from zkp_nb.server.problems import Problem, of_error
-from zkp_nb.server.register.access import ReadableRegister, count_anonymous
+from zkp_nb.server.register.access import ReadableRegister, count_anonymous, token_needed
 from zkp_nb.server.register.agreement_page import AgreementPage
 from zkp_nb.server.register.layout import page_response
 from zkp_nb.server.register.list_page import Search, list_html
@@ -147,6 +147,10 @@ async def download_result(
     event = state.entries[position].event if 0 <= position < len(state.entries) else None
     if not isinstance(event, ResultEvent):
         raise Problem("not-found", "The agreement has no such result.")
+    if register.is_anonymous and (
+        why := await node.work(register.restriction, state, state.entries[position])
+    ):
+        raise token_needed(f"{why} Its file needs a token with the role reader.")
     content = await node.work(register.stored_file, event.file)
     history = await node.work(register.history, reference)
     return _download(await node.work(with_history, content, history.canonical()), state.agreement, "result")

@@ -14,7 +14,15 @@ from zkp_nb.formats.leaves import parse_leaf
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.receipt import Inclusion
 from zkp_nb.formats.records import MAX_LEAF_BYTES
-from zkp_nb.formats.register import AGREEMENT_ROLE, Event, RegisterEntry, RegisterError, ResultEvent
+from zkp_nb.formats.register import (
+    AGREEMENT_ROLE,
+    Event,
+    HandoverEvent,
+    RegisterEntry,
+    RegisterError,
+    ResultEvent,
+    UnpublishRequest,
+)
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.store import LogReader
 from zkp_nb.server.problems import Problem
@@ -30,9 +38,14 @@ if TYPE_CHECKING:
 
 
 class Register:
-    """The register of one namespace. Every method blocks, and raises `Problem` if it refuses."""
+    """The register of one namespace. Every method blocks, and raises `Problem` if it refuses.
 
-    def __init__(self, node: Node, namespace: Namespace) -> None:
+    Attributes:
+        is_anonymous: the caller has no token for it.
+    """
+
+    def __init__(self, node: Node, namespace: Namespace, *, is_anonymous: bool = False) -> None:
+        self.is_anonymous = is_anonymous
         self._node = node
         self._namespace = namespace
 
@@ -59,6 +72,32 @@ class Register:
         if not entries:
             raise Problem("not-found", "This register does not hold that agreement.")
         return AgreementState(entries.values())
+
+    def restriction(self, state: AgreementState, entry: RegisterEntry) -> str:
+        """Why only a reader with a token gets the file of a result; "" if anyone who sees the register does."""
+        assert isinstance(entry.event, ResultEvent)
+        with self.tables() as tables:
+            if tables.is_unpublished(entry.agreement, entry.position):
+                return "The custodian took this result off the public pages."
+        events = (earlier.event for earlier in state.entries)
+        statements = (event.statement for event in events if isinstance(event, HandoverEvent))
+        if any(statement.unaccepted and statement.id in entry.event.handovers for statement in statements):
+            return "The custodian has not cleared all figures of this result for a public page."
+        return ""
+
+    def unpublish(self, request: UnpublishRequest, subject: str) -> None:
+        """Takes results that are no longer current off the public pages."""
+        state = self.state(request.agreement)
+        with _refusing():
+            if not any(request.key in keys for keys in state.agreement.custodians.values()):
+                raise RegisterError("The agreement does not list this key as a custodian.")
+            request.check_signature()
+            if not {*request.positions} <= {*state.earlier_results}:
+                raise RegisterError("Only a corrected or withdrawn result can be taken off the public pages.")
+        self._namespace.state.audit_all([("results unpublished", subject, request.model_dump(mode="json"))])
+        with self._namespace.written.writing() as writer:
+            for position in request.positions:
+                RegisterTables(writer).unpublish(request.agreement, position)
 
     def history(self, reference: str, challenge: str = "") -> History:
         """Signs what the log has on an agreement, even if that is nothing."""

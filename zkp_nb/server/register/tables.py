@@ -107,6 +107,16 @@ class RegisterTables:
         if is_public:
             self._execute("INSERT INTO register_flags VALUES ('public')")
 
+    def is_unpublished(self, reference: str, position: int) -> bool:
+        """Whether a custodian took a result off the public pages."""
+        flag = f"unpublished {reference} {position}"
+        return self._execute("SELECT 1 FROM register_flags WHERE name = ?", (flag,)).fetchone() is not None
+
+    def unpublish(self, reference: str, position: int) -> None:
+        """Takes a result off the public pages."""
+        flag = f"unpublished {reference} {position}"
+        self._execute("INSERT INTO register_flags VALUES (?) ON CONFLICT DO NOTHING", (flag,))
+
     def add_file(self, content: bytes) -> None:
         """Stores a file under its SHA-256."""
         row = (sha256_hex(content), content)

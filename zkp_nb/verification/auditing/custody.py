@@ -8,7 +8,8 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError, ZkpError
-from zkp_nb.formats.handovers import HandoverStatement
+from zkp_nb.formats.handovers import HandoverStatement, LeftOutReason
+from zkp_nb.formats.methods.left_out import left_out_by
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.verification.auditing.conclusions import Risk
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
@@ -35,11 +36,14 @@ _LEDGER_NOT_ASKED: Final = Finding(
 
 
 class Custody(NamedTuple):
-    """The findings, the accepted statements by table id, and the risks of sources that pass without one."""
+    """The findings, the accepted statements by table id, the risks of sources that pass without one, and the results
+    that the statements leave out.
+    """
 
     findings: list[Finding]
     handovers: dict[str, HandoverStatement]
     risks: tuple[Risk, ...]
+    left_out: dict[str, LeftOutReason]
 
 
 def check_custody(
@@ -74,8 +78,9 @@ def check_custody(
             if method
             else {name: own[0] for name, own in candidates.items()}
         )
+        left_out = left_out_by(method, chosen) if method else {}
     except MethodError as error:
-        return Custody([Finding("handover", False, str(error))], {}, tuple(risks))
+        return Custody([Finding("handover", False, str(error))], {}, tuple(risks), {})
     is_agreement = bool(method and method.setup)
     findings = [
         Finding("handover", True, handover_sentence(statement, names_method=not is_agreement))
@@ -85,4 +90,6 @@ def check_custody(
         findings.append(_LEDGER_NOT_ASKED)
     elif is_agreement:
         risks.append(_NO_LEDGER)
-    return Custody(findings, {statement.dataset: statement for statement in chosen.values()}, tuple(risks))
+    return Custody(
+        findings, {statement.dataset: statement for statement in chosen.values()}, tuple(risks), left_out
+    )

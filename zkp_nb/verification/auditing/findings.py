@@ -9,13 +9,14 @@ from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
-from zkp_nb.formats.handovers import HandoverStatement
+from zkp_nb.formats.handovers import Gap, HandoverStatement
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.left_out import narrowed, outputs_by_result
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.conclusions import Risk, author_vouches, is_authors_draft, outcomes
 from zkp_nb.verification.auditing.endorsements import Endorsement
 from zkp_nb.verification.auditing.policy import AuditPolicy
-from zkp_nb.verification.handovers import accepted_sentence
+from zkp_nb.verification.handovers import accepted_sentence, coverage_sentence
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.standard.description import CUSTOM, StandardMethod
 from zkp_nb.verification.standard.recognition import recognise
@@ -181,6 +182,7 @@ class Audit:
         custody_risks: of the method's sources that pass with a signature alone, or that no ledger records.
         standing: whether the result is current, if its agreement names a ledger.
         method_tables: the id of the table for each source and output of the method, by its name there.
+        left_out: the shown results that the handovers leave out, each with its reason.
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
@@ -206,6 +208,7 @@ class Audit:
     custody_risks: tuple[Risk, ...] = ()
     standing: Standing | None = None
     method_tables: Mapping[str, str] = field(default_factory=dict)
+    left_out: Mapping[str, Gap] = field(default_factory=dict)
 
     def __bool__(self) -> bool:
         return self.ok
@@ -242,6 +245,13 @@ class Audit:
         """The method that was demanded, if any."""
         return self.policy.method.file if self.policy.method else None
 
+    @property
+    def coverage(self) -> str:
+        """A sentence on how many of the agreed results it covers; "" if none is left out."""
+        if not (self.method and self.left_out):
+            return ""
+        return coverage_sentence(self.left_out, len(outputs_by_result(self.method)))
+
     @cached_property
     def standard(self) -> StandardMethod | None:
         """The standard method that the results follow, with its settings. None for any other, or a failed audit."""
@@ -254,7 +264,7 @@ class Audit:
             return None
         from zkp_nb.verification.shown_cells import fill_notebook
 
-        return fill_notebook(self.method, self.trace, self.method_tables)
+        return fill_notebook(narrowed(self.method, self.left_out), self.trace, self.method_tables)
 
     @property
     def _mark(self) -> str:
@@ -308,7 +318,7 @@ class Audit:
         if self.status == "confirmed" and is_authors_draft(self.method):
             verdict = f"{verdict.replace('Confirmed', 'Draft', 1).rstrip()} {AUTHOR_MADE_SETUP}"
         own_data = AUTHOR_VOUCHES if author_vouches(self) else ""
-        return " ".join(filter(None, [verdict, correction, own_data]))
+        return " ".join(filter(None, [verdict, self.coverage, correction, own_data]))
 
     def verdict_lines(self) -> Iterator[str]:
         """Yields the summary, then the next steps unless the audit failed."""
@@ -373,6 +383,7 @@ class Audit:
             "findings": [asdict(finding) | {"steps": [*finding.steps]} for finding in self.findings],
             "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in self.unaccounted],
             "handovers": [statement.model_dump() for statement in self.handovers.values()],
+            **({"left_out": {**self.left_out}} if self.left_out else {}),
             **({"ledger": self.standing.to_json()} if self.standing else {}),
             "custody_risks": [{"topic": risk.topic, "detail": risk.sentence} for risk in self.custody_risks],
             "results": [

@@ -19,6 +19,7 @@ from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind
 from zkp_nb.formats.embedded import is_html
 from zkp_nb.formats.methods.document import AnyMethod
+from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.srs import known_key
 from zkp_nb.util.shared_work import sharing_work
@@ -166,6 +167,13 @@ class _Auditor:
             findings += self._check_table(name, table)
         custody = check_custody(self._policy, self._files.values(), self._find_table)
         findings += custody.findings
+        demanded = self._policy
+        if demanded.method and custody.left_out:
+            # From here on, an output that is left out is as foreign to the method as any other table.
+            covered = demanded.method.model_copy(
+                update={"file": narrowed(demanded.method.file, custody.left_out)}
+            )
+            self._policy = demanded.model_copy(update={"method": covered})
         findings += self._check_splits()
         on_claims: list[Finding] = []
         required: list[ProvenanceEdge] = []
@@ -196,10 +204,11 @@ class _Auditor:
             findings.append(check_evaluations(self._policy.evaluations, self._policy, self._files.values()))
         advice = "" if self._policy.allow.untrusted_setup else self._advice
         return Audit(
-            tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table,
+            tuple(findings), self._trace, demanded, self._of_receipt, self._of_table,
             frozenset(self._fixed), advice, frozenset(self._fixed_seeds), self._of_method,
             required_signers=self._required_signers, unaccounted=unaccounted, earlier_models=earlier,
             handovers=custody.handovers, custody_risks=custody.risks, method_tables=self._method_tables,
+            left_out=custody.left_out,
         )  # fmt: skip
 
     def _open_risks(self, required: Collection[ProvenanceEdge], earlier: Collection[str]) -> tuple[Risk, ...]:

@@ -78,6 +78,12 @@ class AgreementState:
             if isinstance(event, HandoverEvent)
         }
 
+    @property
+    def earlier_results(self) -> tuple[int, ...]:
+        """The positions of the results that are no longer current."""
+        results = (entry for entry in self.entries if isinstance(entry.event, ResultEvent))
+        return tuple(entry.position for entry in results if entry is not self.result)
+
     def has_result(self, handovers: tuple[str, ...], values: str) -> bool:
         """Whether the current result has these handovers and values."""
         event = self.result.event if self.result else None

@@ -18,6 +18,7 @@ from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import sha256_hex, utc_now
 from zkp_nb.formats.history import History, is_later
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.left_out import narrowed, unaccepted_by
 from zkp_nb.formats.note import VerifierKey
 from zkp_nb.formats.register import HandoverEvent, RegisterError, WithdrawalEvent
 from zkp_nb.verification.auditing.findings import Audit, Finding, Standing, Unconfirmed
@@ -42,7 +43,14 @@ class _PrivateLedger(LedgerError):
 
 
 def values_digest(audit: Audit) -> str:
-    """A digest of the published tables. It ignores the order of rows, which the proofs fix where it matters."""
+    """A digest of the published tables. It ignores the order of rows, which the proofs fix where it matters.
+
+    The digest is public and would confirm a guessed figure, so it skips what the public pages must not show.
+    """
+    hidden: set[str] = set()
+    if audit.method and (unaccepted := unaccepted_by(audit.handovers.values())):
+        public = narrowed(audit.method, {**unaccepted, **audit.left_out}).outputs
+        hidden = {table for name, table in audit.method_tables.items() if name not in public}
     tables = sorted(
         [
             split_version(table.name)[0],
@@ -50,6 +58,7 @@ def values_digest(audit: Audit) -> str:
             *sorted(sha256_hex(canonical_json([*row])) for row in table.values),
         ]
         for table in audit.trace.published.values()
+        if table.id not in hidden
     )
     return sha256_hex(canonical_json([*map(list, tables)]))
 

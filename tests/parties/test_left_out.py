@@ -1,0 +1,174 @@
+"""A handover leaves results out, and neither party can do so unseen."""
+
+import shutil
+from pathlib import Path
+from types import SimpleNamespace
+
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.methods.shown.notebooks import staff, write_notebook
+from tests.parties.conftest import members_of, party
+from zkp_nb.cli import run
+from zkp_nb.errors import MethodError
+from zkp_nb.formats.bundles import MANIFEST, write_bundle
+from zkp_nb.formats.handovers import LeftOut
+from zkp_nb.formats.methods.left_out import left_out_by, narrowed
+from zkp_nb.formats.receipt import ReceiptFile
+
+CELLS = [
+    "assert (df.pay > 0).all()\ndf.groupby('name').pay.sum()",
+    "df.groupby('sex').pay.sum()",
+    "df.pay.max()",
+    "pd.read_csv('fines.csv').amount.sum()",
+    "df.age.astype(int).sum()",
+]
+REAL = staff(42, seed=3).assign(age=lambda table: table.age.where(table.index != 5))
+FINES = pd.DataFrame({"amount": range(100, 130)})
+TABLES = {"staff": REAL, "fines": FINES}
+LEFT_OUT = {"cell_2": "single-people", "cell_5": "choice", "cell_6": "condition"}
+
+
+@pytest.fixture(scope="module")
+def finished(finished_job, tmp_path_factory):
+    folder = shutil.copytree(finished_job.folder, tmp_path_factory.mktemp("left out") / "job")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.chdir(folder)
+        patch.setenv("ZKP_NB_CACHE", str(finished_job.cache))
+        write_notebook(folder, CELLS)
+        FINES.to_csv("fines.csv", index=False)
+        with party("union"):
+            agreement = zkp.agree(
+                "job.ipynb", by="Union", custodians=finished_job.key, setup="total.agreement", check=False
+            )
+        with party("custodian"):
+            handover = zkp.make_handover(TABLES, agreement, leave_out="cell_5")
+        with party("analyst"):
+            zkp.prove_result(handover)
+    return SimpleNamespace(folder=folder, id=agreement.id, method=agreement.method, handover=handover)
+
+
+@pytest.fixture
+def job(finished, finished_job, tmp_path, monkeypatch):
+    monkeypatch.chdir(shutil.copytree(finished.folder, tmp_path / "job"))
+    monkeypatch.setenv("ZKP_NB_CACHE", str(finished_job.cache))
+    with party("custodian"):
+        yield finished
+
+
+def status_of(job, members):
+    write_bundle(
+        Path("forged.result"), "result", {name: data for name, data in members.items() if name != MANIFEST}
+    )
+    return zkp.check_result("forged.result", job.id).status
+
+
+def test_the_reader_sees_each_gap_and_no_name(job, capsys):
+    assert job.handover.preview.left_out == LEFT_OUT
+    assert any("data row 6" in note for note in job.handover.notes)
+    checked = zkp.check_result("job.result", job.id)
+    assert (checked.status, checked.left_out) == ("confirmed", LEFT_OUT)
+    assert checked.method.outputs.keys() == job.method.outputs.keys()
+    assert (
+        run(["check", "job.result", "--method", job.id, "--report", "r.html", "--notebook", "r.ipynb"]) == 0
+    )
+    for text in (
+        capsys.readouterr().out,
+        Path("r.html").read_text("utf-8"),
+        Path("r.ipynb").read_text("utf-8"),
+    ):
+        assert "It covers 2 of the 5 agreed results" in text
+        assert "The custodian chose not to publish this result" in text
+    assert zkp.check_result("r.html", job.id).left_out == LEFT_OUT
+    public = b"".join(members_of("job.result").values()) + str(job.handover.preview).encode()
+    assert not any(name.encode() in public for name in REAL.name)
+
+
+def test_an_analyst_cannot_drop_or_add_anything(job):
+    members = members_of("job.result")
+    assert status_of(job, members) == "confirmed"
+    for part in "cell_4", "source-":
+        assert status_of(job, {name: data for name, data in members.items() if part not in name}) == "failed"
+    path = next(file.path for file in job.method.files if file.tables[0].output == "cell_5")
+    assert status_of(job, members | {f"files/{path}": b"amount\n1\n"}) == "failed"
+    receipt = members["files/source-1.zkp"]
+    assert ReceiptFile.parse(receipt).version == 9
+    assert (
+        status_of(job, members | {"files/source-1.zkp": receipt.replace(b'"choice"', b'"condition"')})
+        == "failed"
+    )
+
+
+@pytest.mark.parametrize(
+    ("left_out", "failure"),
+    [
+        (LEFT_OUT | {"cell_3": "choice"}, "The method has the output `cell_3`"),
+        ({"cell_2": "choice", "cell_6": "choice"}, "The method does not have `cell_5`"),
+    ],
+)
+def test_proofs_for_another_list_fail_the_audit(job, monkeypatch, left_out, failure):
+    monkeypatch.setattr(
+        "zkp_nb.parties.result.handed_over_part", lambda _, method: narrowed(method, left_out)
+    )
+    with party("analyst"), pytest.raises(MethodError, match=failure):
+        zkp.prove_result(job.handover)
+
+
+@pytest.mark.parametrize("result", ["cell_3", "cell_99"])
+def test_a_custodian_cannot_leave_out_a_result_from_another_table(job, result):
+    statement = job.handover.statements[1].model_copy(
+        update={"left_out": (LeftOut(result=result, reason="choice"),)}
+    )
+    with pytest.raises(MethodError, match="no shown result from that table"):
+        left_out_by(job.method, {"fines": statement})
+
+
+def test_another_list_is_a_correction(job):
+    assert zkp.make_handover(TABLES, "job.agreement").statements == job.handover.statements
+    choices = {"accept": "single-people:cell_2", "leave_out": "cell_5"}
+    with pytest.raises(MethodError, match="--correction"):
+        zkp.make_handover(TABLES, "job.agreement", **choices)
+    corrected = zkp.make_handover(TABLES, "job.agreement", correction="All consented", **choices)
+    assert corrected.statements[0].corrects == job.handover.statements[0].id
+    assert [item.result for item in corrected.statements[0].left_out] == ["cell_5", "cell_6"]
+
+
+@pytest.mark.parametrize(
+    ("pay", "leave_out", "message"),
+    [
+        (-1, (), "do not meet a condition"),
+        (1, "cell_9", "Choose among"),
+        (1, ["cell_3", "cell_4", "cell_5"], "Every"),
+    ],
+)
+def test_what_cannot_be_left_out_is_refused(job, pay, leave_out, message):
+    tables = TABLES | {"staff": REAL.assign(pay=pay)}
+    with pytest.raises(MethodError, match=message):
+        zkp.make_handover(tables, "job.agreement", correction="New", leave_out=leave_out)
+
+
+def test_a_terminal_asks_before_it_signs(job, monkeypatch, capsys):
+    REAL.to_csv("staff.csv", index=False)
+    command = [
+        "handover",
+        "staff.csv",
+        "fines.csv",
+        "--method",
+        "job.agreement",
+        "--correction",
+        "New",
+        "--ask",
+    ]
+    answers = ["", "s", "l"]
+
+    def answer(_):
+        if answers[0] != "s":
+            assert capsys.readouterr().out.splitlines()[-1].startswith("! `cell_4` has a minimum or maximum")
+        assert not Path("staff.signed.zkp").exists()
+        return answers.pop(0)
+
+    monkeypatch.setattr("builtins.input", answer)
+    assert run(command) == 1
+    assert run(command) == 0
+    assert "It leaves out `cell_4` by choice" in capsys.readouterr().out

@@ -1,0 +1,70 @@
+"""The public sees only what the custodian has accepted, and only for as long as they wish."""
+
+from pathlib import Path
+
+import pytest
+
+import zkp_nb as zkp
+from tests.methods.shown.notebooks import staff, write_notebook
+from tests.register.conftest import member_of
+from zkp_nb.cli import run
+from zkp_nb.formats.register import UnpublishRequest
+from zkp_nb.ledger.keys import required_signer
+
+WRITTEN = [
+    "df.groupby('sex').pay.sum().to_csv('totals.csv')",
+    "df[['pay']].agg(['max']).to_csv('top.csv')",
+]
+SHOWN = ["df.groupby('sex').pay.sum()", "df.pay.max()", "df.groupby('name').pay.sum()"]
+
+
+@pytest.mark.parametrize("cells", [SHOWN, WRITTEN], ids=["shown", "written"])
+def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, cells):
+    real = staff(42, seed=3).assign(pay=lambda table: table.pay * 1001)
+    write_notebook(Path(), cells)
+    with member_of(server, "union"):
+        terms = {
+            "organisation": "Other Ltd",
+            "period": "2026",
+            "ledger": server.url,
+            "setup": "total.agreement",
+        }
+        agreement = zkp.agree("job.ipynb", by="Union", custodians=job.key, check=False, **terms)
+    with member_of(server, "custodian"):
+        handover = zkp.make_handover(real, agreement)
+    with member_of(server, "analyst"):
+        result = zkp.prove_result(handover)
+    assert zkp.check_result(result, agreement.id, online=True).status == "confirmed"
+
+    page = agreement.method.page
+    private = server.client.get(page).text.replace(",", "")
+    public = server.anyone.get(page).text.replace(",", "")
+    assert str(real.pay.max()) in private
+    assert str(real.pay.max()) not in public
+    assert str(real.pay[real.sex == "F"].sum()) in public
+    assert "has not cleared this result" in public
+    assert not any(name in private + public for name in real.name)
+    assert server.anyone.get(f"{page}/2.result").status_code == 401
+    assert server.client.get(f"{page}/2.result").status_code == 200
+
+
+def test_only_a_custodian_unpublishes_and_only_earlier_results(job, server, monkeypatch):
+    def served():
+        return [server.anyone.get(f"{job.method.page}/{position}.result").is_success for position in (2, 4)]
+
+    for name, position, changes in ("union", 2, {}), ("union", 2, {"key": job.key}), ("custodian", 4, {}):
+        with member_of(server, name):
+            request = UnpublishRequest.sign(required_signer(), job.method.reference, (position,))
+        answer = server.client.post("/api/v1/register/unpublished", json=request.model_dump() | changes)
+        assert "register-refused" in answer.text
+    assert served() == [True, True]
+
+    with member_of(server, "custodian"):
+        assert run(["handover", "--method", "total.agreement", "--unpublish"]) == 0
+        assert served() == [False, True]
+        monkeypatch.setattr("builtins.input", lambda _: "y")
+        assert run(["handover", "--method", "total.agreement", "--withdraw", "Wrong year", "--ask"]) == 0
+    assert served() == [False, False]
+    assert "took this result off the public pages" in server.anyone.get(job.method.page).text
+    assert server.register.state(job.method.reference).earlier_results == (2, 4)
+    assert zkp.check_result("second.result", job.id).standing.state == "withdrawn"
