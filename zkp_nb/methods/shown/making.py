@@ -97,6 +97,8 @@ class ShownMaker:
             yield f"Not confirmed: {', '.join(names)}. {detail}"
         if withheld := [it.result.name for it in self.selection.results if it.result.status == "withheld"]:
             yield f"Withheld as rows of the data: {', '.join(withheld)}. To publish one, add --with-rows NAME."
+        if deferred := [it.result.name for it in self.selection.results if it.result.needs_review]:
+            yield f"Left out at the handover if they list single people, as in the dummy data: {', '.join(deferred)}."
 
     def _summary(self, report: CheckReport) -> Iterator[str]:
         counts = Counter(compiled.result.status for compiled in self.selection.results)
