@@ -6,7 +6,6 @@ import openpyxl
 import pandas as pd
 import pyreadstat
 import pytest
-import xlsxwriter
 
 from tests.table import opendocument
 from zkp_nb.errors import ZkpError
@@ -237,6 +236,8 @@ def test_our_reader_takes_no_error_for_zero():
 
 @pytest.mark.parametrize("mode", ["auto", "manual"])
 def test_a_stored_zero_is_no_result_unless_the_writer_supplied_results(mode):
+    xlsxwriter = pytest.importorskip("xlsxwriter")
+
     def write(result):
         with xlsxwriter.Workbook("staff.xlsx") as book:
             book.set_calc_mode(mode)

@@ -1,6 +1,7 @@
 """Under a rule with `blank`, each figure is the script's or is blank, and no small cell follows from the others."""
 
 import runpy
+from itertools import product
 from pathlib import Path
 
 import pandas as pd
@@ -28,11 +29,11 @@ def write_staff(*sizes):
     return {"staff": pd.read_csv("staff.csv")}
 
 
-def make(*tables):
+def make(*tables, rule=RULE):
     write_staff(20, 20, 20)
     lines = (f"({code}).to_csv('t{number}.csv')\n" for number, code in enumerate(tables))
     Path("job.py").write_text(HEAD + "".join(lines))
-    return zkp.make_method("job.py", rule=RULE, check=False)
+    return zkp.make_method("job.py", rule=rule, check=False)
 
 
 def blank_labels(method, *sizes):
@@ -76,6 +77,21 @@ def test_a_further_cell_is_blank_only_if_the_total_would_reveal_a_small_one(with
     method, script = with_total
     Path("job.py").write_text(script)
     assert blank_labels(method, *sizes) == [expected, ""]
+
+
+@pytest.mark.slow("methods")
+def test_the_figures_and_the_pattern_of_blanks_determine_no_count_below_the_threshold():
+    method = make(COUNTS, TOTAL, rule="threshold=3,blank")
+    assert method.version == 4
+    tables_by_release = {}
+    for sizes in product(range(1, 12), repeat=3):
+        if sum(sizes) in (6, 9, 11, 13):
+            counts = evaluate(method.outputs["t0"], write_staff(*sizes)).to_csv()
+            tables_by_release.setdefault((counts, sum(sizes)), []).append(sizes)
+    candidates = [{*sizes} for tables in tables_by_release.values() for sizes in zip(*tables, strict=True)]
+    assert {1} not in candidates
+    assert {2} not in candidates
+    assert {4} in candidates
 
 
 def test_a_blank_is_not_filled_in():
