@@ -116,6 +116,18 @@ def test_a_committed_frame_is_a_source_and_zkp_calls_are_ignored(tmp_path, editi
     assert str(tmp_path).encode() not in marked.method.to_bytes()
 
 
+def test_marks_foresee_the_review_of_the_handover(tmp_path, editing):
+    pd.concat([staff_table()[:20]] * 12).to_csv(tmp_path / "staff.csv", index=False)
+    by_name = "staff.groupby('name').pay.sum()"
+    path = run_notebook(tmp_path, [READ, by_name, "staff.pay.max()", f"{by_name}.to_csv('sums.csv')"])
+    marked = mark_notebook(path, editing=editing)
+    assert states(marked) == {2: "withheld", 3: "confirmable", 4: "withheld"}
+    assert [finding.name for finding in marked.review.findings] == ["extreme:cell_3"]
+    assert marked.marks[1].detail.startswith("Warning:")
+    edit_cells(path, {1: f"%zkp_marks --person none\n{READ}"})
+    assert states(mark_notebook(path, editing=editing))[2] == "confirmable"
+
+
 def test_a_notebook_without_aggregates_has_marks_but_no_method(tmp_path, editing):
     marked = mark_notebook(run_notebook(tmp_path, [READ, "staff.head()"]), editing=editing)
     assert states(marked) == {2: "withheld"}

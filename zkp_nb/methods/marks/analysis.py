@@ -20,7 +20,7 @@ from zkp_nb.methods.script import without_magics
 
 _PACKAGE: Final = "zkp_nb"
 _MAGIC: Final = re.compile(r"^([ \t]*(?:[\w, ]+=[ \t]*)?)%zkp(?:_|[ \t]+|$)(\w*)(.*)")
-_PUBLIC: Final = re.compile(r"""--public[ =]+(?:"([^"]+)"|'([^']+)'|(\S+))""")
+_SETTING: Final = re.compile(r"""--(public|person)[ =]+(?:"([^"]+)"|'([^']+)'|(\S+))""")
 _OPTION: Final = re.compile(r"--(name|scale|width)[ =]+\S+|#.*")
 
 
@@ -28,18 +28,19 @@ class Analysis(NamedTuple):
     """What the compiler gets.
 
     Attributes:
-        public: the files that `%zkp_marks --public` names.
+        public, person: the values of these options of `%zkp_marks`.
         problems: a mark for each cell that is not valid Python. As in Jupyter, such a cell does nothing.
     """
 
     document: Document
     public: list[str]
+    person: list[str]
     problems: list[Mark]
 
 
 def extract_analysis(document: Document, frames: Mapping[str, Path]) -> Analysis:
     """The analysis of a notebook, given the Parquet file of each committed variable."""
-    analysis = Analysis(Document(cells=[cell.model_copy() for cell in document.cells]), [], [])
+    analysis = Analysis(Document(cells=[cell.model_copy() for cell in document.cells]), [], [], [])
     cells = analysis.document.code_cells
     lines = {number: re.split(r"\r\n?|\n", _without_indent(cell.source)) for number, cell in cells.items()}
     last_commits: dict[str, tuple[int, int]] = {}
@@ -50,7 +51,8 @@ def extract_analysis(document: Document, frames: Mapping[str, Path]) -> Analysis
             variables = _OPTION.sub("", arguments).replace(",", " ").split()
             last_commits |= {variable: (number, offset) for variable in variables if variable in frames}
         elif name == "marks":
-            analysis.public.extend(map("".join, _PUBLIC.findall(arguments)))
+            for option, *spellings in _SETTING.findall(arguments.partition(" #")[0]):
+                (analysis.public if option == "public" else analysis.person).append("".join(spellings))
     for variable, (number, offset) in last_commits.items():
         lines[number][offset] += f"; {_reading_code(variable, frames[variable])}"
     names = {_PACKAGE}

@@ -18,8 +18,9 @@ from zkp_nb.methods.evaluation import Tables
 from zkp_nb.methods.marks.analysis import extract_analysis
 from zkp_nb.methods.marks.document import Document, read_document
 from zkp_nb.methods.marks.mark import Mark, State, tally
-from zkp_nb.methods.marks.outcomes import Outcome, compare_results
+from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_results
 from zkp_nb.methods.public_files import read_public_files, require_public_files_read
+from zkp_nb.methods.review import Review, review_method
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.methods.script import Script, ShownOptions
 from zkp_nb.methods.shown.cells import notebook_of
@@ -48,6 +49,8 @@ class MarkedNotebook:
         sources: the real file of each of its sources.
         tables: their data.
         notes: what the method assumes.
+        review: of the results that are in the method.
+        person: who counts as a person in it, from the caller and from the notebook.
     """
 
     marks: Sequence[Mark]
@@ -55,6 +58,8 @@ class MarkedNotebook:
     sources: Mapping[str, Path] = field(default_factory=dict)
     tables: Tables = field(default_factory=dict, repr=False)
     notes: Sequence[str] = ()
+    review: Review = field(default_factory=Review)
+    person: Sequence[str] = ()
 
     def lines(self) -> Iterator[str]:
         """Yields the marks and their tally as text."""
@@ -87,6 +92,7 @@ def mark_notebook(
     public: Sequence[str] = (),
     shown: ShownOptions | None = None,
     progress: Progress | None = None,
+    person: Sequence[str] = (),
     check: bool = False,
     editing: Editing | None = None,
 ) -> MarkedNotebook:
@@ -96,6 +102,7 @@ def mark_notebook(
         content: the notebook's JSON, if its file may be out of date.
         frames: a Parquet file for each variable that was given to `%zkp_commit`.
         name, signers, public, shown: as for `make_method`.
+        person: as for `review_method`.
         check: also run the self-check on generated tables, for a method that will get other data.
 
     Raises:
@@ -112,13 +119,14 @@ def mark_notebook(
             str(copy),
             notebook.parent.resolve(),
             public=(*public, *analysis.public),
-            shown=(shown or ShownOptions())._replace(is_on=True),
+            shown=(shown or ShownOptions())._replace(is_on=True, is_reviewed=True),
             is_copy=True,
         )
         marker = _Marker(script, document, analysis.problems, progress)
         if editing.show_first:
             editing.show_first(marker.marks())
-        return marker.finish(name or output_name(notebook), signers, editing, check=check)
+        person = [*dict.fromkeys([*person, *analysis.person])]
+        return marker.finish(name or output_name(notebook), signers, person, editing, check=check)
 
 
 class _Marker:
@@ -143,7 +151,13 @@ class _Marker:
         self._outcomes: dict[str, Outcome] = {}
 
     def finish(
-        self, title: str, signers: Sequence[tuple[str, str]], editing: Editing, *, check: bool
+        self,
+        title: str,
+        signers: Sequence[tuple[str, str]],
+        person: Sequence[str],
+        editing: Editing,
+        *,
+        check: bool,
     ) -> MarkedNotebook:
         compilation = self._compilation
         selection = self._selection
@@ -152,7 +166,7 @@ class _Marker:
             self._report("Computing the figures")
             method = maker.make(check=check, progress=self._progress, rows=None).method
             self._report("Comparing them with the notebook")
-            self._outcomes = compare_results(
+            outcomes = compare_results(
                 method,
                 self._script,
                 compilation,
@@ -161,10 +175,9 @@ class _Marker:
                 editing.worker,
                 editing.edited,
             )
-            for name, outcome in self._outcomes.items():
-                if outcome.state in _LEFT_OUT_AS:
-                    selection.leave_out(name, *_LEFT_OUT_AS[outcome.state])
-            method = maker.assemble()
+            self._record(outcomes)
+            self._report("Counting the people behind them")
+            method, review = self._review(maker, person)
         except ScriptRefused:
             if selection.outputs:
                 raise
@@ -182,7 +195,27 @@ class _Marker:
             {name: self._script.folder / compilation.sources[name].path for name in method.sources},
             dummy_tables(method, compilation, {}),
             [*method_notes(method, compilation)],
+            review,
+            person,
         )
+
+    def _record(self, outcomes: Mapping[str, Outcome]) -> None:
+        self._outcomes |= outcomes
+        for name, outcome in outcomes.items():
+            if outcome.state in _LEFT_OUT_AS:
+                self._selection.leave_out(name, *_LEFT_OUT_AS[outcome.state])
+
+    def _review(self, maker: ShownMaker, person: Sequence[str]) -> tuple[Method, Review]:
+        """Removes what a handover would leave out, since even the plan of such a result may list names."""
+        while True:
+            method = maker.assemble()
+            frames = {name: self._compilation.sources[name].frame for name in method.sources}
+            review = review_method(method, frames, person=person)
+            outcomes = apply_findings(self._outcomes, self._selection.all_results, review.findings)
+            left_out = {name: outcome for name, outcome in outcomes.items() if outcome.state in _LEFT_OUT_AS}
+            self._record(left_out or outcomes)
+            if not left_out:
+                return method, review
 
     def marks(self) -> list[Mark]:
         marks = [*self._problems, *map(self._mark_result, self._selection.all_results)]
@@ -236,5 +269,7 @@ def _with_problem(mark: Mark, problem: Problem) -> Mark:
 def _for_author(advice: str) -> str:
     """The compiler addresses a reader, who has dummy data and a command line."""
     if "--public" in advice:
-        advice += " In a notebook, the option goes on a line `%zkp_marks --public FILE`."
+        advice += (
+            " In a notebook, the option goes on a line `%zkp_marks --public FILE`, after `%load_ext zkp_nb`."
+        )
     return advice.replace("the dummy data", "the data").strip()

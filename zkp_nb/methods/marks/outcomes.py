@@ -1,4 +1,4 @@
-"""Decides from both comparisons whether each compiled result may be published."""
+"""Decides from both comparisons and the review whether each compiled result may be published."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_with_run, tie_sentence
 from zkp_nb.methods.marks.saved_outputs import SavedOutputs
 from zkp_nb.methods.published import published_rows
+from zkp_nb.methods.review import ReviewFinding
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.methods.script import Script
 from zkp_nb.proving.bound_table import uncommitted
@@ -23,6 +24,12 @@ from zkp_nb.table import from_frame
 from zkp_nb.verification.output_files.shown import showings_of
 
 _RUN_AGAIN: Final = "It is not published. Run all cells from the top."
+_NO_PEOPLE: Final = (
+    "If the rows are not about people, add a cell with `%load_ext zkp_nb` and `%zkp_marks --person none`."
+)
+_MAY_BE_STALE: Final = (
+    "Other outputs are out of date, so this one may be too. What a run from the top gives is published."
+)
 
 
 class Outcome(NamedTuple):
@@ -70,6 +77,8 @@ def compare_results(
             return Outcome(
                 "unconfirmed", f"It cannot be compared: when run from the top, {comparison.failure}."
             )
+        if name not in saved and any(saved.values()):
+            return Outcome("confirmable", _MAY_BE_STALE)
         return Outcome("confirmable", tie_sentence(comparison.ties))
 
     return {
@@ -77,6 +86,27 @@ def compare_results(
         for compiled in results
         if compiled.outputs
     }
+
+
+def apply_findings(
+    outcomes: Mapping[str, Outcome], results: Sequence[CompiledResult], findings: Sequence[ReviewFinding]
+) -> dict[str, Outcome]:
+    """The new outcomes of the results on which the review has findings."""
+    changed = {}
+    for compiled in results:
+        name = compiled.result.name
+        # The review calls a written table by the name of its output.
+        names = [name] if compiled.result.outputs else [*map(output_name, compiled.outputs)]
+        sentences = {finding.kind: finding.sentence for finding in findings if finding.result in names}
+        if "single-people" in sentences:
+            changed[name] = Outcome("withheld", f"{sentences['single-people']} {_NO_PEOPLE}")
+        elif "condition" in sentences:
+            changed[name] = Outcome("unconfirmed", sentences["condition"])
+        elif sentences:
+            changed[name] = Outcome(
+                "confirmable", " ".join([outcomes[name].detail, "Warning:", *sentences.values()]).strip()
+            )
+    return changed
 
 
 def _combine(comparisons: Sequence[Comparison]) -> Comparison:
