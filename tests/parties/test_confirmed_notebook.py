@@ -59,10 +59,6 @@ class Tags(HTMLParser):
         self.names |= {tag, *dict(attrs)}
 
 
-def outputs_of(notebook):
-    return [output for cell in notebook.cells for output in cell.get("outputs", ())]
-
-
 def highlighted(html):
     return re.findall("<mark[^>]*>([^<]*)", html)
 
@@ -99,12 +95,9 @@ def written(audit):
 
 def test_each_cell_has_its_results_with_their_marks(written):
     nbformat.validate(written)
-    assert [cell.cell_type for cell in written.cells] == ["markdown", "markdown", "code", "code", "code"]
-    assert [(cell.id, cell.source) for cell in written.cells[3:]] == [
-        ("result-cell-2-3", ""),
-        ("result-cell-2-5", ""),
-    ]
-    outputs = outputs_of(written)
+    assert [cell.cell_type for cell in written.cells] == ["markdown", "markdown", "code", "code"]
+    assert (written.cells[-1].id, written.cells[-1].source) == ("result-2", "")
+    outputs = written.cells[-1].outputs
     assert [(out.metadata.zkp.name, out.metadata.zkp.status, out.metadata.zkp.kind) for out in outputs] == [
         ("cell_2", "withheld", "value"),
         ("cell_2_2", "unconfirmed", "value"),
@@ -121,7 +114,7 @@ def test_each_cell_has_its_results_with_their_marks(written):
 
 def test_the_author_cannot_imitate_a_mark_or_load_anything(written):
     markdown = written.cells[1].source
-    outputs = outputs_of(written)
+    outputs = written.cells[-1].outputs
     html = markdown + "".join(out.data["text/html"] for out in outputs)
     assert highlighted(html) == [
         "– Withheld",
@@ -145,7 +138,7 @@ def test_the_code_does_not_run(written, notebook):
 
 
 def test_the_report_the_page_and_the_terminal_show_the_same(audit, written, proven):
-    marks = highlighted("".join(out.data["text/html"] for out in outputs_of(written)))
+    marks = highlighted("".join(out.data["text/html"] for out in written.cells[-1].outputs))
     agreement_id = audit.method.agreement_id
     report = zkp.report("pay.result", method=agreement_id).path
     page, checked = check_files({"report.html": report.read_bytes()}, Confirmations({}, agreement_id))

@@ -50,7 +50,7 @@ _ATTRIBUTES: Final = frozenset({
 def formula_view(source: str, *, is_block: bool) -> Element:
     """Returns a `math` element with the accepted TeX as its `alttext`, or else the source as code."""
     source = safe_line(" ".join(source.split()))
-    as_code = element("code", source)
+    as_code = element("code", f"${source}$")
     if len(source) > _MAX_LENGTH:
         return as_code
     tex = _ALIGNMENT.sub(r"\1{align*}", _WRAPPER.sub("", source)).strip()

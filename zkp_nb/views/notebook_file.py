@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final, TypeAlias
@@ -83,7 +82,7 @@ def write_confirmed_notebook(audit: Audit, path: str | os.PathLike[str] = "confi
             todo="Check the file that `zkp prove` wrote.",
         )
     view = NotebookView(audit.method, audit._mark, is_own_data=author_vouches(audit))
-    cells = [_markdown_cell(_header(for_others(audit), view)), *_cells(shown, view)]
+    cells = [_markdown_cell(_header(for_others(audit), view)), *_cells(shown, view, [*audit.method.outputs])]
     notebook = {
         "cells": [{"id": f"part-{number}"} | cell for number, cell in enumerate(cells)],
         "metadata": {
@@ -133,65 +132,45 @@ def _header(audit: Audit, view: NotebookView) -> Element:
     )
 
 
-def _cells(shown: ShownNotebook, view: NotebookView) -> Iterator[_JsonObject]:
-    labels = set[str]()
+def _cells(shown: ShownNotebook, view: NotebookView, output_names: Sequence[str]) -> Iterator[_JsonObject]:
+    """Yields a cell for each of the author's, even an empty one, so that programs can compare the two notebooks.
+
+    The labels follow from the method alone, so a document that embeds a cell still finds it after a correction.
+    """
+    number = 0
     for cell, passages, problem in shown.cells:
         if cell.kind == "markdown":
             yield _markdown_cell(view.markdown(cell.source))
             continue
-        source = f"{_CODE_LABEL}\n{safe_text(cell.source)}" if cell.source.strip() else ""
+        number += 1
+        outputs = [_passage_output(passage, view) for passage in with_charts_joined(passages)]
         if problem:
             left_out = Passage([result.name for result in cell.results], "text", "unconfirmed")
-            yield _code_cell(source, [_output(left_out, safe_line(problem), problem_view(problem))])
-        elif source or passages:
-            yield from _result_cells(source, passages, view, labels)
-    yield from _result_cells("", shown.others, view, labels) if shown.others else ()
-
-
-def _result_cells(
-    source: str, passages: Sequence[Passage], view: NotebookView, labels: set[str]
-) -> Iterator[_JsonObject]:
-    """Yields a cell for each confirmed output, since other documents embed whole cells. `labels` are those in use."""
-    outputs: list[_JsonObject] = []
-    label = ""
-    for passage in with_charts_joined(passages):
-        own_label = _label_of(passage)
-        # A result in a loop is shown several times, and labelled once.
-        if own_label and own_label not in labels:
-            if label:
-                yield _code_cell(source, outputs, label)
-                source = ""
-                outputs = []
-            label = own_label
-            labels.add(label)
-        content = element("div", view.passage(passage), class_="" if source else "zkp-without-code")
-        outputs.append(_output(passage, "\n".join(passage_lines(passage, view.verdict)), content))
-    yield _code_cell(source, outputs, label)
-
-
-def _label_of(passage: Passage) -> str:
-    """Such as `result-cell-3`. It follows from the method, so corrected data keep it. A cell's id has 64 characters."""
-    name = re.sub("[^a-z0-9]+", "-", passage.names[0].lower())
-    return f"result-{name}"[:64] if passage.status == "confirmed" else ""
+            outputs.append(_output(left_out, safe_line(problem), problem_view(problem)))
+        source = f"{_CODE_LABEL}\n{safe_text(cell.source)}" if cell.source.strip() else ""
+        yield _code_cell(source, outputs, f"result-{number}")
+    for passage in shown.others:
+        label = f"output-{output_names.index(passage.names[0]) + 1}"
+        yield _code_cell("", [_passage_output(passage, view)], label)
 
 
 def _markdown_cell(content: Element) -> _JsonObject:
     return {"cell_type": "markdown", "metadata": {"editable": False}, "source": markdown_html(content)}
 
 
-def _code_cell(source: str, outputs: Sequence[_JsonObject], label: str = "") -> _JsonObject:
-    metadata: _JsonObject = {"editable": False} | ({} if source else _HIDDEN_INPUT)
-    cell: _JsonObject = {
+def _code_cell(source: str, outputs: Sequence[_JsonObject], label: str) -> _JsonObject:
+    return {
+        "id": label,
         "cell_type": "code",
         "execution_count": None,
-        "metadata": metadata,
+        "metadata": {"editable": False, "label": label, **({} if source else _HIDDEN_INPUT)},
         "source": source,
         "outputs": outputs,
     }
-    if label:
-        cell["id"] = label
-        metadata["label"] = label
-    return cell
+
+
+def _passage_output(passage: Passage, view: NotebookView) -> _JsonObject:
+    return _output(passage, "\n".join(passage_lines(passage, view.verdict)), view.passage(passage))
 
 
 def _output(passage: Passage, text: str, content: Element) -> _JsonObject:

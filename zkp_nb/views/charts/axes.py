@@ -50,7 +50,8 @@ class Axis(NamedTuple):
     def fraction(self, value: float) -> float:
         """How far along it a value lies. On a logarithmic axis, bars start at its low end."""
         if self.is_log:
-            share = math.log(max(value, self.low) / self.low) / math.log(self.high / self.low)
+            start = math.log(self.low)
+            share = (math.log(max(value, self.low)) - start) / (math.log(self.high) - start)
         else:
             share = (value - self.low) / (self.high - self.low)
         return 1 - share if self.is_reversed else share

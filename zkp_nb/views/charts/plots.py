@@ -1,9 +1,10 @@
-"""Draws one panel of a chart, with its legend. All panels have the same scales."""
+"""Draws one panel of a chart, with its legend. Panels share their scales, unless they have different bins."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Final
 
 from zkp_nb.formats.methods.charts import Scale
@@ -42,6 +43,10 @@ def draw_panel(chart: ShownChart, panel: int, width: int, extra_height: float = 
         return _pie(chart, panel, width)
     if chart.description.mark == "heatmap":
         return _heat_map(chart, panel, width, extra_height)
+    if chart.description.mark == "histogram":
+        own = [point for point in chart.points if point.panel == panel]
+        if own and {point.position for point in own} != {point.position for point in chart.points}:
+            chart = replace(chart, points=own)
     return stacked(_legend(chart, width), _plot(chart, panel, width, extra_height))
 
 

@@ -23,8 +23,8 @@ const register = document.body.dataset.served === "true" && location.protocol.st
 const linked = new URLSearchParams(register ? location.hash.slice(1) : "");
 const idField = document.getElementById("method_id");
 const ID_WARNINGS = {
-  link: "The agreement id came from the link that you followed. Unless you entered it yourself, this verdict is only as reliable as the link's sender.",
-  page: "The agreement id came with this page, and so did the program that checked it. This verdict is only as reliable as the page's sender. For your own, save the result file below and check it elsewhere.",
+  link: "The agreement id came from the link that you followed. Unless you entered it yourself, this verdict is only as reliable as the link's sender, on whose word you take the custodian and any private setup.",
+  page: "The agreement id came with this page, and so did the program that checked it. This verdict is only as reliable as the page's sender, on whose word you take the custodian and any private setup. For your own verdict, save the result file below and check it elsewhere.",
 };
 let idOrigin; // a key of ID_WARNINGS, unless the reader entered the id
 let revision = 0; // of the inputs; an answer to an earlier one is dropped
@@ -127,8 +127,8 @@ function draw(answer) {
   build(verdict, answer.verdict);
   for (const banner of idOrigin ? verdict.querySelectorAll("[data-status=confirmed]") : []) {
     add(banner, "p", ID_WARNINGS[idOrigin], "zkp-warning");
-    // Whoever wrote the page could have made up its custodians.
-    if (idOrigin === "page") banner.classList.replace("zkp-banner-confirmed", "zkp-banner-vouched");
+    // Whoever supplied the id could have made up its custodians.
+    banner.classList.replace("zkp-banner-confirmed", "zkp-banner-vouched");
   }
   proofs.hidden = answer.receipts.length === 0;
   for (const [name, view] of answer.receipts) {

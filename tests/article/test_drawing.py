@@ -1,0 +1,175 @@
+"""Reads charts as a person does: each mark against the labels of its axes."""
+
+import base64
+import math
+import re
+from xml.etree import ElementTree
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from zkp_nb.formats.methods.charts import Chart, Scale
+from zkp_nb.verification.output_files.grid import Time
+from zkp_nb.verification.output_files.shown_charts import shown_chart
+from zkp_nb.verification.output_files.shown_tables import ShownTable
+from zkp_nb.verification.shown_cells import Passage
+from zkp_nb.views import shown_content
+from zkp_nb.views.charts.images import chart_images
+from zkp_nb.views.markup import to_html
+
+
+def chart_of(mark, rows, headings=("n",), roles=("position",), **options):
+    return shown_chart(Chart(mark=mark, roles=roles, **options), headings, rows)
+
+
+class Picture:
+    def __init__(self, image, layout=0):
+        self.source = base64.b64decode(image.attributes["src"].partition(",")[2]).decode()
+        self.root = ElementTree.fromstring(self.source).findall("{*}svg")[layout]
+
+    def all(self, tag):
+        return self.root.findall(f".//{{*}}{tag}")
+
+    def labels(self, direction):
+        anchor = "middle" if direction == "x" else "end"
+        texts = (
+            text for text in self.all("text") if text.get("text-anchor") == anchor and not text.get("class")
+        )
+        return {text.text: float(text.get(direction)) for text in texts if not text.get("transform")}
+
+    def number_at(self, direction, pixel, scale=float):
+        ticks = [
+            (scale(float(label.replace(",", ""))), place) for label, place in self.labels(direction).items()
+        ]
+        (low, start), (high, end) = ticks[:2]
+        return round(low + (float(pixel) - start) / (end - start) * (high - low), 1)
+
+    def label_at(self, direction, pixel):
+        labels = self.labels(direction)
+        return min(labels, key=lambda label: abs(labels[label] - pixel))
+
+    def bars(self):
+        return [rect for rect in self.all("rect") if rect.get("fill-opacity")]
+
+    def extent(self, rect, direction):
+        return sorted(self.number_at(direction, edge) for edge in edges(rect, direction))
+
+    def legend(self):
+        colours = [rect.get("fill") for rect in self.all("rect") if rect.get("rx")]
+        names = [text.text for text in self.all("text") if text.get("text-anchor") == "start"]
+        return dict(zip(colours, names, strict=False))
+
+
+def edges(rect, direction):
+    start = float(rect.get(direction))
+    return start, start + float(rect.get("width" if direction == "x" else "height"))
+
+
+def picture_of(*arguments, layout=0, **options):
+    (image,) = chart_images(chart_of(*arguments, **options))
+    return Picture(image, layout)
+
+
+@pytest.mark.parametrize("layout", [0, 1], ids=["wide", "narrow"])
+@pytest.mark.parametrize("direction", ["x", "y"])
+@pytest.mark.parametrize(("stacking", "second"), [("grouped", [0, 5]), ("stacked", [3, 8])])
+def test_bars(stacking, second, direction, layout):
+    rows = [("b", 3, 5), ("a", -2, 7), ("c", None, 1)]
+    options = {"is_wide": True, "stacking": stacking, "is_horizontal": direction == "x"}
+    picture = picture_of("bar", rows, ["F", "M"], layout=layout, **options)
+    across = "y" if direction == "x" else "x"
+    read = {}
+    for bar in picture.bars():
+        category = picture.label_at(across, sum(edges(bar, across)) / 2)
+        read[category + picture.legend()[bar.get("fill")]] = picture.extent(bar, direction)
+    assert read == {"bF": [0, 3], "bM": second, "aF": [-2, 0], "aM": [0, 7], "cM": [0, 1]}
+    assert sorted("abc", key=picture.labels(across).get) == ["b", "a", "c"]
+
+
+def test_a_histogram_keeps_its_empty_bin():
+    picture = picture_of("histogram", [(0, 5, 4), (10, 15, 2)], roles=("position", "end"), is_continuous=True)
+    read = [picture.extent(bar, "x") + picture.extent(bar, "y") for bar in picture.bars()]
+    assert read == [[0, 5, 0, 4], [5, 10, 0, 0], [10, 15, 0, 2]]
+
+
+def test_a_stepped_line_breaks_at_a_missing_value():
+    picture = picture_of("line", [(1, 5), (2, 7), (3, None), (9, 6)], is_continuous=True, steps="post")
+    lines = ([pair.split(",") for pair in line.get("points").split()] for line in picture.all("polyline"))
+    read = [{(picture.number_at("x", x), picture.number_at("y", y)) for x, y in line} for line in lines]
+    assert read == [{(1, 5), (2, 5), (2, 7)}, {(9, 6)}]
+
+
+def test_points_on_a_time_axis_and_a_log_scale():
+    rows = [(Time("2019-01-01"), 10), (Time("2020-06-01"), 0), (Time("2024-01-01"), 10_000)]
+    picture = picture_of("point", rows, is_continuous=True, value=Scale(is_log=True))
+    dots = picture.all("circle")
+    assert [picture.number_at("x", dot.get("cx")) for dot in dots] == [2019, 2024]
+    assert [picture.number_at("y", dot.get("cy"), math.log10) for dot in dots] == [1, 4]
+
+
+def test_a_box():
+    picture = picture_of("box", [("a", 3, 4, 7, 1, 12)], [*"vwxyz"])
+    assert picture.extent(*picture.bars(), "y") == [3, 7]
+    level = (
+        line
+        for line in picture.all("line")
+        if line.get("class") == "ink" and line.get("y1") == line.get("y2")
+    )
+    assert sorted(picture.number_at("y", line.get("y1")) for line in level) == [1, 4, 12]
+
+
+def test_a_pie():
+    picture = picture_of("pie", [("a", 1), ("b", 3)])
+    first, _ = picture.all("path")
+    x, y = map(float, first.get("d").rstrip("Z").split()[-2:])
+    assert (picture.legend()[first.get("fill")], math.degrees(math.atan2(x, -y))) == ("a", 90)
+    assert [*picture.labels("y")] == ["25.0%", "75.0%"]
+
+
+def test_a_heat_map():
+    picture = picture_of("heatmap", [("a", 10, 20), ("b", None, 40)], ["F", "M"], is_wide=True)
+    values = (text for text in picture.all("text") if "value" in text.get("class", ""))
+    read = {text.text: [picture.label_at(side, float(text.get(side))) for side in "yx"] for text in values}
+    assert read == {"10": ["a", "F"], "20": ["a", "M"], "40": ["b", "M"]}
+
+
+def test_panels_share_their_scale():
+    chart = chart_of("bar", [("F", "a", 2), ("M", "a", 90)], roles=("panel", "position"))
+    women, men = map(Picture, chart_images(chart))
+    assert women.labels("y") == men.labels("y")
+    assert women.extent(*women.bars(), "y") == [0, 2]
+
+
+def html_of(*charts):
+    tables = (ShownTable("frame", [], [["cell"]], 0, chart=chart) for chart in charts)
+    passages = [Passage(["cell_1"], "chart", "confirmed", [table]) for table in tables]
+    return to_html(map(shown_content.ContentView().draw, shown_content.with_charts_joined(passages)))
+
+
+def test_calls_on_the_same_axes_give_one_chart():
+    html = html_of(*(chart_of("line", [("a", 1)], axes=axes, omitted=("error bars",)) for axes in (1, 1, 2)))
+    assert re.findall("<(img|table)", html) == ["img", "table", "table", "img", "table"]
+    assert "Not drawn: error bars." in html
+
+
+def test_a_chart_that_is_not_drawn_leaves_its_table_and_the_reason(monkeypatch):
+    assert re.search("cannot be drawn.*<table", html_of(chart_of("pie", [("a", 2), ("b", -1)])))
+    monkeypatch.setattr(shown_content, "_MAX_DRAWING", 300)
+    assert re.search("<img.*too much to draw.*<table", html_of(*[chart_of("bar", [("a", 1)])] * 2))
+
+
+@settings(max_examples=300, deadline=None)
+@given(
+    mark=st.sampled_from(["bar", "line", "area", "point", "pie", "heatmap"]),
+    rows=st.lists(st.tuples(st.text(st.characters()), st.none() | st.floats()), max_size=5),
+    is_log=st.booleans(),
+    is_horizontal=st.booleans(),
+)
+def test_any_table_gives_a_valid_image_or_none(mark, rows, is_log, is_horizontal):
+    images = chart_images(chart_of(mark, rows, value=Scale(is_log=is_log), is_horizontal=is_horizontal))
+    if rows and all(value is not None and 1e-9 < value < 1e18 for _, value in rows):
+        assert images
+    for image in images:
+        for node in Picture(image).root.iter():
+            assert not re.search("nan|inf", "".join(node.attrib.values()))

@@ -1,0 +1,131 @@
+"""Each place shows the same article, in which hostile text stays text."""
+
+import base64
+from pathlib import Path
+
+import nbconvert
+import pytest
+
+import zkp_nb as zkp
+from tests.article.conftest import LABEL, TITLE
+from tests.extension.conftest import TOKEN
+from tests.extension.conftest import jupyter as jupyter
+from tests.page.reader import PATIENCE, verdicts
+from zkp_nb.verification.register.wording import verdict_link
+from zkp_nb.views.page.result_page import write_result_page
+
+pytestmark = pytest.mark.slow("page")
+
+TEXTS_AND_TAGS = """(svg) => {
+    const nodes = [...new DOMParser().parseFromString(svg, "image/svg+xml").querySelectorAll("*")];
+    const texts = nodes.filter((node) => node.tagName === "text").map((node) => node.textContent);
+    return [texts, nodes.map((node) => node.tagName)];
+}"""
+
+
+@pytest.fixture
+def tab(browser):
+    requests = []
+    dialogs = []
+    with browser.new_page(viewport={"width": 1280, "height": 1400}) as page:
+        page.set_default_timeout(PATIENCE)
+        page.on("request", lambda request: requests.append(request.url))
+        page.on("dialog", lambda dialog: (dialogs.append(dialog.message), dialog.dismiss()))
+        yield page
+    assert dialogs == []
+    local = ("http://127.0.0.1:", "file:", "blob:", "data:")
+    assert [url for url in requests if "planted" in url or not url.startswith(local)] == []
+
+
+@pytest.fixture(scope="module")
+def notebook_file(published):
+    return zkp.write_confirmed_notebook(zkp.check_result(published.path, published.id)).resolve()
+
+
+def check_article(tab, notebook_file, formula="math"):
+    text = tab.locator(".zkp-author")
+    text.locator(formula).nth(1).wait_for()
+    assert text.locator(formula).count() == 2
+    assert (
+        text.locator("script, img, mark, b, [onclick], [class*=zkp-], [style*=color], [mathcolor]").count()
+        == 0
+    )
+    links = text.locator("a:not([href^='#'])").all()
+    assert [link.get_attribute("href") for link in links] == ["https://example.org/a_$b$"]
+    words = text.inner_text()
+    for kept in (
+        "from $5 to $8",
+        "(example.org/a_$b$)",
+        r"\color{green}",
+        "<script>alert(1)</script>",
+        "{{script}}",
+    ):
+        assert kept in words
+    assert "✓" not in words
+    assert "The author vouches for the data" in tab.locator(".zkp-banner").inner_text()
+
+    chart = tab.locator("img.zkp-chart")
+    chart.evaluate("(image) => image.decode()")
+    assert chart.bounding_box()["height"] == int(chart.get_attribute("height"))
+    assert chart.get_attribute("src") in notebook_file.read_text()
+    svg = base64.b64decode(chart.get_attribute("src").partition(",")[2]).decode()
+    texts, tags = tab.evaluate(TEXTS_AND_TAGS, svg)
+    assert {TITLE.replace("✓", "(tick)"), LABEL, "<b>", "58,000", "60,000"} <= {*texts}
+    assert {*tags} == {"svg", "style", "g", "rect", "line", "text"}
+
+    label = tab.locator(".zkp-cell", has_text=LABEL)
+    assert not label.is_visible()
+    tab.locator(".zkp-shown summary", has_text="Table").click()
+    assert label.is_visible()
+
+
+def test_an_untrusted_notebook(notebook_file, jupyter, tab):
+    (jupyter.folder / "article.ipynb").write_bytes(notebook_file.read_bytes())
+    tab.goto(f"{jupyter.url}/lab/tree/article.ipynb?token={TOKEN}")
+    check_article(tab, notebook_file, "mjx-container")
+    assert (
+        tab.locator(".zkp-banner").evaluate("(banner) => getComputedStyle(banner).borderTopStyle") == "double"
+    )
+
+
+def test_the_html_of_nbconvert(notebook_file, tab):
+    exporter = nbconvert.HTMLExporter(mathjax_url="", require_js_url="")
+    tab.set_content(exporter.from_filename(notebook_file)[0])
+    check_article(tab, notebook_file, ".tex2jax_process")
+    assert "In [" not in tab.inner_text("body").replace("\xa0", " ")
+
+
+def test_the_report_also_on_a_phone_and_in_print(published, notebook_file, tab):
+    tab.set_viewport_size({"width": 375, "height": 800})
+    tab.goto(zkp.report(published.path, method=published.id).path.resolve().as_uri())
+    check_article(tab, notebook_file)
+    assert tab.evaluate("document.documentElement.scrollWidth") == 375
+    tab.emulate_media(media="print")
+    assert all(map(tab.is_visible, ["img.zkp-chart", ".zkp-banner", ".zkp-is-vouched", "mfrac"]))
+
+
+def test_the_register(published, notebook_file, tab):
+    tab.goto(published.method.page)
+    check_article(tab, notebook_file)
+
+
+def test_a_link_ends_in_a_verdict(published, notebook_file, tab):
+    tab.goto(verdict_link(published.method))
+    assert verdicts(tab) == ["confirmed"]
+    assert "id came from the link" in tab.inner_text(".zkp-banner")
+    check_article(tab, notebook_file)
+    assert tab.locator("mfrac").first.evaluate("(node) => node instanceof MathMLElement")
+
+
+def test_a_page_checks_the_result_that_it_holds(published, notebook_file, tab):
+    tab.goto(write_result_page(Path("page.html"), published.path, published.id).resolve().as_uri())
+    assert verdicts(tab) == ["confirmed"]
+    assert "id came with this page" in tab.inner_text(".zkp-banner")
+    check_article(tab, notebook_file)
+
+    tab.click("#show-form")
+    with tab.expect_download() as saved:
+        tab.get_by_role("link", name="Save").click()
+    assert saved.value.path().read_bytes() == published.path.read_bytes()
+    tab.fill("#method_id", "")
+    assert verdicts(tab) == ["unconfirmed"]

@@ -1,0 +1,82 @@
+"""What readers get from an author who also holds the data."""
+
+import hashlib
+import re
+from pathlib import Path
+
+import nbformat
+import pytest
+
+import zkp_nb as zkp
+from tests.parties.conftest import finished_job as finished_job
+from zkp_nb import cli
+from zkp_nb.views.frontpage import verdict_banner
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.page.result_page import write_result_page
+
+VOUCHES = "The author vouches for the data"
+
+
+def views_of(result, server, capsys):
+    """The terminal's text, and the HTML of the notebook, the report and the register."""
+    capsys.readouterr()
+    options = ["--method", result.id, "--notebook", "out.ipynb", "--report", "out.html"]
+    assert cli.run(["check", str(result.path), *options]) == 0
+    header, _, chart = nbformat.read("out.ipynb", 4).cells
+    notebook = header.source + chart.outputs[0].data["text/html"]
+    return (
+        capsys.readouterr().out,
+        notebook,
+        Path("out.html").read_text("utf-8"),
+        server.anyone.get(result.method.page).text,
+    )
+
+
+def test_every_banner_says_that_the_author_vouches(published, server, capsys):
+    terminal, *pages = views_of(published, server, capsys)
+    assert f"Confirmed. {VOUCHES}" in terminal
+    assert "could run text in `total` as a formula" in terminal
+    for html in pages:
+        assert re.search(f'zkp-banner-vouched"[^>]*><p><b>◐ [^<]*{VOUCHES}', html)
+        assert 'class="zkp-is-confirmed"' not in html
+    assert zkp.check_result("out.html", published.id).status == "confirmed"
+
+
+def test_an_independent_custodian_is_named_in_a_green_banner(finished_job):
+    audit = zkp.check_result(finished_job.folder / "total.result", finished_job.agreement.id)
+    html = to_html(verdict_banner(audit))
+    assert re.search("zkp-banner-confirmed.*the word of <code>payroll@example.org", html)
+    assert VOUCHES not in html + audit.summary
+
+
+def test_with_the_authors_own_setup_it_is_a_draft(published, server, capsys):
+    for text in views_of(published.publish("draft", author_vouches=True), server, capsys):
+        assert "Draft. The proofs are valid, but the author could have forged them." in text
+        assert not re.search("✓ (Confirmed|Proven)", text)
+
+
+@pytest.mark.slow("page")
+def test_a_page_confirms_nothing_before_its_check(published, finished_job):
+    html = write_result_page(Path("page.html"), published.path, published.id).read_text("utf-8")
+    assert re.findall("<mark[^>]*>([^<]*)", html) == ["? Not confirmed"]
+    with pytest.raises(zkp.ZkpError, match="not of the agreement"):
+        write_result_page(Path("other.html"), published.path, finished_job.agreement.id)
+
+
+@pytest.mark.slow("page")
+def test_the_served_page_is_small_and_its_archives_can_be_kept(server):
+    page = server.anyone.get("/register/check")
+    assert page.num_bytes_downloaded < 40_000 < len(page.content)
+    plain = server.anyone.get("/register/check", headers={"Accept-Encoding": "gzip;q=0"})
+    assert plain.num_bytes_downloaded == len(page.content)
+    assert (
+        server.anyone.get("/register/check", headers={"If-None-Match": page.headers["ETag"]}).status_code
+        == 304
+    )
+    digests = re.findall(r'href="check/(\w+)\.tgz"', page.text)
+    assert len(digests) == 2
+    for digest in digests:
+        archive = server.anyone.get(f"/register/check/{digest}.tgz")
+        assert hashlib.sha256(archive.content).hexdigest() == digest
+        assert "immutable" in archive.headers["Cache-Control"]
+    assert server.anyone.get("/register/check/0.tgz").status_code == 404
