@@ -7,13 +7,14 @@ from collections.abc import Sequence
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Unpack
 
 import click
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.output import data_file, details_option, project_option, quiet_option, say, tell
 from zkp_nb.cli.parties import write_result
+from zkp_nb.cli.publishing import OPTIONS, NotebookOptions, publish_notebook
 from zkp_nb.cli.reading import FileOptions, Limits, Source, file_options, limit_options, table_source
 from zkp_nb.errors import StatementError
 
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
     from zkp_nb.receipt import Receipt
 
 
-@click.command()
+@click.command(params=[*OPTIONS])
 @click.argument("children", nargs=-1, required=True, metavar="CHILD_FILE...", type=table_source)
 @click.option(
     "--from",
@@ -70,8 +71,12 @@ def prove(
     folder: Path,
     quiet: bool,
     details: bool,
+    **publishing: Unpack[NotebookOptions],
 ) -> None:
-    """Prove the agreed result from a handover, or statements about a table.
+    """Publish a notebook, or prove a handover's result or a table's claims.
+
+    Given NOTEBOOK.ipynb, it RUNS the notebook on your data and shows what will become public. It then writes one
+    .result file and a page for readers, who are told that you vouch for the data yourself.
 
     Given the .handover file of each custodian, it runs their method and writes one .result file, or --out.
 
@@ -80,6 +85,15 @@ def prove(
     """
     from zkp_nb.formats.bundles import bundle_kind
 
+    if any(str(child).lower().endswith(".ipynb") for child in children):
+        if len(children) > 1 or parents or wanted or where or script or reading or any(limits):
+            raise click.UsageError(
+                "A notebook decides what is read and proven. Give one, and no option for tables."
+            )
+        publish_notebook(Path(children[0]), publishing, out, dry_run=dry_run, quiet=quiet)
+        return
+    if given := [name for name, value in publishing.items() if value]:
+        raise click.UsageError(f"--{given[0].replace('_', '-')} is only for a notebook. Leave it out.")
     if any(map(bundle_kind, children)):
         if parents or wanted or where or dry_run or reading or any(limits):
             raise click.UsageError(

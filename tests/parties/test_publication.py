@@ -1,0 +1,142 @@
+"""An author who holds the data publishes a notebook in one action."""
+
+import shutil
+from contextlib import closing, nullcontext
+from pathlib import Path
+
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
+from tests.parties.conftest import members_of, party
+from tests.register.conftest import TOKEN, member_of, running_node
+from zkp_nb import cli
+from zkp_nb.errors import MethodError, SetupError, TableError
+from zkp_nb.parties.publication.asking import publish_after_asking
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.verification.shown_text import figure_texts
+
+CELLS = [
+    READ,
+    "staff.head()",
+    "print('Women:', staff[staff.sex == 'F'].pay.sum())",
+    "staff.groupby('name').pay.sum().nlargest(3)",
+    "print(staff.pay.max())",
+    "print(staff.age.sum())",
+]
+STAFF = staff_table()
+FIGURES = [str(STAFF[STAFF.sex == "F"].pay.sum()), str(STAFF.pay.max())]
+
+
+@pytest.fixture(scope="module")
+def publication(tmp_path_factory):
+    notebook = run_notebook(tmp_path_factory.mktemp("author"), CELLS)
+    edit_cells(notebook, {6: "print(staff.age.sum() + 1)"})
+    return prepare(notebook)
+
+
+@pytest.fixture(autouse=True)
+def author(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("ZKP_NB_PTAU_MIRROR", str(tmp_path))
+    with party("author"):
+        yield
+
+
+def ask(publication, confirm):
+    said = []
+    options = {"say": said.append, "progress_bar": nullcontext, "out": Path("pay")}
+    return publish_after_asking(publication, confirm=confirm, **options), said
+
+
+def test_only_the_reviewed_figures_reach_a_reader(publication):
+    answers = iter([True, False])
+    published, said = ask(publication, lambda _: next(answers))
+    assert "  - These texts in the steps: 'F'." in said
+    assert published.is_draft
+    assert published.page.is_file()
+    assert {path.name for path in publication.notebook.parent.iterdir()} == {"pay.ipynb", "staff.csv"}
+    with party("reader"):
+        checked = zkp.check_result(published.result, published.method.agreement_id)
+    assert checked.method.author_vouches
+    assert "draft" in checked.summary.lower()
+    assert [*figure_texts(checked._shown)] == FIGURES
+    content = b"".join(members_of(published.result).values())
+    assert b"Person " not in content
+    assert str(publication.notebook.parent).encode() not in content
+
+
+def test_a_warning_needs_the_authors_word(publication):
+    assert [finding.name for finding in publication.review.findings] == ["extreme:cell_5"]
+    assert ask(publication, lambda _: False)[0] is None
+    with pytest.raises(MethodError, match="Add --yes"):
+        ask(publication, None)
+    assert not Path("pay.result").exists()
+
+
+def test_data_that_changed_after_the_review_are_refused(publication):
+    file = publication.notebook.with_name("staff.csv")
+    shutil.copy(file, "kept.csv")
+    STAFF.head(2).to_csv(file, index=False)
+    try:
+        with pytest.raises(TableError, match="has changed since"):
+            publish(publication, out=Path("pay"))
+    finally:
+        shutil.copy("kept.csv", file)
+
+
+def test_a_missing_public_setup_is_not_replaced_by_a_draft(publication):
+    with pytest.raises(SetupError, match="or publish a draft"):
+        publish(publication, setup="public", out=Path("pay"))
+    assert not Path("pay.result").exists()
+
+
+@pytest.mark.slow("methods")
+def test_the_command_publishes_two_sheets_and_a_file(tmp_path, capsys):
+    with pd.ExcelWriter("book.xlsx") as book:
+        STAFF.head(30).to_excel(book, sheet_name="old", index=False)
+        STAFF.tail(50).to_excel(book, sheet_name="new", index=False)
+    sheets = [
+        f"print(pd.read_excel('book.xlsx', '{name}', engine='openpyxl').age.sum())" for name in ("old", "new")
+    ]
+    run_notebook(tmp_path, [READ, "print(len(staff))", *sheets])
+    assert cli.run(["prove", "pay.ipynb", "--by", "Müller & Söhne"]) == 0
+    said = capsys.readouterr().out
+    assert said.index("This becomes public") < said.index("Wrote pay.result")
+    checked = zkp.check_result("pay.result", said.split()[-1])
+    assert [*map(int, figure_texts(checked._shown))] == [80, STAFF.age[:30].sum(), STAFF.age[30:].sum()]
+
+
+@pytest.mark.slow("methods")
+def test_a_proposal_goes_through_the_four_steps(tmp_path):
+    run_notebook(tmp_path, CELLS[:3])
+    assert cli.run(["prove", "pay.ipynb", "--propose"]) == 0
+    with party("custodian"):
+        key = zkp.create_key("payroll@example.org")
+    with party("reader"):
+        agreement = zkp.agree("pay.method", by="Union", custodians=key)
+    with party("custodian"):
+        handover = zkp.make_handover("staff.csv", agreement)
+    checked = zkp.check_result(zkp.prove_result(handover), agreement.id)
+    assert checked.status == "confirmed"
+    assert not checked.method.author_vouches
+    assert [*figure_texts(checked._shown)] == FIGURES[:1]
+
+
+@pytest.mark.slow("server")
+def test_a_connected_author_gets_a_link_and_can_withdraw(tmp_path):
+    notebook = run_notebook(tmp_path, CELLS[:3])
+    with running_node(tmp_path / "node") as server:
+        server.client.put("/api/v1/register", json={"public": True}).raise_for_status()
+        with closing(zkp.Project.connect(server.url, TOKEN, prover="remote")) as project:
+            published = publish(prepare(notebook, connection=project._connection))
+            assert "prove" in {job.task for job in project._prover.jobs()}
+        assert server.anyone.get(published.link).status_code == 200
+        agreed = published.method.agreement_id
+        assert zkp.check_result(published.result, agreed).standing.state == "current"
+        (command,) = (line.partition("run: zkp ")[2] for line in published.lines() if "withdraw" in line)
+        with member_of(server, "author"):
+            assert cli.run(command.split()) == 0
+        assert zkp.check_result(published.result, agreed).standing.state == "withdrawn"

@@ -1,0 +1,74 @@
+"""Publishing as a dialogue in text, for a terminal and for a notebook without the extension."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from pathlib import Path
+
+from zkp_nb.errors import MethodError
+from zkp_nb.parties.publication.preparing import Publication
+from zkp_nb.parties.publication.publishing import Published, SetupChoice, publish
+from zkp_nb.progress import Progress
+
+
+def publish_after_asking(
+    publication: Publication,
+    *,
+    by: str | None = None,
+    setup: SetupChoice | None = None,
+    organisation: str = "",
+    period: str = "",
+    out: Path | None = None,
+    is_confirmed: bool = False,
+    say: Callable[[str], object],
+    confirm: Callable[[str], bool] | None,
+    progress_bar: Callable[[], AbstractContextManager[Progress | None]],
+) -> Published | None:
+    """Shows what becomes public, and publishes it unless the author declines.
+
+    Args:
+        setup: by default the public one if it is installed, or if the author agrees to its download.
+        is_confirmed: the author gave `--yes`, so nothing is asked.
+        confirm: asks a question; None if nobody could answer.
+
+    Raises:
+        MethodError: there are warnings, and nobody can accept them.
+    """
+    for line in publication.lines():
+        say(line)
+    ask = None if is_confirmed else confirm
+    if ask and not ask(f"Publish it as {by or publication.author}, who vouches for the data?"):
+        say("Nothing was published.")
+        return None
+    if publication.warnings and not (ask or is_confirmed):
+        raise MethodError(
+            "Nothing was published, because nobody has accepted the lines marked with !.",
+            todo="Add --yes to accept them. --without NAME leaves a result out.",
+        )
+    setup = setup or _choose_setup(publication, say, ask)
+    with progress_bar() as progress:
+        published = publish(
+            publication,
+            by=by,
+            setup=setup,
+            organisation=organisation,
+            period=period,
+            out=out,
+            progress=progress,
+        )
+    for line in published.lines():
+        say(line)
+    return published
+
+
+def _choose_setup(
+    publication: Publication, say: Callable[[str], object], ask: Callable[[str], bool] | None
+) -> SetupChoice:
+    if not publication.download_bytes:
+        return "public"
+    if ask is None:
+        say(f"{publication.setup_offer} To use it, add --setup public.")
+        return "draft"
+    say(publication.setup_offer)
+    return "public" if ask("Download the public setup?") else "draft"

@@ -1,0 +1,165 @@
+"""Finds out what publishing a notebook would make public. Nothing is signed, written or sent."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property, partial
+from math import ceil
+from pathlib import Path
+
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.methods.assembling import ScriptRefused
+from zkp_nb.methods.evaluation import Tables, evaluate_plans, instantiate_outputs, unwrap
+from zkp_nb.methods.marks.mark import tally
+from zkp_nb.methods.marks.marking import MarkedNotebook, mark_notebook
+from zkp_nb.methods.review import Review
+from zkp_nb.methods.script import ShownOptions
+from zkp_nb.parties.custody.files.findings import Finding
+from zkp_nb.parties.publication.author import default_author
+from zkp_nb.parties.publication.disclosure import disclosed_sentences
+from zkp_nb.parties.publication.sources import digest_of, inspect_files
+from zkp_nb.progress import Progress
+from zkp_nb.proving.public_setup import bytes_to_download
+from zkp_nb.srs import MAX_SMALL_ROWS
+from zkp_nb.util.connection import Connection, current_connection
+from zkp_nb.util.shared_work import sharing_work
+
+
+@dataclass(frozen=True, repr=False)
+class Publication:
+    """A notebook that is ready to be published.
+
+    Attributes:
+        file_findings: on the data files. Publishing accepts them, and readers are told.
+        digests: of the file of each source, as it was reviewed.
+        setup_rows: of the largest table that the proofs commit.
+        mark_again: `mark_notebook` with the same notebook and options.
+    """
+
+    notebook: Path
+    marked: MarkedNotebook
+    method: Method
+    review: Review
+    file_findings: Sequence[Finding]
+    digests: Mapping[str, str]
+    setup_rows: int
+    connection: Connection
+    author: str
+    mark_again: Callable[..., MarkedNotebook]
+
+    @property
+    def server(self) -> str:
+        """The address of the ledger that will file it, or ""."""
+        return self.connection.server
+
+    @property
+    def disclosed(self) -> list[str]:
+        """What becomes public."""
+        return [*disclosed_sentences(self.method, self.marked.tables)]
+
+    @property
+    def warnings(self) -> list[str]:
+        """What the author accepts by publishing."""
+        sentences = [finding.summary() for finding in self.file_findings]
+        sentences += map(str, self.review.findings)
+        if self.server:
+            sentences.append(
+                f"It is filed at {self.server}. You can withdraw it, but its entry stays in the log."
+            )
+        if self.server and self.connection.prover == "remote":
+            sentences.append("That server makes the proofs, so it sees the rows.")
+        return sentences
+
+    @cached_property
+    def download_bytes(self) -> int:
+        """The size of the public setup; 0 if it is installed."""
+        return bytes_to_download(self.setup_rows)
+
+    @property
+    def setup_offer(self) -> str:
+        """The choice between the public setup and a draft."""
+        megabytes = ceil(self.download_bytes / 1e6)
+        cost = f"It is a download of {megabytes:,} MB." if megabytes else "It is installed."
+        return (
+            f"With the public trusted setup, readers can be sure that you did not forge the proofs. {cost} "
+            "Without it, the result is marked as a draft."
+        )
+
+    def lines(self) -> Iterator[str]:
+        """Yields the review as text, with the warnings last."""
+        marks = self.marked.marks
+        yield from (str(mark) for mark in marks if mark.state not in ("confirmable", "constant"))
+        yield f"Results: {tally(marks)}."
+        yield "This becomes public:"
+        yield from (f"  - {sentence}" for sentence in self.disclosed)
+        yield from self.review.assumptions
+        yield from (f"! {sentence}" for sentence in self.warnings)
+
+
+@sharing_work()
+def prepare(
+    notebook: Path,
+    *,
+    content: bytes | None = None,
+    frames: Mapping[str, Path] | None = None,
+    title: str | None = None,
+    public: Sequence[str] = (),
+    shown: ShownOptions | None = None,
+    person: Sequence[str] = (),
+    connection: Connection | None = None,
+    progress: Progress | None = None,
+) -> Publication:
+    """Runs a notebook again on its real files, and reviews its results.
+
+    Args:
+        connection: by default that of the environment. The other arguments are those of `mark_notebook`.
+
+    Raises:
+        ZkpError: no result can be confirmed, or a data file cannot be signed.
+    """
+    mark = partial(
+        mark_notebook,
+        notebook,
+        content=content,
+        frames=frames,
+        name=title,
+        public=public,
+        shown=shown,
+        person=person,
+    )
+    marked = mark(progress=progress)
+    method = required_method(notebook, marked)
+    assert marked.review
+    return Publication(
+        notebook=notebook,
+        marked=marked,
+        method=method,
+        review=marked.review,
+        digests={name: digest_of(path) for name, path in marked.sources.items()},
+        file_findings=inspect_files(method, marked.sources),
+        setup_rows=_setup_rows(method, marked.tables),
+        connection=connection or current_connection(),
+        author=default_author(),
+        mark_again=mark,
+    )
+
+
+def required_method(notebook: Path, marked: MarkedNotebook) -> Method:
+    """The method of the marks. Raises `ScriptRefused`, which lists them, if there is none."""
+    if marked.method is None:
+        raise ScriptRefused(
+            f"{notebook.name} has no result that can be confirmed.",
+            [*marked.lines()],
+            todo="Show an aggregate of a data file, run all cells, and save the notebook.",
+        )
+    return marked.method
+
+
+def _setup_rows(method: Method, tables: Tables) -> int:
+    """The real data give the exact size, which `agree` can only estimate."""
+    plans = {name: unwrap(plan) for name, plan in instantiate_outputs(method.outputs, tables).items()}
+    results = evaluate_plans(plans, tables, runs_deferred=True)
+    sizes = [unwrap(result).most_rows for result in results.values()]
+    sizes += (bound.table.n_rows for bound in tables.values())
+    return max(MAX_SMALL_ROWS, *sizes)

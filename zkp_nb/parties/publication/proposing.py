@@ -1,0 +1,49 @@
+"""Writes a notebook's method for a reader to approve and a custodian to sign for."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from zkp_nb.formats.methods.document import SUFFIX, Method
+from zkp_nb.methods.marks.mark import Mark
+from zkp_nb.parties.publication.disclosure import method_value_sentences
+from zkp_nb.parties.publication.preparing import Publication, required_method
+from zkp_nb.progress import Progress
+
+
+@dataclass(frozen=True, repr=False)
+class Proposal:
+    """A method file without custodians or a setup.
+
+    Attributes:
+        rows: the size of setup that the author's own data need.
+        dropped: the results that were right on the author's data, but failed the self-check.
+    """
+
+    path: Path
+    method: Method
+    rows: int
+    dropped: tuple[Mark, ...]
+
+    def lines(self) -> Iterator[str]:
+        """Yields what the file holds, and the reader's next step."""
+        yield from map(str, self.dropped)
+        yield f"Wrote the proposal {self.path}. It holds the notebook's text and steps, and no proven figure."
+        yield from (f"  - {sentence}" for sentence in method_value_sentences(self.method))
+        command = f"zkp agree {shlex.quote(self.path.name)} --rows {self.rows} --by NAME --custodian KEY"
+        yield f"Send it to the reader, who approves it with: {command}"
+
+
+def propose(
+    publication: Publication, *, out: Path | None = None, progress: Progress | None = None
+) -> Proposal:
+    """Writes the proposal. A custodian's data may differ from the author's, so it gets the self-check of `agree`."""
+    checked = publication.mark_again(check=True, progress=progress)
+    method = required_method(publication.notebook, checked)
+    expected = {mark.name for mark in publication.marked.marks if mark.state == "confirmable"}
+    dropped = tuple(mark for mark in checked.marks if mark.name in expected and mark.state != "confirmable")
+    path = method.save(out or publication.notebook.with_suffix(SUFFIX))
+    return Proposal(path, method, publication.setup_rows, dropped)

@@ -1,0 +1,62 @@
+"""The author's data files, from the review to the handover."""
+
+from __future__ import annotations
+
+import hashlib
+import shutil
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from zkp_nb.errors import TableError
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.parties.custody.files.findings import DataRefused, Finding
+from zkp_nb.parties.custody.inspection import Inspection
+from zkp_nb.parties.data_files import enclosed_files, relative_path
+from zkp_nb.table.files import data_file
+
+
+def inspect_files(method: Method, sources: Mapping[str, Path]) -> Sequence[Finding]:
+    """Returns the findings that a handover would ask the author to accept.
+
+    Raises:
+        DataRefused: a file has a fault that cannot be accepted.
+    """
+    inspection = Inspection(method)
+    for name, path in sources.items():
+        inspection.add(data_file(path), name)
+    try:
+        inspection.conclude(lambda _: [])
+    except DataRefused as refusal:
+        if not all(finding.kind for finding in refusal.findings):
+            raise
+        return refusal.findings
+    return ()
+
+
+def digest_of(source: Path) -> str:
+    """A digest of a file, or of all files of a pattern or a folder."""
+    digest = hashlib.sha256()
+    for name, path in enclosed_files(data_file(source)).items():
+        with path.open("rb") as file:
+            digest.update(name.encode() + hashlib.file_digest(file, "sha256").digest())
+    return digest.hexdigest()
+
+
+def copy_source(source: Path, reviewed_digest: str, folder: Path) -> Path:
+    """Returns a copy in the folder, so that the handover leaves no signed files beside the author's data.
+
+    Raises:
+        TableError: the file is no longer the one that was reviewed.
+    """
+    todo = "Run the notebook again, and then publish it."
+    file = data_file(source)
+    try:
+        for name, path in enclosed_files(file).items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(path, folder / name)
+    except OSError as error:
+        raise TableError(f"{source.name} cannot be copied.", why=f"{error.strerror}.", todo=todo) from None
+    copy = folder / relative_path(file)
+    if digest_of(copy) != reviewed_digest:
+        raise TableError(f"{source.name} has changed since you saw what would become public.", todo=todo)
+    return copy
