@@ -16,6 +16,7 @@ from tests.server.conftest import Join, body_of, client_of, make_record
 from tests.server.test_ledger_api import problem
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger import DatasetEntry
+from zkp_nb.server.backups.database import raise_fence
 from zkp_nb.server.cluster import postgres as database
 from zkp_nb.server.settings import SettingsError
 from zkp_nb.server.watch import Watch
@@ -64,7 +65,7 @@ async def test_what_was_not_published_is_not_shown(join: Join, monkeypatch: pyte
 
 
 async def test_a_database_put_back_from_a_backup_signs_nothing(
-    join: Join, postgres: services.Postgres
+    join: Join, postgres: services.Postgres, caplog: pytest.LogCaptureFixture
 ) -> None:
     app = join("node-0")
     name = app.state.node.settings.database.name
@@ -78,8 +79,21 @@ async def test_a_database_put_back_from_a_backup_signs_nothing(
         answer = await client.post("/api/v1/entries", json=body_of(DatasetEntry(record=make_record("c"))))
         problem(answer, "log-inconsistent", 500)
         problem(await client.get("/health/ready"), "unavailable", 503)
-    with pytest.raises(LedgerError, match="not the one seen before"):
-        join("node-1")
+    postgres.run("psql", "-d", name, "-c", "UPDATE published SET size = 1")
+    entry = body_of(DatasetEntry(record=make_record("c")))
+    app = join("node-1")
+    async with client_of(app) as client:
+        assert (await client.get("/api/v1/entries/0")).status_code == 200
+        problem(await client.post("/api/v1/entries", json=entry), "log-inconsistent", 500)
+        with psycopg.connect(app.state.node.storage.release.__self__.conninfo) as session:
+            raise_fence(session, [])
+    # As a restore leaves it. The node is ready, or no reader would reach it.
+    async with client_of(join("node-2")) as client:
+        assert (await client.get("/health/ready")).status_code == 200
+        problem(await client.post("/api/v1/entries", json=entry), "log-fenced", 500)
+        status = (await client.get("/api/cluster/status")).json()
+        assert (status["fenced"], status["checkpoint"]["size"]) == (True, 1)
+    assert any("has 1 entries, but 2 were signed" in str(vars(record)) for record in caplog.records)
 
 
 async def test_without_etcd_reading_goes_on_and_nothing_is_signed(join: Join) -> None:

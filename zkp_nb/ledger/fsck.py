@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.formats.leaves import parse_leaf
 from zkp_nb.formats.merkle import EMPTY_ROOT, leaf_hash, node_hash
 from zkp_nb.formats.note import Checkpoint, NoteError, VerifierKey
+from zkp_nb.formats.records import UnreadableEntry
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.store import LogReader, StoredLeaf
 
@@ -36,14 +38,19 @@ def check_log(reader: LogReader, key: VerifierKey) -> CheckReport:
     Raises:
         LedgerInconsistent: a leaf, a stored hash, a record or an index is damaged, or a checkpoint does not agree with
             the entries, or is not signed by `key`.
+        UnreadableEntry: the log is intact, but has an entry of a newer format.
         LedgerError: the store cannot be read.
     """
     checkpoints = _CheckpointWalk(reader, key)
     checkpoints.agree(0, EMPTY_ROOT)
     peaks: list[tuple[int, bytes]] = []  # (level, hash) of the complete subtrees so far, left to right
     size, root = 0, EMPTY_ROOT
+    unreadable: UnreadableEntry | None = None
     for leaf in _all_leaves(reader):
-        _check_leaf(reader, leaf, size)
+        try:
+            _check_leaf(reader, leaf, size)
+        except UnreadableEntry as error:  # Only the hashes tell a newer format from damage.
+            unreadable = unreadable or _newer_format(size, error)
         completed = [leaf_hash(leaf.leaf)]
         while peaks and peaks[-1][0] == len(completed) - 1:
             completed.append(node_hash(peaks.pop()[1], completed[-1]))
@@ -57,6 +64,8 @@ def check_log(reader: LogReader, key: VerifierKey) -> CheckReport:
     if reader.size() != size or reader.hash_count() != tree.stored_count(size):
         raise LedgerInconsistent("The ledger stores more than its entries account for.", todo=_RESTORE)
     checkpoints.finish(size)
+    if unreadable is not None:
+        raise unreadable
     return CheckReport(size, root, checkpoints.count)
 
 
@@ -85,11 +94,36 @@ def check_entries(reader: LogReader, start: int) -> int:
         return [stored[each] if each in stored else reader.hashes([each])[0] for each in wanted]
 
     for index, leaf in enumerate(leaves, start):
-        _check_leaf(reader, leaf, index)
+        with suppress(UnreadableEntry):  # `parse_entries` reports it.
+            _check_leaf(reader, leaf, index)
         expected = tree.hashes_to_store(index, leaf.leaf_hash, read)
         if read(range(tree.stored_count(index), tree.stored_count(index + 1))) != expected:
             raise LedgerInconsistent(f"The stored hashes of entry {index} are damaged.", todo=_RESTORE)
     return start + len(leaves)
+
+
+def parse_entries(reader: LogReader, start: int) -> int:
+    """Parses the next few entries, and returns the index at which to continue. Damage is left to `check_entries`.
+
+    Raises:
+        UnreadableEntry: an intact entry has a newer format.
+        LedgerError: the store cannot be read.
+    """
+    leaves = reader.leaves(start, _BATCH)
+    for leaf in leaves:
+        try:
+            parse_leaf(leaf.leaf, leaf.record)
+        except UnreadableEntry as error:
+            if reader.hashes([tree.stored_count(leaf.index)]) == [leaf_hash(leaf.leaf)]:
+                raise _newer_format(leaf.index, error) from None
+        except LedgerError:
+            continue
+    return leaves[-1].index + 1 if leaves else start
+
+
+def _newer_format(index: int, error: UnreadableEntry) -> UnreadableEntry:
+    what = f"Entry {index} of the log cannot be read, because it has a newer format."
+    return UnreadableEntry(what, why=error.why or error.what)
 
 
 _RESTORE = "Restore the ledger from a backup."
@@ -109,6 +143,8 @@ def _check_leaf(reader: LogReader, leaf: StoredLeaf, expected: int) -> None:
         raise LedgerInconsistent(f"Entry {expected} of the ledger is damaged.", todo=_RESTORE)
     try:
         entry = parse_leaf(leaf.leaf, leaf.record)
+    except UnreadableEntry:
+        raise
     except LedgerError as error:
         raise LedgerInconsistent(error.what, why=error.why, todo=_RESTORE) from None
     named = {(dataset, role) for role, ids in entry.named().items() for dataset in ids}

@@ -237,7 +237,7 @@ class Node:
             self.sequencer.check()
         except LedgerError:
             return "The node's storage does not answer, or contradicts itself."
-        return ""
+        return self.watch.formats.why_not_ready()
 
     async def count(self, who: str, namespace: Namespace | None = None, subject: str = "") -> None:
         """Take one request from somebody's quota. Excess is audited in `namespace` under `subject`, if given.

@@ -20,6 +20,7 @@ from cryptography import x509
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.ledger.fsck import check_entries
+from zkp_nb.server.format_check import FormatCheck
 from zkp_nb.server.jobs.model import State
 from zkp_nb.server.logs import describe, log
 from zkp_nb.server.resources import Resources
@@ -56,6 +57,7 @@ class Watch:
     def __init__(self, node: Node) -> None:
         self._node = node
         self._readings: dict[str, _Reading] = {}
+        self.formats = FormatCheck(node.namespaces)
         self._term: int | None = None
         settings = node.settings
         node.metrics.registry.register(
@@ -71,6 +73,8 @@ class Watch:
             self._node.metrics.certificate.labels(use).set(expiry)
         self._node.metrics.log_read.set(math.nan)
         usage.observers.add(self._node.metrics.transaction_ended)
+        with suppress(LedgerError):  # With a short log, the node is ready as soon as it listens.
+            self.formats.advance(LOOK_SECONDS)
         self._thread.start()
 
     def stop(self) -> None:
@@ -99,7 +103,14 @@ class Watch:
                 metrics.ready.set(0)
                 return
         self._compare()
+        with suppress(LedgerError):
+            self._read_new_entries()
         metrics.ready.set(not node.ready())
+
+    def _read_new_entries(self) -> None:
+        self.formats.advance(_READING_SECONDS)
+        while not (self.formats.has_reached_end or self._ending.is_set()):
+            self.formats.advance(_READING_SECONDS)
 
     def _run(self) -> None:
         while True:

@@ -109,7 +109,8 @@ def _check(
         found,
         [*newest, *known],
         "Entries that were signed are missing, so signing again would fork the log.",
-        "Restore again without --to-time, or start a new log as the manual describes under Backups, Missing entries.",
+        "Restore the whole history from a location that has them,"
+        " or start a new log as the manual describes under Backups, Missing entries.",
     )
     alone = {each.key.name for each in found} - set(map(logs.origin, newest))
     if alone and not unchecked:

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from zkp_nb.errors import LedgerError
+from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.formats.note import Checkpoint, VerifierKey
 from zkp_nb.server.cluster.coordination import Coordination
 from zkp_nb.storage.sql import Connection, Database, Schema
@@ -51,6 +51,8 @@ class HighWaterMark:
     def observe(self, log: LogView) -> Checkpoint:
         """Raise the mark to the log's newest checkpoint, which must continue what it says.
 
+        A fenced log may fall short of it: its database refuses entries, and serves what it had published.
+
         Raises:
             LedgerInconsistent: it does not; both signed checkpoints are the evidence.
             LedgerError: etcd or the log do not answer.
@@ -64,7 +66,12 @@ class HighWaterMark:
                 self._publish(head.size)
                 return head
             if before is not None:
-                check_consistency(log, self._key, before.value, shown)
+                try:
+                    check_consistency(log, self._key, before.value, shown)
+                except LedgerInconsistent:
+                    if self.is_fenced():
+                        return head
+                    raise
             if (before is not None and before.value == shown) or (
                 self._replicate(log, head, shown) and self._coordination.swap(_KEY, shown, before)
             ):

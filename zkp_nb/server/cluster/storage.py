@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
+from zkp_nb.errors import LedgerInconsistent
 from zkp_nb.formats.note import Signer
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.identity import derive_signer, read_signer
@@ -43,7 +44,8 @@ def open_shared(settings: Settings) -> Storage:
         coordination = Coordination(settings.cluster)
         resume_if_marked(pool, coordination)
         mark = HighWaterMark(coordination, signer.key, PostgresDatabase(pool, MARK))
-        mark.observe(Ledger(written))
+        with suppress(LedgerInconsistent):  # The sequencer refuses to sign, and the watch logs why.
+            mark.observe(Ledger(written))
         jobs = PostgresDatabase(pool, JOBS)
         return Storage(
             log=ClusterStore(log, signer, published),
