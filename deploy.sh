@@ -1,5 +1,11 @@
 #!/usr/bin/env bash
 # Deploys the ledger with containers. Every command can be run again safely. See docs/deployment.md.
+case ${BASH_VERSION:-none} in
+    none | [0-3].* | 4.[0-3].*)
+        echo "Error: deploy.sh needs bash 4.4 or newer, and found ${BASH_VERSION:-another shell}. On macOS: brew install bash" >&2
+        exit 1
+        ;;
+esac
 set -euo pipefail
 
 usage() {
@@ -9,11 +15,11 @@ Usage: ./deploy.sh [COMMAND]
 On one server, with Docker Compose. The first time, export DB_PASSWORD, JWT_SECRET and GRAFANA_ADMIN_PASSWORD.
   up                  Build the images, check the settings, then start or update the stack (the default)
   check               Only build and check; the stack stays as it is
-  rollback            Go back to the previous images and settings, without a build
+  rollback            Go back to the previous images and settings, if those images can read the stored data
   add-secondary       Start one more node
   remove-secondary    Remove the node that was added last
   workers NUMBER      Prove large jobs on this many Dask workers; 0 removes the Dask cluster
-  restore OPTIONS     Restore the database: --restore-from=FOLDER|s3://BUCKET [--to-time TIME] [--backup LABEL] [--timeline N]
+  restore [OPTIONS]   Restore the database from the backups with the longest history
   status              List the services and their health
   token SUBJECT ...   Issue a JWT; takes the options of `zkp token`
   zkp ...             Run a `zkp` command with the settings of a node, such as `zkp keys list`
@@ -25,8 +31,15 @@ On one server, with Docker Compose. The first time, export DB_PASSWORD, JWT_SECR
 On the Kubernetes cluster of the current kubectl context.
   kubernetes          Apply k8s/. ZKP_REGISTRY names the registry that holds the images.
                       ZKP_DASK_WORKERS=MIN-MAX adds Dask workers with an autoscaler; 0 removes them.
-  kubernetes restore --restore-from=s3://BUCKET|pvc://CLAIM [--to-time TIME] [--backup LABEL] [--timeline N]
-  kubernetes check | rollback | export-secrets | import-secrets
+                      ZKP_SIZE=small, at the first run, fits 4 cores, 8 GB of memory and 50 GB of disk.
+  kubernetes check | rollback | restore [OPTIONS] | export-secrets | import-secrets
+
+Options of restore:
+  --list                   Only show what each location holds
+  --restore-from=LOCATION  Try only s3://BUCKET, a folder (Compose) or pvc://CLAIM (Kubernetes)
+  --accept-loss            Restore even if signed entries are missing; the log then never signs again
+  --to-time TIME, --timeline N, --backup LABEL    See scripts/disaster-recovery.sh --help
+rollback --unchecked goes back without reading the data first, such as while the database is down.
 
 Optional variables, such as S3_BUCKET or SLACK_WEBHOOK_URL, are kept once they are given.
 To remove one, add --unset NAME to `up` or `kubernetes`. --unset certificate goes back to a generated certificate.
@@ -38,10 +51,14 @@ readonly caller=$PWD
 cd "$(dirname "$0")"
 stack=docker-compose.production.yml
 readonly secondaries=docker-compose.secondaries.yml
+readonly own_backups=/opt/zkp-ledger/backups # the containers' name for their backup folder
 readonly -a optional_services=(grafana jaeger)
 problems=()
+deploy=./deploy.sh # the command for this platform, in messages
 # shellcheck source=scripts/deploy/options.sh
 source scripts/deploy/options.sh
+# shellcheck source=scripts/deploy/checks.sh
+source scripts/deploy/checks.sh
 # shellcheck source=scripts/deploy/kubernetes.sh
 source scripts/deploy/kubernetes.sh
 # shellcheck source=scripts/deploy/kubernetes_update.sh
@@ -228,8 +245,8 @@ on_a_node() {
 fail_with_logs() { # services; options among them are skipped
     local word services=()
     for word in "$@"; do [[ $word == -* ]] || services+=("$word"); done
-    compose logs --tail 20 "${services[@]}" >&2 || true
-    fail "Stopped, because a service is not healthy. Above are the last log lines of: ${services[*]}"
+    for word in "${services[@]}"; do compose logs --tail 2000 "$word" 2>&1 | print_errors >&2 || true; done
+    fail "Stopped, because a service is not healthy. Its errors are above. For its whole log: ./deploy.sh compose logs ${services[*]}"
 }
 
 start() { compose up --detach --wait --wait-timeout 600 "$@" || fail_with_logs "$@"; }
@@ -241,6 +258,10 @@ report_ledger() { # a node's answer to `log-state`, the public address, and the 
             echo "The restored ledger can be read at $2, but it ACCEPTS NO ENTRY yet."
             echo "Get the newest receipt that any reader holds, which shows whether entries are missing. Then run:"
             echo "  $3"
+            ;;
+        incomplete)
+            echo "The restored ledger can be read at $2, but it ACCEPTS NO ENTRY, because it lacks entries that were signed."
+            echo "To restore the longest history: $deploy restore. If they are lost, see Missing entries in docs/backups.md."
             ;;
         *) warn "The services at $2 are healthy, but no node could say whether the log accepts entries." ;;
     esac
@@ -322,35 +343,68 @@ resume_stack() { # after a restore has failed
     fi
 }
 
-restore() {
-    local service services folder=$restore_from mount=() own=/opt/zkp-ledger/backups
-    if [[ $restore_from == s3://* ]]; then
+locate_backup() { # a location; sets the options that mount it, and its name in the container
+    local folder=$1
+    backup_mount=() backup_source=$1
+    if [[ $1 == s3://* ]]; then
         [ -n "${S3_ENDPOINT:-}" ] || fail "Export S3_ENDPOINT, S3_BUCKET, S3_ACCESS_KEY and S3_SECRET_KEY to restore from S3."
-    elif [[ ${restore_from%/} != "$own" || -d $own/pgbackrest ]]; then # else it is the containers' name for their folder
+    elif [[ ${1%/} != "$own_backups" || (-n $has_location && -d $own_backups/pgbackrest) ]]; then
         [[ $folder == /* ]] || folder=$caller/$folder
-        [ -d "$folder" ] || fail "There is no folder $restore_from on this server. Name a backup folder, or s3://BUCKET."
+        [ -d "$folder" ] || fail "There is no folder $1 on this server. Name a backup folder, or s3://BUCKET."
         [[ $folder != *:* ]] || fail "Docker cannot mount $folder, because its path has a colon."
-        restore_from=/opt/zkp-ledger/restore
-        mount=(--volume "$folder:$restore_from:ro,z")
-        echo "Reading $folder as $restore_from, with uid 1001."
+        backup_source=/opt/zkp-ledger/restore
+        backup_mount=(--volume "$folder:$backup_source:ro,z")
     fi
-    restore_options+=("--restore-from=$restore_from")
+}
+
+on_backup() { # check-backup or restore, and a location
+    locate_backup "$2"
+    [ "$backup_source" = "$2" ] || echo "Reading $2 as $backup_source, with uid 1001."
+    once "${backup_mount[@]}" postgres-primary "$1" "${restore_options[@]}" "--restore-from=$backup_source"
+}
+
+try_backup() {
+    local status=0
+    trial_output=$(on_backup check-backup "$1" 2>&1) || status=$?
+    echo "$trial_output"
+    return "$status"
+}
+
+prepare_restore() { # with the new images, which become `latest` only if a backup passes
+    local services locations=("$own_backups" ${S3_BUCKET:+"s3://$S3_BUCKET"})
+    local -x ZKP_IMAGE_TAG=checked
+    [ -z "$has_location" ] || locations=("$restore_from")
+    services=$(compose ps --services)
+    mapfile -t running < <(grep -E '^(zkp-ledger|postgres)-' <<<"$services")
+    [[ -n $only_list && ${#running[@]} -gt 0 ]] || prepare
+    start --no-deps --no-recreate etcd-1 etcd-2 etcd-3
+    if [[ ${#running[@]} -gt 0 || -z $has_location || -n $only_list ]]; then choose_backup try_backup "${locations[@]}"; fi
+}
+
+stop_ledger() { # the nodes first, so that the archive gets their last entries
+    local service nodes=() servers=()
+    for service in "${running[@]}"; do
+        if [[ $service == postgres-* ]]; then servers+=("$service"); else nodes+=("$service"); fi
+    done
+    [ "${#nodes[@]}" = 0 ] || compose stop "${nodes[@]}"
+    [ "${#servers[@]}" -gt 0 ] || return 0
+    once postgres-primary archive-wal
+    compose stop "${servers[@]}"
+}
+
+restore() {
+    local service
+    [ -z "$has_location" ] || locate_backup "$restore_from"
     confirm_secrets
     preflight
     tool authority >/dev/null || fail "The backup needs the secrets it was made with: ./deploy.sh import-secrets < ledger-secrets.json"
+    prepare_restore
     begin_update
-    prepare
-    services=$(compose ps --services)
-    mapfile -t running < <(grep -E '^(zkp-ledger|postgres)-' <<<"$services")
-    if [ "${#running[@]}" -gt 0 ]; then
-        once "${mount[@]}" postgres-primary check-backup "${restore_options[@]}" || fail "The backup cannot be restored. Nothing was stopped."
-    fi
-    start --no-deps --no-recreate etcd-1 etcd-2 etcd-3
     restore_status=1 # the exit code with which a restore says that it has changed nothing
     trap resume_stack EXIT
-    [ "${#running[@]}" = 0 ] || compose stop "${running[@]}"
+    stop_ledger
     restore_status=unknown
-    once "${mount[@]}" postgres-primary restore "${restore_options[@]}" || { restore_status=$? && fail "The restore failed."; }
+    on_backup restore "$restore_from" || { restore_status=$? && fail "The restore failed."; }
     for service in postgres-standby postgres-standby-2; do once "$service" set-aside; done
     trap - EXIT
     save_options
@@ -382,10 +436,7 @@ case $command in
     add-secondary | remove-secondary | status | export-secrets | import-secrets | down)
         [ $# = 0 ] || fail "$command takes no arguments." ;;
     up | check) read_arguments no "$@" ;;
-    rollback)
-        [[ $* =~ ^(--yes)?$ ]] || fail "rollback takes only --yes."
-        read_arguments no "$@"
-        ;;
+    rollback) read_rollback_arguments "$@" ;;
     restore) read_arguments yes "$@" ;;
     token | zkp | compose | workers | kubernetes) ;;
     help | -h | --help) usage; exit ;;

@@ -21,6 +21,10 @@ services:
       args:
       - BASE_IMAGE
       - WHEEL
+      - PIP_INDEX_URL
+      - NPM_CONFIG_REGISTRY
+      - RUSTUP_DIST_SERVER
+      - CRATES_INDEX_URL
     command:
     - setup
     network_mode: none
@@ -258,6 +262,7 @@ services:
       S3_ACCESS_KEY: null
       S3_SECRET_KEY: null
       BACKUP_PASSPHRASE: null
+      ZKP_LEDGER_CLUSTER_ID: null
     volumes:
     - secrets-postgres:/opt/zkp-ledger/certs:ro
     - postgres-primary:/opt/zkp-ledger/data
@@ -272,9 +277,12 @@ services:
     healthcheck:
       test:
       - CMD
-      - pg_isready
-      - --host=localhost
-      - --username=postgres
+      - python
+      - -S
+      - -c
+      - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem'); t.load_cert_chain('/opt/zkp-ledger/certs/server.crt',
+        '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost', 8008, timeout=4, context=t); c.request('GET',
+        '/readiness'); assert c.getresponse().status == 200
       interval: 10s
       timeout: 5s
       retries: 3
@@ -308,6 +316,7 @@ services:
       S3_ACCESS_KEY: null
       S3_SECRET_KEY: null
       BACKUP_PASSPHRASE: null
+      ZKP_LEDGER_CLUSTER_ID: null
     volumes:
     - secrets-postgres:/opt/zkp-ledger/certs:ro
     - postgres-standby:/opt/zkp-ledger/data
@@ -322,9 +331,12 @@ services:
     healthcheck:
       test:
       - CMD
-      - pg_isready
-      - --host=localhost
-      - --username=postgres
+      - python
+      - -S
+      - -c
+      - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem'); t.load_cert_chain('/opt/zkp-ledger/certs/server.crt',
+        '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost', 8008, timeout=4, context=t); c.request('GET',
+        '/readiness'); assert c.getresponse().status == 200
       interval: 10s
       timeout: 5s
       retries: 3
@@ -358,6 +370,7 @@ services:
       S3_ACCESS_KEY: null
       S3_SECRET_KEY: null
       BACKUP_PASSPHRASE: null
+      ZKP_LEDGER_CLUSTER_ID: null
     volumes:
     - secrets-postgres:/opt/zkp-ledger/certs:ro
     - postgres-standby-2:/opt/zkp-ledger/data
@@ -372,9 +385,12 @@ services:
     healthcheck:
       test:
       - CMD
-      - pg_isready
-      - --host=localhost
-      - --username=postgres
+      - python
+      - -S
+      - -c
+      - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem'); t.load_cert_chain('/opt/zkp-ledger/certs/server.crt',
+        '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost', 8008, timeout=4, context=t); c.request('GET',
+        '/readiness'); assert c.getresponse().status == 200
       interval: 10s
       timeout: 5s
       retries: 3
@@ -658,6 +674,10 @@ services:
       args:
       - BASE_IMAGE
       - WHEEL
+      - PIP_INDEX_URL
+      - NPM_CONFIG_REGISTRY
+      - RUSTUP_DIST_SERVER
+      - CRATES_INDEX_URL
     command:
     - node
     environment:

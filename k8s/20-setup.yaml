@@ -60,6 +60,13 @@ metadata:
   namespace: zkp-ledger
 spec:
   ttlSecondsAfterFinished: 600
+  podFailurePolicy:
+    rules:
+    - action: FailJob
+      onExitCodes:
+        operator: In
+        values:
+        - 4
   template:
     metadata:
       labels:
@@ -74,8 +81,10 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       enableServiceLinks: false
+      imagePullSecrets:
+      - name: zkp-ledger-registry
       serviceAccountName: setup
-      restartPolicy: OnFailure
+      restartPolicy: Never
       containers:
       - name: setup
         image: zkp-dataset-ledger-services:latest

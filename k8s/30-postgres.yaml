@@ -43,6 +43,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       enableServiceLinks: false
+      imagePullSecrets:
+      - name: zkp-ledger-registry
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 60
       topologySpreadConstraints:
@@ -119,6 +121,12 @@ spec:
               name: zkp-ledger-options
               key: BACKUP_PASSPHRASE
               optional: true
+        - name: ZKP_LEDGER_CLUSTER_ID
+          valueFrom:
+            secretKeyRef:
+              name: zkp-ledger-options
+              key: ZKP_LEDGER_CLUSTER_ID
+              optional: true
         ports:
         - name: sql
           containerPort: 5432
@@ -142,22 +150,37 @@ spec:
         - name: backups
           mountPath: /opt/zkp-ledger/backups
         startupProbe:
-          tcpSocket:
-            port: 8008
+          exec:
+            command:
+            - python
+            - -S
+            - -c
+            - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem');
+              t.load_cert_chain('/opt/zkp-ledger/certs/server.crt', '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost',
+              8008, timeout=4, context=t); c.request('GET', '/liveness'); assert c.getresponse().status == 200
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 60
         readinessProbe:
           exec:
             command:
-            - pg_isready
-            - --host=localhost
-            - --username=postgres
+            - python
+            - -S
+            - -c
+            - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem');
+              t.load_cert_chain('/opt/zkp-ledger/certs/server.crt', '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost',
+              8008, timeout=4, context=t); c.request('GET', '/readiness'); assert c.getresponse().status == 200
           periodSeconds: 5
           timeoutSeconds: 5
         livenessProbe:
-          tcpSocket:
-            port: 8008
+          exec:
+            command:
+            - python
+            - -S
+            - -c
+            - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem');
+              t.load_cert_chain('/opt/zkp-ledger/certs/server.crt', '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost',
+              8008, timeout=4, context=t); c.request('GET', '/liveness'); assert c.getresponse().status == 200
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 6

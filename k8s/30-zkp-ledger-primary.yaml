@@ -41,6 +41,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       enableServiceLinks: false
+      imagePullSecrets:
+      - name: zkp-ledger-registry
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 60
       topologySpreadConstraints:
@@ -175,6 +177,7 @@ spec:
           optional: true
       - name: data
         emptyDir: {}
+  minReadySeconds: 35
   strategy:
     rollingUpdate:
       maxUnavailable: 0

@@ -6,12 +6,16 @@ read -ra zkp <<<"${ZKP:-zkp}"
 
 usage() {
     cat <<'END'
-Usage: disaster-recovery.sh --restore-from=LOCATION [--to-time TIME] [--backup LABEL] [--timeline N] [WHERE]
+Usage: disaster-recovery.sh [--restore-from=LOCATION] [--to-time TIME] [--backup LABEL] [--timeline N] [--accept-loss] [WHERE]
+       disaster-recovery.sh --list [--kubernetes]
        disaster-recovery.sh --drill
 
 LOCATION is s3://BUCKET or a backup folder. TIME is like 2027-01-31T14:05:00Z; without it, everything is restored.
 LABEL names the backup to begin from, as `zkp backups list` prints it; without it, the newest that is whole.
 N is PostgreSQL's timeline; without it, the one with the longest logs.
+
+On Compose and Kubernetes, the default LOCATION is the one with the longest history, and --list shows what each holds.
+A backup that lacks signed entries is refused there, unless you give --to-time, --timeline or --accept-loss.
 
 WHERE is one of:
   (nothing)                      the Compose stack of deploy.sh
@@ -26,13 +30,14 @@ END
 fail() { echo "disaster-recovery.sh: $1" >&2; exit 2; }
 need() { command -v "$1" >/dev/null || fail "$1 is missing. $2"; }
 
-location='' time='' inventory='' into='' drill='' backup='' timeline='' kubernetes=''
+location='' time='' inventory='' into='' drill='' backup='' timeline='' kubernetes='' flags=()
 while [ $# -gt 0 ]; do
     option=${1%%=*}
     case $option in
         --) shift; break ;;
         -h | --help) usage; exit ;;
         --drill) drill=1; shift; continue ;;
+        --list | --accept-loss) flags+=("$1"); shift; continue ;;
         --kubernetes) kubernetes=kubernetes; shift; continue ;;
         --restore-from | --to-time | --backup | --timeline | --inventory | --into) ;;
         *) fail "$1 is not an option. See --help." ;;
@@ -51,14 +56,17 @@ while [ $# -gt 0 ]; do
 done
 
 if [ -n "$drill" ]; then
-    [ -z "$location$time$backup$timeline$inventory$into$kubernetes" ] || fail "--drill takes no other option."
+    [ -z "$location$time$backup$timeline$inventory$into$kubernetes${flags[*]:-}" ] || fail "--drill takes no other option."
     need "${zkp[0]}" "Run in the repository: pip install '.[cluster]'"
     exec "${zkp[@]}" cluster drill "$@"
 fi
-[ -n "$location" ] || fail "--restore-from is missing. See --help."
+if [ -n "$inventory$into" ]; then
+    [ -n "$location" ] || fail "--restore-from is missing. See --help."
+    [ "${#flags[@]}" = 0 ] || fail "${flags[0]} goes with neither --inventory nor --into."
+fi
 [ -z "$inventory" ] || [ -z "$into" ] || fail "Give --inventory or --into, not both."
 [ -z "$kubernetes" ] || [ -z "$inventory$into" ] || fail "--kubernetes goes with neither --inventory nor --into."
-what=("--restore-from=$location")
+what=(${location:+"--restore-from=$location"})
 [ -z "$time" ] || what+=(--to-time "$time")
 [ -z "$backup" ] || what+=(--backup "$backup")
 [ -z "$timeline" ] || what+=(--timeline "$timeline")
@@ -71,5 +79,5 @@ elif [ -n "$inventory" ]; then
     RESTORE_FROM=$location RESTORE_TO_TIME=$time RESTORE_BACKUP=$backup RESTORE_TIMELINE=$timeline \
         exec ansible-playbook -i "$inventory" "$@" "$root/deploy/restore.yml"
 else
-    exec "$root/deploy.sh" ${kubernetes:+"$kubernetes"} restore "${what[@]}" "$@"
+    exec "$root/deploy.sh" ${kubernetes:+"$kubernetes"} restore ${what[@]+"${what[@]}"} ${flags[@]+"${flags[@]}"} "$@"
 fi

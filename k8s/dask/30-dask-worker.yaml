@@ -24,6 +24,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       enableServiceLinks: false
+      imagePullSecrets:
+      - name: zkp-ledger-registry
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 60
       topologySpreadConstraints:

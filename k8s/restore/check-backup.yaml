@@ -21,6 +21,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       enableServiceLinks: false
+      imagePullSecrets:
+      - name: zkp-ledger-registry
       automountServiceAccountToken: false
       restartPolicy: Never
       containers:
@@ -88,6 +90,12 @@ spec:
             secretKeyRef:
               name: zkp-ledger-options
               key: BACKUP_PASSPHRASE
+              optional: true
+        - name: ZKP_LEDGER_CLUSTER_ID
+          valueFrom:
+            secretKeyRef:
+              name: zkp-ledger-options
+              key: ZKP_LEDGER_CLUSTER_ID
               optional: true
         volumeMounts:
         - name: tmp

@@ -12,14 +12,20 @@ spec:
   - Ingress
   - Egress
   egress:
+  - ports:
+    - port: 443
   - to:
     - podSelector:
         matchLabels:
           app.kubernetes.io/name: etcd
     ports:
     - port: 2379
-  - ports:
-    - port: 443
+  - to:
+    - podSelector:
+        matchLabels:
+          app.kubernetes.io/name: postgres
+    ports:
+    - port: 5432
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -40,3 +46,23 @@ spec:
           app.kubernetes.io/name: restore
     ports:
     - port: 2379
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: postgres-restore
+  namespace: zkp-ledger
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: postgres
+  policyTypes:
+  - Ingress
+  - Egress
+  ingress:
+  - from:
+    - podSelector:
+        matchLabels:
+          app.kubernetes.io/name: restore
+    ports:
+    - port: 5432

@@ -21,6 +21,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       enableServiceLinks: false
+      imagePullSecrets:
+      - name: zkp-ledger-registry
       automountServiceAccountToken: false
       restartPolicy: Never
       initContainers:

@@ -2,11 +2,11 @@
 # Part of deploy.sh: its commands for Kubernetes.
 
 readonly -a kubernetes_options=("${common_options[@]}" ZKP_REGISTRY ZKP_TAG)
-revision=none dask_workers=0
+revision=none dask_workers=0 size=standard has_registry_secret=''
 
 kube() { kubectl --namespace zkp-ledger "$@"; }
 field() { kube get "$1" --ignore-not-found -o "jsonpath={$2}"; } # of an object; empty if that does not exist
-apply() { kube apply --server-side --force-conflicts -f -; }
+apply() { kube apply --server-side --force-conflicts "$@" -f -; }
 encoded() { printf %s "$1" | base64 | tr -d '\n'; }
 image() { echo "${ZKP_REGISTRY:+$ZKP_REGISTRY/}$1:${ZKP_TAG:-latest}"; }
 
@@ -32,12 +32,14 @@ check_cluster() {
     fi
     [ -z "${DB_PASSWORD:-}${JWT_SECRET:-}${GRAFANA_ADMIN_PASSWORD:-}" ] || check_secrets
     [[ ${ZKP_ROLLOUT_SECONDS:-1} =~ ^[1-9][0-9]*$ ]] || problems+=("ZKP_ROLLOUT_SECONDS is not a positive number.")
+    [[ ${ZKP_SIZE:-small} =~ ^(small|standard)$ ]] || problems+=("ZKP_SIZE is neither small nor standard.")
     command -v kubectl >/dev/null || problems+=("kubectl is not installed. See https://kubernetes.io/docs/tasks/tools/")
     report
     kubectl config current-context >/dev/null 2>&1 || fail "kubectl has no current context. Choose one: kubectl config use-context NAME"
     minor=$(kubectl get --raw /version | sed -n 's/.*"minor": *"\([0-9]*\).*/\1/p') \
         || fail "The Kubernetes cluster does not answer. Check: kubectl cluster-info"
     [ "$minor" -ge 28 ] || fail "The cluster runs Kubernetes 1.$minor, and the ledger needs 1.28 or newer."
+    has_registry_secret=$(field secret/zkp-ledger-registry .kind)
 }
 
 load_cluster_options() {
@@ -49,6 +51,13 @@ load_cluster_options() {
     if [[ $running =~ ^((.+)/)?zkp-dataset-ledger:(.+)$ ]]; then
         stored[ZKP_REGISTRY]=${BASH_REMATCH[2]}
         [ "${BASH_REMATCH[3]}" = latest ] || stored[ZKP_TAG]=${BASH_REMATCH[3]}
+    fi
+    size=${ZKP_SIZE:-standard}
+    if [ -n "$(field statefulset/postgres .kind)" ]; then
+        size=$(field statefulset/postgres .metadata.labels.zkp-ledger/size)
+        size=${size:-standard}
+        [ "${ZKP_SIZE:-$size}" = "$size" ] \
+            || problems+=("This ledger has the size $size, and Kubernetes cannot change the volumes of a stateful set. Run: unset ZKP_SIZE")
     fi
     merge_options "${kubernetes_options[@]}"
     check_options
@@ -70,21 +79,35 @@ save_cluster_options() {
     echo "{\"data\": {${data#, }}}" | kube patch secret zkp-ledger-options --type merge --patch-file /dev/stdin
 }
 
+sized() ( # prints a manifest in the deployment's size
+    [[ $size == small && $1 =~ /(30-.*|claim\.yaml)$ ]] || exec cat "$1"
+    overlay=$(mktemp -d)
+    trap 'rm -r "$overlay"' EXIT
+    cp -r k8s/small "$1" "$overlay"
+    printf 'resources: [%s]\ncomponents: [small]\n' "${1##*/}" >"$overlay/kustomization.yaml"
+    kubectl kustomize "$overlay"
+)
+
 render() { # a manifest, and optionally its number of replicas
-    local mark=$revision
+    local mark=$revision pull_secret=''
+    # A pod that names a pull secret gets none from its service account.
+    [ -n "$has_registry_secret" ] || pull_secret='/imagePullSecrets:/{N;/zkp-ledger-registry/d;}'
     [[ $1 != *zkp-ledger-* || $dask_workers == 0 ]] || mark+=-dask # Nodes restart when the Dask cluster comes or goes.
     echo ---
-    sed -e "s|image: \(zkp-dataset-ledger.*\):latest|image: $(image '\1')|" -e "${2:+s/^  replicas: .*/  replicas: $2/}" \
+    sized "$1" | sed -e "s|image: \(zkp-dataset-ledger.*\):latest|image: $(image '\1')|" -e "${2:+s/^  replicas: .*/  replicas: $2/}" \
         -e "s/^  minReplicas: .*/  minReplicas: ${dask_workers%-*}/; s/^  maxReplicas: .*/  maxReplicas: ${dask_workers#*-}/" \
-        -e "s|zkp-ledger/revision: .*|zkp-ledger/revision: '$mark'|" "$1"
+        -e "s|zkp-ledger/revision: .*|zkp-ledger/revision: '$mark'|" -e "$pull_secret"
 }
 
 apply_settings() { # everything except the workloads
-    local file password scaling files=(k8s/[12]*.yaml k8s/30-zkp-ledger-nodes.yaml)
+    local file password user=zkp_ledger database=zkp_ledger scaling files=(k8s/[12]*.yaml k8s/30-zkp-ledger-nodes.yaml)
     kubectl apply -f k8s/00-namespace.yaml
     if [ -n "${DB_PASSWORD:-}" ]; then
         password=$(printf %s "$DB_PASSWORD" | od -An -v -tx1 | tr -d ' \n' | sed 's/../%&/g')
-        put_secret zkp-ledger-secrets database-url "postgresql://zkp_ledger:$password@postgres/zkp_ledger" jwt-secret "$JWT_SECRET"
+        if [[ $(secret_value secrets database-url) =~ ://([[:alnum:]_-]+):.*@[^/]*(/([[:alnum:]_-]+))? ]]; then
+            user=${BASH_REMATCH[1]} database=${BASH_REMATCH[3]:-$database}
+        fi
+        put_secret zkp-ledger-secrets database-url "postgresql://$user:$password@postgres/$database" jwt-secret "$JWT_SECRET"
         put_secret zkp-ledger-grafana admin-password "$GRAFANA_ADMIN_PASSWORD"
     fi
     if [ -e certs/server.crt ]; then
@@ -92,7 +115,8 @@ apply_settings() { # everything except the workloads
     fi
     [ -z "$unset_certificate" ] || kube delete secret zkp-ledger-tls --ignore-not-found # The job setup generates one.
     save_cluster_options
-    kubectl create configmap zkp-ledger-config --from-file config/production.toml --dry-run=client -o yaml | apply
+    # With a field manager of its own, so that a later `kubectl apply -f k8s/` keeps these settings.
+    kubectl create configmap zkp-ledger-config --from-file config/production.toml --dry-run=client -o yaml | apply --field-manager=deploy.sh
     # A job cannot be changed, and running this one again changes nothing that exists.
     kube delete job setup --ignore-not-found
     # A Dask cluster that exists is always updated, because its workers must have the nodes' version.
@@ -121,16 +145,16 @@ run_job() { # name; JSON members to add to its pod, and to its container; the co
     shift 3
     arguments=$(printf ', "%s"' "$name" "$@")
     container="{\"name\": \"restore\", \"image\": \"$(image zkp-dataset-ledger-services)\", \"args\": [${arguments#, }]$container}"
-    kube delete job "$name" --ignore-not-found --cascade=foreground
-    kube patch --local -f "k8s/restore/$name.yaml" -o yaml \
-        --patch "{\"spec\": {\"suspend\": false, \"template\": {\"spec\": {\"containers\": [$container]$pod}}}}" | kube create -f -
+    kube delete job "$name" --ignore-not-found --cascade=foreground || return
+    render "k8s/restore/$name.yaml" | kube patch --local -f - -o yaml \
+        --patch "{\"spec\": {\"suspend\": false, \"template\": {\"spec\": {\"containers\": [$container]$pod}}}}" | kube create -f - || return
     wait_for_job "$name"
 }
 
-# Prints the job's log, and sets job_status to its exit code; to 1 if it never started.
+# Prints the job's log, keeps it in job_log, and sets job_status to its exit code; to 1 if it never started.
 wait_for_job() {
     local name=$1 state started='' deadline=$((SECONDS + 600))
-    job_status=unknown
+    job_status=unknown job_log=''
     while true; do
         state=$(kube get pods --selector "job-name=$name" \
             -o 'jsonpath={.items[*].status.phase}:{.items[*].status.containerStatuses[0].state.terminated.exitCode}') || state=Unknown
@@ -149,7 +173,8 @@ wait_for_job() {
         kube delete job "$name" --cascade=foreground
         [ -n "$started" ] || job_status=1
     else
-        kube logs "job/$name" || true
+        job_log=$(kube logs "job/$name") || true
+        [ -z "$job_log" ] || echo "$job_log"
         job_status=${state#*:}
     fi
 }
@@ -175,27 +200,60 @@ resume_cluster() { # after a restore has failed
     fi
 }
 
-restore_cluster() {
-    local name number claim='' server=0 source=$restore_from volume='' mount='' machine=''
-    [[ "$restore_from ${restore_options[*]}" =~ ^[[:alnum:]\ _./:=+-]+$ ]] || fail "An option of the restore has a character that no location, time or label has."
-    [ -n "$(field secret/zkp-ledger-authority .kind)" ] \
-        || fail "The backup needs the secrets it was made with: ./deploy.sh kubernetes import-secrets < ledger-secrets.yaml"
-    case $restore_from in
-        s3://?*) [ -n "${S3_ENDPOINT:-}" ] || fail "Export S3_ENDPOINT, S3_BUCKET, S3_ACCESS_KEY and S3_SECRET_KEY to restore from S3." ;;
-        pvc://?*) claim=${restore_from#pvc://} source=/opt/zkp-ledger/backups ;;
+locate_cluster_backup() { # a location; sets its caller's source, volume, mount, server and machine
+    local claim=${1#pvc://}
+    source=$1 volume='' mount='' server=0 machine=''
+    [[ "$1 ${restore_options[*]}" =~ ^[[:alnum:]\ _./:=+-]+$ ]] || fail "An option of the restore has a character that no location, time or label has."
+    case $1 in
+        s3://?*)
+            [ -n "${S3_ENDPOINT:-}" ] || fail "Export S3_ENDPOINT, S3_BUCKET, S3_ACCESS_KEY and S3_SECRET_KEY to restore from S3."
+            return
+            ;;
+        pvc://?*) source=$own_backups ;;
         *) fail "On Kubernetes, LOCATION is s3://BUCKET or a volume claim, such as pvc://backups-postgres-0." ;;
     esac
-    if [ -n "$claim" ]; then
-        [ -n "$(field "pvc/$claim" .kind)" ] || fail "There is no volume claim $claim. See: kubectl --namespace zkp-ledger get pvc"
-        volume=$(claim_volume backups "$claim")
-        mount=", \"volumeMounts\": [{\"name\": \"backups\", \"mountPath\": \"$source\", \"readOnly\": true}]"
-        if [[ $claim =~ ^backups-postgres-([0-2])$ ]]; then
-            # A volume belongs to one zone, and is attached to one machine: those of its server.
-            server=${BASH_REMATCH[1]}
-            machine=$(field "pod/postgres-$server" .spec.nodeName)
-        fi
+    [ -n "$(field "pvc/$claim" .kind)" ] || fail "There is no volume claim $claim. See: kubectl --namespace zkp-ledger get pvc"
+    volume=$(claim_volume backups "$claim")
+    mount=", \"volumeMounts\": [{\"name\": \"backups\", \"mountPath\": \"$source\", \"readOnly\": true}]"
+    if [[ $claim =~ ^backups-postgres-([0-2])$ ]]; then
+        # A volume belongs to one zone, and is attached to one machine: those of its server.
+        server=${BASH_REMATCH[1]}
+        machine=$(field "pod/postgres-$server" .spec.nodeName)
     fi
-    restore_options+=("--restore-from=$source")
+}
+
+try_cluster_backup() {
+    local source volume mount server machine
+    locate_cluster_backup "$1"
+    run_job check-backup "${volume:+, \"volumes\": [$volume]}${machine:+, \"nodeName\": \"$machine\"}" "$mount" \
+        "${restore_options[@]}" "--restore-from=$source" || return
+    [ "$job_status" = 0 ] || return
+    trial_output=$job_log
+    [[ $job_log == *Restorable:* ]] \
+        || fail "The trial did not compare the backup with what was signed, as older images cannot. Nothing was stopped. Export the ZKP_TAG of this checkout's images, and restore again."
+}
+
+stop_cluster() { # the nodes first, so that the archive gets their last entries
+    kube scale deployment zkp-ledger-primary --replicas=0
+    kube scale deployment zkp-ledger-secondary --replicas=0
+    kube wait pods --for=delete --timeout=300s --selector app.kubernetes.io/component=node
+    [ "${counts[0]}" = 0 ] || (run_job archive-wal '' '') # The subshell keeps job_status: no data has changed yet.
+    kube scale statefulset postgres --replicas=0
+    kube wait pods --for=delete --timeout=300s --selector app.kubernetes.io/name=postgres
+}
+
+restore_cluster() {
+    local name number claim source volume mount server machine locations=()
+    [ -n "$(field secret/zkp-ledger-authority .kind)" ] \
+        || fail "The backup needs the secrets it was made with: ./deploy.sh kubernetes import-secrets < ledger-secrets.yaml"
+    if [ -n "$has_location" ]; then
+        locate_cluster_backup "$restore_from"
+        locations=("$restore_from")
+    else
+        for claim in backups-postgres-{0,1,2}; do [ -z "$(field "pvc/$claim" .kind)" ] || locations+=("pvc://$claim"); done
+        locations+=(${S3_BUCKET:+"s3://$S3_BUCKET"})
+        [ "${#locations[@]}" -gt 0 ] || fail "This cluster has no backup volume and no S3_BUCKET. Name the backups with --restore-from."
+    fi
     counts=()
     for name in statefulset/postgres deployment/zkp-ledger-{primary,secondary}; do
         number=$(field "$name" .spec.replicas)
@@ -212,15 +270,13 @@ restore_cluster() {
     fi
     kube apply -f k8s/restore/network-policies.yaml
 
-    if [ "${counts[0]}" != 0 ]; then
-        run_job check-backup "${volume:+, \"volumes\": [$volume]}${machine:+, \"nodeName\": \"$machine\"}" "$mount" "${restore_options[@]}"
-        [ "$job_status" = 0 ] || fail "The backup cannot be restored. Nothing was stopped."
-    fi
+    if [[ ${counts[0]} != 0 || -z $has_location || -n $only_list ]]; then choose_backup try_cluster_backup "${locations[@]}"; fi
+    locate_cluster_backup "$restore_from"
+    restore_options+=("--restore-from=$source")
     job_status=1
     trap resume_cluster EXIT
-    scale 0 0 0
-    kube wait pods --for=delete --timeout=300s --selector 'app.kubernetes.io/name in (postgres, zkp-ledger-primary, zkp-ledger-secondary)'
-    [ -n "$(field "pvc/data-postgres-$server" .kind)" ] || sed "s/postgres-0/postgres-$server/" k8s/restore/claim.yaml | kube create -f -
+    stop_cluster
+    [ -n "$(field "pvc/data-postgres-$server" .kind)" ] || sized k8s/restore/claim.yaml | sed "s/postgres-0/postgres-$server/" | kube create -f -
     run_job restore ", \"volumes\": [$(claim_volume data "data-postgres-$server")${volume:+, $volume}]" "$mount" "${restore_options[@]}"
     [ "$job_status" = 0 ] || fail "The restore failed."
     trap 'job_status=unknown; resume_cluster' EXIT
@@ -236,12 +292,13 @@ restore_cluster() {
         || fail "The data is restored, but PostgreSQL is not ready yet. See: kubectl --namespace zkp-ledger logs postgres-$server"
     if ! kube rollout status deployment/zkp-ledger-primary --timeout=600s; then
         print_failure deployment/zkp-ledger-primary
-        fail "The data is restored, but the first node is not ready."
+        fail "The data is restored, but the first node is not ready. Correct the errors above, and run: $deploy"
     fi
     report_cluster
 }
 
 kubernetes() {
+    deploy+=" kubernetes"
     case ${1:-} in
         export-secrets)
             check_cluster
@@ -272,8 +329,7 @@ kubernetes() {
             preflight_cluster
             ;;
         rollback)
-            [[ ${*:2} =~ ^(--yes)?$ ]] || fail "rollback takes only --yes."
-            read_arguments no "${@:2}"
+            read_rollback_arguments "${@:2}"
             unset "${secrets[@]}"
             check_cluster
             rollback_cluster

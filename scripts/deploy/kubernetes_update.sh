@@ -60,7 +60,7 @@ print_failure() { # workload
     local pod
     for pod in $(unready_pods "$1"); do
         kube get pod "$pod" || true
-        kube logs "$pod" --tail=20 || true
+        kube logs "$pod" --tail=2000 | print_errors || true
     done >&2
 }
 
@@ -97,7 +97,7 @@ update_workloads() { # the function that changes one, then the workloads
     for workload in "${unhealthy[@]}" "${others[@]}"; do
         update_workload "$workload" "$1" && continue
         print_failure "$workload"
-        is_among "${workload#*/}" "${optional_services[@]}" || fail "$workload did not become ready, so the update stops here."
+        is_among "${workload#*/}" "${optional_services[@]}" || fail "$workload did not become ready, so the update stops here. For its whole log: kubectl --namespace zkp-ledger logs POD"
         warn "${workload#*/} did not start, and the ledger runs without it."
     done
 }
@@ -115,6 +115,18 @@ report_cluster() {
         "$node zkp backups resume /dev/stdin < RECEIPT"
 }
 
+wait_for_setup() {
+    local conditions deadline=$((SECONDS + ${ZKP_ROLLOUT_SECONDS:-600}))
+    while [ "$SECONDS" -lt "$deadline" ]; do
+        conditions=$(field job/setup '.status.conditions[*].type')
+        [[ $conditions != *Complete* ]] || return 0
+        [[ $conditions != *Failed* ]] || break
+        sleep 1
+    done
+    kube logs job/setup >&2 || true
+    fail "The job setup did not finish."
+}
+
 update_cluster() {
     local workload before chosen=() certificate=()
     # Only a certificate that this run may replace is saved, since cert-manager may renew it later.
@@ -126,10 +138,7 @@ update_cluster() {
     fi
     [ -z "$before" ] || trap 'echo "To go back to the previous images and settings: ./deploy.sh kubernetes rollback" >&2' EXIT
     apply_settings
-    if ! kube wait job/setup --for=condition=complete "--timeout=${ZKP_ROLLOUT_SECONDS:-600}s"; then
-        print_failure job/setup
-        fail "The job setup did not finish."
-    fi
+    wait_for_setup
     # Pods read their settings and certificates when they start, so a change must replace them.
     revision=$(kube get "${setting_objects[@]}" secret/zkp-ledger-node --ignore-not-found -o 'jsonpath={.items[*].data}' | cksum | cut -d ' ' -f 1)
     for workload in "${workloads[@]}"; do [[ $workload == */dask-* && $dask_workers == 0 ]] || chosen+=("$workload"); done
@@ -152,13 +161,27 @@ restore_object() { # from the array `saved`
 
 saved_secret() { sed -n "s/.*\"$2\":\"\([^\"]*\)\".*/\1/p" <<<"${saved[secret/zkp-ledger-$1]:-}" | base64 -d; }
 
+check_cluster_data() { # in $earlier_image
+    kubectl create configmap check-data --from-file scripts/deploy/check_data.py --dry-run=client -o yaml | apply || return
+    kube delete job check-data --ignore-not-found --cascade=foreground || return
+    render k8s/update/check-data.yaml | sed "s|image: .*|image: $earlier_image|" | kube apply -f - || return
+    wait_for_job check-data
+    [[ $job_status =~ ^[0-9]+$ ]] || return
+    return "$job_status"
+}
+
 rollback_cluster() {
-    local object content before source=unfinished chosen=()
+    local object content before earlier_image changes_release='' source=unfinished chosen=()
     local -A saved
     [ -n "$(field secret/zkp-ledger-unfinished .kind)" ] || source=previous
     before=$(secret_value "$source" snapshot)
     [ -n "$before" ] || fail "There is no earlier deployment to go back to."
     while read -r object content; do saved[${object,,}]=$content; done <<<"$before"
+    earlier_image=$(sed -n 's/.*"image":"\([^"]*\)".*/\1/p' <<<"${saved[deployment/zkp-ledger-primary]}")
+    for object in deployment/zkp-ledger-{primary,secondary}; do
+        [ "$(field "$object" '.spec.template.spec.containers[0].image')" = "$earlier_image" ] || changes_release=yes
+    done
+    [ -z "$changes_release" ] || check_before_rollback check_cluster_data
     DB_PASSWORD=$(password_in "$(saved_secret secrets database-url)")
     JWT_SECRET=$(saved_secret secrets jwt-secret)
     JWT_SECRET_PREVIOUS=$(saved_secret options JWT_SECRET_PREVIOUS)
@@ -166,6 +189,7 @@ rollback_cluster() {
     ZKP_PUBLIC_NAME=$(saved_secret options ZKP_PUBLIC_NAME)
     find_rotated_cluster_secrets
     confirm_secrets
+    trap 'echo "The rollback is unfinished. To go on: $deploy rollback. To return to the newer release: ZKP_TAG=ITS_TAG $deploy" >&2' EXIT
     for object in "${setting_objects[@]}" ${saved[secret/zkp-ledger-tls]:+secret/zkp-ledger-tls}; do
         [ -z "$(field "$object" .kind)" ] || restore_object "$object"
     done
@@ -173,7 +197,9 @@ rollback_cluster() {
         [[ -z ${saved[$object]:-} || -z $(field "$object" .kind) ]] || chosen+=("$object")
     done
     update_workloads restore_object "${chosen[@]}"
+    trap - EXIT
     kube delete secret "zkp-ledger-$source"
+    [ -z "$changes_release" ] || deploy="ZKP_TAG=ITS_TAG $deploy" check_after_rollback check_cluster_data
     report_cluster
     echo "config/production.toml and your exported variables are unchanged. Correct them before you deploy again."
 }

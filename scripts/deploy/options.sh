@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034 # the other parts read these variables
 # Part of deploy.sh: the optional settings, which a deployment keeps until they are removed with --unset.
 
 readonly -a common_options=(
@@ -14,7 +14,7 @@ replaced_jwt_secret='' confirmed='' unset_certificate=''
 declare -A stored=() # the deployment's values, by name
 declare -A change=() # what this run does to each: Added, Changed, Removed or Kept
 unwanted=()          # the names after --unset
-restore_from='' restore_options=()
+restore_from='' restore_options=() has_location='' only_list='' unchecked=''
 
 is_among() { [[ " ${*:2} " == *" $1 "* ]]; }
 
@@ -22,11 +22,11 @@ read_arguments() { # whether those of a restore are allowed, then the arguments
     local restoring=$1 option value
     shift
     while [ $# -gt 0 ]; do
-        if [ "$1" = --yes ]; then
-            confirmed=yes
-            shift
-            continue
-        fi
+        case $restoring:$1 in
+            *:--yes) confirmed=yes; shift; continue ;;
+            yes:--accept-loss) restore_options+=("$1"); shift; continue ;;
+            yes:--list) only_list=yes restore_options+=(--list --accept-loss); shift; continue ;;
+        esac
         option=${1%%=*}
         if [ "$option" = "$1" ]; then value=${2:-}; [ $# = 1 ] || shift; else value=${1#*=}; fi
         shift
@@ -34,11 +34,21 @@ read_arguments() { # whether those of a restore are allowed, then the arguments
         [ -n "$value" ] || fail "$option needs a value."
         case $option in
             --unset) if [ "$value" = certificate ]; then unset_certificate=yes; else unwanted+=("$value"); fi ;;
-            --restore-from) restore_from=$value ;;
+            --restore-from) restore_from=$value has_location=yes ;;
             *) restore_options+=("$option=$value") ;;
         esac
     done
-    [[ $restoring == no || -n $restore_from ]] || fail "Name the backup with --restore-from=LOCATION. See --help."
+}
+
+read_rollback_arguments() {
+    local option
+    for option in "$@"; do
+        case $option in
+            --yes) confirmed=yes ;;
+            --unchecked) unchecked=yes ;;
+            *) fail "rollback takes only --yes and --unchecked." ;;
+        esac
+    done
 }
 
 merge_options() { # names; afterwards each variable holds the value to deploy

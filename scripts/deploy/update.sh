@@ -15,12 +15,23 @@ tag_images() { # from, to
     for image in "${images[@]}"; do docker tag "$image:$1" "$image:$2" || return; done
 }
 
+# By content: with Docker's containerd store, even a fully cached build gives an image a new id.
+is_same_image() { # name, and two tags
+    local first second format='{{json .RootFS.Layers}} {{json .Config}}'
+    first=$(docker image inspect --format "$format" "$1:$2" 2>/dev/null) || return
+    second=$(docker image inspect --format "$format" "$1:$3" 2>/dev/null) || return
+    [ "$first" = "$second" ]
+}
+
 preflight() {
-    local service
+    local service image
     for service in "${optional_services[@]}"; do
         compose pull --quiet "$service" || warn "The image of $service cannot be pulled. The ledger can run without it."
     done
     ZKP_IMAGE_TAG=candidate compose build setup zkp-ledger-primary
+    for image in "${images[@]}"; do
+        if is_same_image "$image" candidate latest; then docker tag "$image:latest" "$image:candidate"; fi
+    done
     # The containers have their own user, and read only this folder of the checkout.
     chmod a+rx config && chmod a+r config/production.toml
     ZKP_IMAGE_TAG=candidate ZKP_CERTIFICATE=$(new_certificate) once preflight </dev/null \
@@ -74,11 +85,21 @@ finish_update() {
     mv "$history/new" "$history/current"
 }
 
+database_primary() { # prints nothing if no server can tell
+    local server
+    for server in postgres-primary postgres-standby postgres-standby-2; do
+        [[ $(compose exec -T "$server" timeout 20 patronictl -c /tmp/etc/patroni.yml dsn </dev/null 2>/dev/null) =~ host=([^ ]+) ]] || continue
+        echo "${BASH_REMATCH[1]}"
+        return
+    done
+}
+
 update_services() { # names; rollout.py chooses their order
-    local step action listing group updated=()
+    local step action listing group primary updated=()
+    primary=$(database_primary)
     while true; do
         listing=$(compose ps --format json)
-        step=$(tool next-step "$*" "${updated[*]}" "${rotated[*]}" <<<"$listing")
+        step=$(tool next-step "$*" "${updated[*]}" "${rotated[*]}" ${primary:+"$primary"} <<<"$listing")
         action=${step%% *}
         read -ra group <<<"${step#* }"
         case $action in
@@ -88,6 +109,7 @@ update_services() { # names; rollout.py chooses their order
             *) fail_with_logs "${group[@]}" ;;
         esac
         updated+=("${group[@]}")
+        [[ ${group[0]} != postgres-* ]] || primary=$(database_primary)
     done
 }
 
@@ -125,8 +147,14 @@ up() {
     [ -n "${S3_BUCKET:-}" ] || echo "Backups stay on this server until you set S3_ENDPOINT and S3_BUCKET."
 }
 
+check_data() { # in the node image with the tag $target, and with the deployed secrets
+    local name
+    for name in "${secrets[@]}"; do local -x "$name=${stored[$name]:-unused}"; done
+    ZKP_IMAGE_TAG=$target once --entrypoint python zkp-ledger-primary - <scripts/deploy/check_data.py
+}
+
 rollback() {
-    local name image target=previous rejected
+    local name image target=previous rejected changes_release=''
     [ ! -e "$history/unfinished" ] || target=current
     [ -d "$history/$target" ] || fail "There is no earlier deployment to go back to."
     for image in "${images[@]}"; do
@@ -136,13 +164,19 @@ rollback() {
     stack=$history/$target/compose.yml
     read_env_file .env
     read_containers
+    is_same_image "${images[0]}" "$target" latest || changes_release=yes
+    [ -z "$changes_release" ] || check_before_rollback check_data
     # This shell may still export the mistake.
     unset "${stack_options[@]}" "${secrets[@]}"
     # The number of Dask workers is not a part of an update, so it stays.
     for name in "${dask_options[@]}"; do [ -z "${stored[$name]:-}" ] || export "$name=${stored[$name]}"; done
-    stored=()
+    # So does a secret that the earlier stack lacked, such as Grafana's if that did not run.
+    for name in "${!stored[@]}"; do is_among "$name" "${secrets[@]}" || unset "stored[$name]"; done
+    in_file=()
     read_env_file "$history/$target/env"
     merge_options "${common_options[@]}" "${compose_options[@]}" "${secrets[@]}"
+    check_secrets
+    report
     find_rotated_secrets
     confirm_secrets
 
@@ -152,15 +186,18 @@ rollback() {
         mv "$history/previous" "$history/current"
         touch "$history/unfinished"
     fi
-    stack=$history/current/compose.yml
+    stack=$history/current/compose.yml target=current
+    trap 'echo "The rollback is unfinished. To go on: ./deploy.sh rollback. To return to the release of this checkout: ./deploy.sh" >&2' EXIT
     rejected=$(mktemp -d "$history/rejected-XXXX")
     for name in .env config/production.toml; do [ ! -e "$name" ] || cp "$name" "$rejected"; done
     echo "Going back. The replaced .env and production.toml are in $rejected."
     install -m 600 "$history/current/env" .env
     install -m 644 "$history/current/production.toml" config/production.toml
     for name in "${dask_options[@]}"; do remember "$name"; done
+    for name in "${secrets[@]}"; do [ -n "${in_file[$name]:-}" ] || remember "$name"; done
     tag_images current latest
     tool import-certificate <"$history/current/certificate.pem"
     setup setup
     up
+    [ -z "$changes_release" ] || check_after_rollback check_data
 }

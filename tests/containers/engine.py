@@ -27,7 +27,7 @@ CLIENT = r"""#!/usr/bin/env bash
 call=$HOME/requests/$$
 printf '%s\0' "$@" >"$call.arguments"
 env -0 >"$call.environment"
-if [[ $* =~ next-step|import- ]]; then cat; fi >"$call.input"
+if [[ $* =~ next-step|import-|--entrypoint ]]; then cat; fi >"$call.input"
 exec 3<>"/dev/tcp/127.0.0.1/$ENGINE_PORT"
 echo "$call" >&3
 read -r status <&3
@@ -72,6 +72,8 @@ class Engine(socketserver.TCPServer):
         self.containers = {}
         self.replaced = []
         self.is_pausing = True
+        self.primaries = [layout.POSTGRES.members[0]]
+        self.trials = {}
         self.root = folder / "root"
         (folder / "requests").mkdir()
         home = Container({}, self.root).path(layout.HOME)
@@ -99,7 +101,11 @@ class Engine(socketserver.TCPServer):
             case ["tag", source, target]:
                 self.images[target] = self._image(source)
             case ["image", "inspect", *rest]:
-                return "".join(f"{self._image(name)}\n" for name in rest if ":" in name)
+                ids = [self._image(name) for name in rest if ":" in name]
+                # After a "#" comes an attestation, which changes the id but not the content.
+                return "".join(
+                    f"{image if '{{.Id}}' in rest else image.partition('#')[0]}\n" for image in ids
+                )
             case ["inspect", _, _, *names]:
                 pairs = (pair for name in names for pair in self.containers[name].variables.items())
                 return "".join(f"{key}={value}\n" for key, value in pairs)
@@ -140,10 +146,15 @@ class Engine(socketserver.TCPServer):
                 for name in names or LASTING:
                     self.containers.pop(name, None)
             case ["logs", *_]:
-                return "".join(f"{name} | its own error\n" for name in names if not self.healthy([name]))
+                lines = ["its own error", *['{"level":"info","msg":"request"}'] * 50]
+                return "".join(
+                    f"{name} | {line}\n" for name in names if not self.healthy([name]) for line in lines
+                )
             case ["exec", _, name, *command]:
                 if not self.healthy([name]):
                     raise RefusedError(f"{name} is not running")
+                if "dsn" in command:
+                    return f"host={self.primaries[-1]} port=5432\n"
                 return variables.get("LOG_STATE", "open") if "log-state" in command else f"ran on {name}\n"
             case ["run", *_, "preflight"]:
                 return self._check_settings(variables)
@@ -165,6 +176,13 @@ class Engine(socketserver.TCPServer):
                 return "the signing key"
             case [name, "needs-restore"]:
                 return "yes" if re.search(variables.get("EMPTY", "^$"), f"{name} ") else "no"
+            case [_, "check-backup", *_, source]:
+                trial = self.trials.get(source.partition("=")[2], (1, 1))
+                if trial is None:
+                    raise RefusedError("it is stale")
+                return "Restorable: {} entries on timeline {}; a remark.\n".format(*trial)
+            case [name, "-"]:
+                return f"checked in {self._image(self._tagged(name, variables))} with {variables['DB_PASSWORD']}\n"
             case ["setup", "next-step", *_]:
                 with (
                     patch("sys.stdin", io.StringIO(text)),
@@ -195,6 +213,9 @@ class Engine(socketserver.TCPServer):
             if not is_current or "--force-recreate" in options:
                 self.containers[name] = Instance(image, own, image == "broken" and name in NODES)
                 self.replaced.append(name)
+                if old and name == self.primaries[-1]:
+                    servers = layout.POSTGRES.members
+                    self.primaries.append(servers[(servers.index(name) + 1) % len(servers)])
         for name in names:
             lacks_majority = name in layout.ETCD.members and len(self.healthy(layout.ETCD.members)) < 2
             if "--wait" in options and (lacks_majority or not self.healthy([name])):

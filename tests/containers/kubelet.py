@@ -25,7 +25,9 @@ class Kubelet:
         return self._client.get("pods", params=selector).json()["items"]
 
     def set_status(self, pod, fails):
-        status = {"phase": "Running", "conditions": [{"type": "Ready", "status": str(not fails)}]}
+        # Ready since long ago, so that no rollout pauses.
+        ready = {"type": "Ready", "status": str(not fails), "lastTransitionTime": "2020-01-01T00:00:00Z"}
+        status = {"phase": "Running", "conditions": [ready]}
         if "job-name" in pod["metadata"]["labels"]:
             ended = {
                 "name": pod["spec"]["containers"][0]["name"],

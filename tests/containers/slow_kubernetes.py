@@ -151,12 +151,12 @@ def test_the_setup_job_may_create_every_secret_that_a_pod_needs(folder, monkeypa
         "secret",
         "generic",
         "zkp-ledger-secrets",
-        "--from-literal=jwt-secret=the operator's",
+        "--from-literal=jwt-secret=the operator's, which is long enough",
     )
     with contextlib.closing(provisioning.KubernetesSecrets(folder)) as store:
         assert provisioning.provide(store, "kubernetes")
         assert provisioning.provide(store, "kubernetes") == []
-        assert store.read("secrets")["jwt-secret"] == "the operator's"
+        assert store.read("secrets")["jwt-secret"] == "the operator's, which is long enough"
     stored = stored_secrets(folder)
     for pod in items(folder, "pods"):
         assert {

@@ -9,6 +9,7 @@ import shutil
 import ssl
 import subprocess
 import sys
+from collections import Counter
 from pathlib import Path
 
 import httpx
@@ -17,7 +18,7 @@ import trustme
 import yaml
 from cryptography import x509
 
-from tests.server.services import etcd
+from tests.server.services import etcd, program
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy.containers import (
     compose,
@@ -30,7 +31,7 @@ from zkp_nb.server.deploy.containers import (
     services,
 )
 from zkp_nb.server.deploy.containers.context import Container
-from zkp_nb.server.deploy.containers.database_url import database_password
+from zkp_nb.server.deploy.containers.database_url import Login, parse_database_url
 from zkp_nb.server.settings import Settings
 
 ROOT = Path(__file__).parents[2]
@@ -44,7 +45,7 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the containers 
 
 
 def test_the_files_are_what_the_generator_writes():
-    paths = [ROOT / "docker-compose.production.yml", *(ROOT / "k8s").rglob("*.*")]
+    paths = [ROOT / "docker-compose.production.yml", *filter(Path.is_file, (ROOT / "k8s").rglob("*"))]
     found = {path.relative_to(ROOT).as_posix(): path.read_text("utf-8") for path in paths}
     assert found == manifests.generated(), "run: python -m zkp_nb.server.deploy.containers.manifests"
 
@@ -136,13 +137,14 @@ def test_a_node_on_compose_accepts_its_settings(name, tmp_path, monkeypatch):
 def test_a_node_on_kubernetes_accepts_its_settings(name, tmp_path, monkeypatch):
     (spec,) = KUBERNETES["Deployment", name]["spec"]["template"]["spec"]["containers"]
     filled = SECRETS | {
-        "DATABASE_URL": "postgresql://zkp_ledger:p%40ss@postgres/zkp_ledger",
+        "DATABASE_URL": "postgresql://user:p%40ss@postgres:5432/db",
         "ZKP_LEDGER_NODE_ID": "pod",
         **KUBERNETES["ConfigMap", "zkp-ledger-dask"]["data"],
     }
     variables = {each["name"]: each.get("value") or filled.get(each["name"], "") for each in spec["env"]}
     settings = settings_of(container_of(tmp_path, "kubernetes", "node", variables), monkeypatch)
     assert settings.secrets.db_password.get_secret_value() == "p@ss"
+    assert (settings.database.user, settings.database.name) == ("user", "db")
     ports = {each["name"]: each["containerPort"] for each in spec["ports"]}
     assert ports == {"api": settings.server.address[1], "metrics": settings.monitoring.prometheus_port}
     assert spec["readinessProbe"]["httpGet"] == {"path": "/health/ready", "port": ports["metrics"]}
@@ -234,8 +236,8 @@ def test_the_image_alone_is_a_single_node(tmp_path, monkeypatch):
         ("postgresql://zkp_ledger:s3cret@postgres.billing.svc/zkp_ledger", "a host other"),
         ("postgresql://zkp_ledger:s3cret@postgres,elsewhere/zkp_ledger", "a host other"),
         ("postgresql://zkp_ledger:s3cret@postgres:6432/zkp_ledger", "a port other"),
-        ("postgresql://me:s3cret@postgres/zkp_ledger", "a user other"),
-        ("postgresql://zkp_ledger:s3cret@postgres/billing", "a database other"),
+        ("postgresql://postgres:s3cret@postgres/zkp_ledger", "a reserved user"),
+        ("postgresql://zkp_ledger:s3cret@postgres/a%22b", "only letters"),
         ("postgresql://zkp_ledger:s3cret@postgres/zkp_ledger?host=elsewhere", "parameters"),
         ("postgresql://zkp_ledger@postgres/zkp_ledger", "no password"),
         ("postgresql://zkp_ledger:s3cret/x@postgres/zkp_ledger", "not a valid URL"),
@@ -258,7 +260,7 @@ def test_another_database_is_refused(url, cause):
     ],
 )
 def test_the_own_database_is_accepted_under_each_of_its_names(place):
-    assert database_password(f"postgres://zkp_ledger:p%40ss@{place}") == "p@ss"
+    assert parse_database_url(f"postgres://zkp_ledger:p%40ss@{place}") == Login("p@ss")
 
 
 def test_the_setup_job_refuses_another_database(tmp_path):
@@ -266,6 +268,53 @@ def test_the_setup_job_refuses_another_database(tmp_path):
     store.write("secrets", {"database-url": "postgresql://zkp_ledger:s3cret@postgres.example.org/zkp_ledger"})
     with pytest.raises(ZkpError, match="a host other"):
         provisioning.provide(store, "kubernetes")
+
+
+def test_a_short_secret_is_refused_before_any_pod_can_start(tmp_path):
+    store = provisioning.Volumes(tmp_path)
+    store.write(
+        "secrets", {"database-url": "postgresql://user:pass@postgres:5432/db", "jwt-secret": "s3cret"}
+    )
+    with pytest.raises(provisioning.SecretRefused, match="6 characters") as caught:
+        provisioning.provide(store, "kubernetes")
+    assert "s3cret" not in str(caught.value)
+    assert [path.name for path in tmp_path.iterdir()] == ["secrets"]
+    (tmp_path / "secrets/jwt-secret").unlink()
+    assert provisioning.provide(store, "kubernetes")
+    assert provisioning.provide(store, "kubernetes") == []
+    store.write("secrets", {"database-url": "postgresql://user:pass@postgres/renamed"})
+    with pytest.raises(provisioning.SecretRefused, match="user:PASSWORD@postgres/db"):
+        provisioning.provide(store, "kubernetes")
+
+
+def test_the_shipped_settings_apply_until_the_operator_gives_others(tmp_path):
+    container = Container({}, tmp_path)
+    config = provisioning.Volumes(container.path(layout.HOME))
+    config.write("config", yaml.safe_load((ROOT / "k8s/05-settings.yaml").read_text())["data"])
+    assert container.settings("server")["drain_delay_seconds"] == 5
+    config.write("config", {"production.toml": "server.drain_delay_seconds = 7"})
+    assert container.settings("server")["drain_delay_seconds"] == 7
+
+
+@pytest.mark.parametrize("folder", ["k8s", "deploy/small"])
+def test_the_manual_states_each_size(folder):
+    def amount(text):
+        number, unit = re.fullmatch(r"(\d+)(\D+)", text).groups()
+        return int(number) / {"m": 1000, "Mi": 1024, "Gi": 1}[unit]
+
+    built = subprocess.check_output([program("kubectl"), "kustomize", ROOT / folder])
+    total = Counter()
+    for manifest in yaml.safe_load_all(built):
+        if manifest["kind"] == "ConfigMap":
+            assert manifest["data"]["production.toml"] == (ROOT / "config/production.toml").read_text()
+        elif manifest["kind"] in ("Deployment", "StatefulSet"):
+            spec = manifest["spec"]
+            claims = [claim["spec"] for claim in spec.get("volumeClaimTemplates", ())]
+            for user in (*spec["template"]["spec"]["containers"], *claims):
+                for name, text in user["resources"]["requests"].items():
+                    total[name] += amount(text) * spec["replicas"]
+    row = "| {cpu:.2f} | {memory:.2f} GiB | {storage:.0f} GiB |".format_map(total)
+    assert row in (ROOT / "docs/deployment.md").read_text()
 
 
 def test_no_restore_begins_while_the_database_has_a_primary_or_etcd_is_down(tmp_path, monkeypatch):
@@ -296,6 +345,7 @@ def test_nginx_has_the_announced_nodes(tmp_path):
     services.nginx(container)
     text = (container.etc / "nginx.conf").read_text()
     assert sorted(re.findall(r":(\d+) weight=(\d)", text)) == [("8080", "3"), ("8081", "2"), ("8082", "2")]
+    assert "worker_processes 2;" in text
     assert f"listen {COMPOSE['nginx']['ports'][0].rpartition(':')[2]} ssl" in text
 
 
@@ -376,8 +426,8 @@ def test_the_operators_certificate_is_checked_and_kept(tmp_path):
     ],
 )
 def test_deploy_sh_names_everything_that_is_missing(command, variables, messages, tmp_path):
-    for program in ("bash", "cat", "dirname"):
-        (tmp_path / program).symlink_to(shutil.which(program))
+    for name in ("bash", "cat", "dirname"):
+        (tmp_path / name).symlink_to(shutil.which(name))
     environment = variables | {"PATH": os.fspath(tmp_path)}
     done = subprocess.run([ROOT / "deploy.sh", command], env=environment, capture_output=True, text=True)
     assert done.returncode != 0

@@ -122,10 +122,37 @@ def test_repeated_failing_updates_cost_one_node_and_are_undone(server, settings)
 
 
 def test_a_run_that_changes_nothing_keeps_the_way_back(server):
-    assert [server.deploy(), server.deploy(), server.deploy("rollback")] == [0, 0, 0], server.output
+    assert [server.deploy(SOURCE="good#1"), server.deploy(SOURCE="good#2")] == [0, 0], server.output
+    assert server.engine.replaced == []
+    assert server.deploy("rollback") == 0, server.output
+    assert len(server.engine.primaries) == 3  # It moved once in the update, and once in the rollback.
     assert images(server) == {"by hand"}
     assert server.deploy("rollback") == 1
     assert "no earlier deployment" in server.output
+
+
+def test_a_rollback_changes_nothing_unless_the_earlier_image_reads_the_data(server):
+    def state():
+        files = {path: path.read_bytes() for path in server.checkout.rglob("*") if path.is_file()}
+        return files, dict(server.engine.images), dict(server.engine.containers)
+
+    del server.engine.containers["grafana"]  # So the earlier deployment has no password for it.
+    assert server.deploy(DB_PASSWORD="new") == 0, server.output
+    before = state()
+    for code, message in (("3", "has a newer format"), ("1", "rollback --unchecked")):
+        assert server.deploy("rollback", FAILS="--entrypoint python", CODE=code) == 1
+        assert message in server.output
+        assert state() == before
+    assert server.deploy("rollback", **NO_SECRETS) == 0, server.output
+    checks = [line for line in server.output.splitlines() if line.startswith("checked in")]
+    assert checks == ["checked in by hand with new", "checked in by hand with p"]
+    assert images(server) == {"by hand"}
+
+
+def test_an_unchecked_rollback_needs_no_database(server):
+    assert server.deploy() == 0
+    assert server.deploy("rollback", "--unchecked", FAILS="--entrypoint python") == 0, server.output
+    assert images(server) == {"by hand"}
 
 
 def test_the_order_respects_a_new_password_and_a_late_failure():

@@ -23,10 +23,11 @@ KUBECTL = r"""#!/usr/bin/env bash
 call=$*
 echo "${call#--namespace zkp-ledger }" >>"$HOME/calls"
 case "$*" in
-    *"-f -") cat >/dev/null ;;
+    *"-f -"*) cat >/dev/null ;;
     "get --raw /version") echo '"minor": "34"' ;;
     *zkp-ledger-options*go-template*) echo "S3_ENDPOINT eA==" && printf '%s eA==\n' S3_{BUCKET,ACCESS_KEY,SECRET_KEY} ;;
-    *"get statefulset/postgres"*) echo 3 ;;
+    *"get statefulset/postgres"*replicas*) echo 3 ;;
+    *"logs job/check-backup") echo "${TRIAL-Restorable: 1 entries on timeline 1.}" ;;
     *"get deployment/zkp-ledger-primary"*replicas*) echo 1 ;;
     *"get deployment/zkp-ledger-secondary"*) echo 5 ;;
     *"get pvc/absent"*) ;;
@@ -189,9 +190,11 @@ def test_a_host_folder_is_mounted_and_checked_before_anything_stops(server):
     assert server.recover("--restore-from=old backups", "--to-time", time, "--backup=LABEL") == 0
     run = f"run --rm --no-deps -T --volume {server.folder}/old backups:/opt/zkp-ledger/restore:ro,z postgres-primary"
     options = f"--to-time={time} --backup=LABEL --restore-from=/opt/zkp-ledger/restore"
-    assert server.called("restore-from|^stop|set-aside") == [
+    assert server.called("restore-from|^stop|archive-wal|set-aside") == [
         f"{run} check-backup {options}",
-        f"stop {RUNNING}",
+        "stop zkp-ledger-primary",
+        "run --rm --no-deps -T postgres-primary archive-wal",
+        "stop postgres-primary postgres-standby",
         f"{run} restore {options}",
         "run --rm --no-deps -T postgres-standby set-aside",
         "run --rm --no-deps -T postgres-standby-2 set-aside",
@@ -210,8 +213,47 @@ def test_a_host_folder_is_mounted_and_checked_before_anything_stops(server):
 def test_a_bad_location_stops_nothing(server, location, fails, message):
     assert server.recover(f"--restore-from={location}", FAILS=fails, BACKUP_PASSPHRASE="w" * 16) == 1
     assert message in server.output
-    assert server.called("^(stop|up) ") == []
+    assert server.called("^stop |^up (?!.*--no-recreate etcd-1 etcd-2 etcd-3$)") == []
     assert not (server.checkout / ".env").exists()
+    assert not (server.checkout / ".deploy").exists()
+
+
+@pytest.mark.parametrize(
+    ("local", "in_s3", "chosen"),
+    [((9, 3), (10, 2), "s3://b"), ((9, 2), (9, 3), "s3://b"), ((9, 2), None, "/opt/zkp-ledger/backups")],
+)
+def test_a_restore_takes_the_longest_history(server, local, in_s3, chosen):
+    server.engine.trials = {"/opt/zkp-ledger/backups": local, "s3://b": in_s3}
+    assert server.recover(**S3) == 0, server.output
+    assert [call.split("=")[-1] for call in server.called("primary restore")] == [chosen]
+
+
+def test_listing_the_backups_stops_nothing(server):
+    server.engine.trials = {"s3://b": (12, 3)}
+    assert server.recover("--list", **S3) == 0, server.output
+    assert "s3://b: 12 entries on timeline 3" in server.output
+    assert server.called("^stop|primary restore|setup setup") == []
+    assert server.recover("--list", "--kubernetes") == 0, server.output
+    assert re.findall(r"^(\S+//\S+): 1 entries", server.output, re.MULTILINE) == [
+        *(f"pvc://backups-postgres-{number}" for number in range(3)),
+        "s3://x",
+    ]
+    assert server.called("^scale") == []
+
+
+def test_an_image_that_cannot_compare_a_backup_restores_nothing(server):
+    assert server.recover("--kubernetes", TRIAL="It can be restored from.") == 1
+    assert "Export the ZKP_TAG" in server.output
+    assert server.called("^scale") == []
+
+
+@pytest.mark.parametrize(
+    ("version", "code"), [("3.2.57(1)-release", 1), ("4.3.48", 1), ("4.4.20", 0), ("10.0.1", 0)]
+)
+def test_an_old_bash_is_refused(version, code):
+    command = ["bash", "-c", f'BASH_VERSION="{version}"; source "$0" --help', ROOT / "deploy.sh"]
+    done = subprocess.run(command, capture_output=True, text=True)
+    assert (done.returncode, "needs bash 4.4" in done.stderr) == (code, bool(code))
 
 
 @pytest.mark.parametrize(

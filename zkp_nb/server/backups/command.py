@@ -22,7 +22,7 @@ RESUME_ADVICE = (
     " If etcd was lost, see `zkp backups resume --help`."
 )
 
-_READ_ONLY = "This database can be read, but never signs again, and leaves the backups as they are."
+READ_ONLY = "This database can be read, but never signs again, and leaves the backups as they are."
 
 _PATH = click.Path(path_type=Path, resolve_path=True, readable=False)
 
@@ -49,7 +49,7 @@ def _server(command: Callable[..., None]) -> Callable[..., None]:
     return command
 
 
-def _source(command: Callable[..., None]) -> Callable[..., None]:
+def source_options(command: Callable[..., None]) -> Callable[..., None]:
     """The options that say what to restore."""
     for option in (
         _config,
@@ -161,7 +161,7 @@ def list_(location: str, config: Path | None) -> None:
 
 
 @backups.command()
-@_source
+@source_options
 @click.option("--into", type=_PATH, required=True, help="The data folder of PostgreSQL or of a single node.")
 @click.option("--replace", is_flag=True, help="Move aside what the folder holds, once the restore succeeded.")
 def restore(into: Path, replace: bool, **source: Any) -> None:
@@ -178,7 +178,7 @@ def restore(into: Path, replace: bool, **source: Any) -> None:
 
 
 @backups.command()
-@_source
+@source_options
 @click.option(
     "--scratch",
     type=click.Path(path_type=Path, exists=True, file_okay=False, writable=True, resolve_path=True),
@@ -223,7 +223,7 @@ def _restore(
         target = module.Target(time, wal_from, timeline, label)
         restored = module.restore(place, into, target, database, click.echo, _warn)
         sizes, previous = restored.sizes, restored.previous
-        last = " ".join([*restored.missing, _READ_ONLY]) if restored.missing else RESUME_ADVICE
+        last = " ".join([*restored.missing, READ_ONLY]) if restored.missing else RESUME_ADVICE
     _report(sizes)
     if previous is not None:
         click.echo(f"The former data is in {previous}")

@@ -33,12 +33,14 @@ class Restored:
         sizes: the number of entries of each log, by name.
         missing: a sentence for each log that is known to have signed more.
         previous: where the former content of the folder is now.
+        timeline: the one that was replayed.
     """
 
     backup: Backup
     sizes: dict[str, int]
     missing: list[str]
     previous: Path | None
+    timeline: int
 
 
 @contextmanager
@@ -73,11 +75,13 @@ def restore(
     say: Callable[[str], object] = lambda _: None,
     warn: Callable[[str], object] = lambda _: None,
     signed: Sequence[bytes] = (),
+    approve: Callable[[Restored], object] = lambda _: None,
 ) -> Restored:
     """Make `into` a data folder of PostgreSQL whose logs were checked and sign nothing yet.
 
     It is not touched unless all went well; then what it held is moved aside. If the newest backup is damaged,
     `warn` is told, and an older one is used with the WAL since. `signed` are checkpoints that it should contain.
+    `approve` sees the result before it replaces anything, and may raise.
 
     Raises:
         BackupError: there is no backup, a file of it cannot be had, the target was not reached, or the target names
@@ -112,7 +116,7 @@ def restore(
                     missing |= logs.missing(stored, signed)
                 raise_fence(session, list(missing))
                 archiving.follow_fence(session, folder)
-            return Restored(backup, sizes, list(missing.values()), None)
+            return Restored(backup, sizes, list(missing.values()), None, tip.branch.timeline)
 
         def follow(tip: Tip) -> Restored:
             required = required_checkpoints(tips, tip, target, warn)
@@ -126,6 +130,7 @@ def restore(
                 break
         else:
             restored = follow(last)
+        approve(restored)
         previous = None
         if into.exists() and any(into.iterdir()):
             previous = into.rename(f"{into}.before-{datetime.now(UTC):%Y%m%dT%H%M%SZ}")

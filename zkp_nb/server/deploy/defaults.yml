@@ -43,6 +43,7 @@ alert_time_scale: 1           # multiplies every waiting time and window of the 
 # What clients see; the operator's own certificate, chain and key in one text, belongs into the vault under this name.
 public_certificate: "{{ machine_certificates[inventory_hostname] }}"
 public_listen: 443
+nginx_workers: auto
 # Open between the machines only; that of Prometheus to its own machine only. The defaults are in topology.py.
 ports: "{{ 'PORTS' | ledger_constant }}"
 probes: "{{ 'PROBES' | ledger_constant }}"

@@ -147,20 +147,26 @@ def run(container: Container, arguments: Sequence[str]) -> int:
             provisioning.forget_certificate(volumes, container.environment.get("ZKP_PUBLIC_NAME", ""))
         case ["preflight"]:
             return _preflight(container)
-        case ["next-step", names, updated, rotated]:
+        case ["next-step", names, updated, rotated, *primary]:
             health = rollout.read_health(sys.stdin.read())
             step = rollout.next_step(
-                names.split(), updated.split(), health, new_password="DB_PASSWORD" in rotated
+                names.split(),
+                updated.split(),
+                health,
+                new_password="DB_PASSWORD" in rotated,
+                primary="".join(primary),
             )
             print(step.action, *step.services)
         case ["log-state"]:
-            print("fenced" if nodes.is_fenced(container) else "open")
+            print(nodes.log_state(container))
         case ["forget", name]:
             nodes.announcement(container, name).unlink(missing_ok=True)
         case ["needs-restore"]:
             print("yes" if recovery.is_needed(container) else "no")
         case ["check-backup", *options]:
             recovery.check_backup(container, options)
+        case ["archive-wal"]:
+            recovery.archive_wal(container)
         case ["restore", *options]:
             recovery.restore(container, options)
         case ["set-aside"]:
@@ -178,4 +184,6 @@ if __name__ == "__main__":
         sys.exit(run(Container(dict(os.environ)), sys.argv[1:]))
     except ZkpError as error:
         log("error", str(error))
+        if isinstance(error, provisioning.SecretRefused):
+            sys.exit(layout.EXIT_REFUSED)
         sys.exit(3 if isinstance(error, recovery.RestoreUnfinished) else 1)  # deploy.sh tells them apart

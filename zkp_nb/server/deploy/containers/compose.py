@@ -10,6 +10,7 @@ from zkp_nb.server.deploy.containers.layout import Probe, Service
 _IMAGES: Final = {layout.NODE_IMAGE: "node", layout.SERVICES_IMAGE: "services"}
 _BACKUP_FOLDER: Final = f"${{ZKP_BACKUP_FOLDER:-./backups}}:{layout.BACKUPS}:z"
 _NODE_MEMORY: Final = f"${{ZKP_NODE_MEMORY:-{layout.MEMORY_LIMIT_MB}m}}"
+_MIRRORS: Final = ("PIP_INDEX_URL", "NPM_CONFIG_REGISTRY", "RUSTUP_DIST_SERVER", "CRATES_INDEX_URL")
 _SETTINGS: Final = f"./config:{layout.CONFIG}:ro,z"
 
 
@@ -43,7 +44,7 @@ def _built(image: str) -> dict[str, Any]:
         "context": ".",
         "dockerfile": "Dockerfile.production",
         "target": _IMAGES[image],
-        "args": ["BASE_IMAGE", "WHEEL"],
+        "args": ["BASE_IMAGE", "WHEEL", *_MIRRORS],
     }
     return {"build": build}
 

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import os
 import signal
 import subprocess
 import sys
 import tomllib
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 from typing import Any, Final
@@ -15,7 +17,7 @@ from typing import Any, Final
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy.configuration import Configuration
 from zkp_nb.server.deploy.containers import layout
-from zkp_nb.server.deploy.containers.database_url import database_password
+from zkp_nb.server.deploy.containers.database_url import Login, parse_database_url
 from zkp_nb.server.deploy.containers.provisioning import SHARED
 from zkp_nb.server.deploy.topology import PORTS, Member, Port, Topology
 from zkp_nb.util.encoding import decode_text
@@ -79,7 +81,9 @@ class Container:
     def settings_file(self) -> Path:
         """The operator's settings, which may be absent. On Compose, deploy.sh keeps a copy that it has checked."""
         checked = self.path(layout.CONFIG / ".deployed" / f"{self.environment.get('ZKP_REVISION', '')}.toml")
-        return checked if checked.exists() else self.path(layout.CONFIG / "production.toml")
+        own = self.path(layout.CONFIG / "production.toml")
+        shipped = self.path(layout.CONFIG / layout.SHIPPED_SETTINGS)
+        return next((path for path in (checked, own, shipped) if path.exists()), own)
 
     def settings(self, section: str) -> dict[str, Any]:
         """Returns a section of the operator's settings."""
@@ -90,11 +94,15 @@ class Container:
         except ValueError as error:
             raise ZkpError("config/production.toml is not valid TOML.", why=f"{error}.") from None
 
-    def database_password(self) -> str:
-        """Returns the nodes' password, from `DB_PASSWORD` or `DATABASE_URL`."""
+    def login(self) -> Login:
+        """Returns the nodes' access to PostgreSQL, from `DB_PASSWORD` or `DATABASE_URL`."""
         if "DATABASE_URL" not in self.environment:
-            return self.variable("DB_PASSWORD")
-        return database_password(self.environment["DATABASE_URL"])
+            return Login(self.variable("DB_PASSWORD"))
+        return parse_database_url(self.environment["DATABASE_URL"])
+
+    def database_password(self) -> str:
+        """Returns the nodes' password."""
+        return self.login().password
 
     def configure(self, service: layout.Service, *more: Member, **variables: Any) -> Configuration:
         """Returns the configuration of this container, which is the first of `more` if there are any."""
@@ -145,6 +153,18 @@ class Container:
             *(sys.executable, "-m", "zkp_nb.server.deploy.exporter", f"--listen=0.0.0.0:{port}"),
             *(f"--certificate={self.etc / name}.pem", f"--authority={self.etc / 'authority.pem'}", *options),
         ]
+
+
+@contextmanager
+def process_environment(variables: Mapping[str, str]) -> Iterator[None]:
+    """Sets variables meanwhile, for code that reads its settings from the environment."""
+    before = dict(os.environ)
+    os.environ.update(variables)
+    try:
+        yield
+    finally:
+        os.environ.clear()
+        os.environ.update(before)
 
 
 def log(level: str, message: str) -> None:

@@ -14,14 +14,16 @@ from zkp_nb.server.deploy.configuration import Configuration
 from zkp_nb.server.deploy.containers import layout
 from zkp_nb.server.deploy.containers.context import Container, Start, log
 from zkp_nb.server.deploy.containers.nodes import variables_for
-from zkp_nb.server.settings import DatabaseSection
 
 
 def configure(container: Container) -> Configuration:
     """Writes this server's certificates, and returns its configuration."""
     container.write_certificates("patroni")
-    quoted = container.database_password().replace("'", "''")  # for the string literal in database.sql
-    return container.configure(layout.POSTGRES, database_password=quoted)
+    login = container.login()
+    quoted = login.password.replace("'", "''")  # for the string literal in database.sql
+    return container.configure(
+        layout.POSTGRES, database_password=quoted, database_user=login.user, database_name=login.database
+    )
 
 
 def data_folder(configuration: Configuration) -> Path:
@@ -82,7 +84,7 @@ def start(container: Container) -> Start:
     backups = [
         *("zkp", "backups", "run", "--pgdata", str(data_folder(configuration)), "--socket-folder", sockets),
         *("--port", str(port), "--pgbackrest-config", str(pgbackrest)),
-        *("--metrics-file", str(container.etc / "backups.prom")),
+        *("--metrics-file", str(container.etc / "backups.prom"), "--database", container.login().database),
     ]
     exporter = container.exporter(
         "patroni",
@@ -103,7 +105,7 @@ def start(container: Container) -> Start:
 
 def _set_password(container: Container, sockets: str, port: int) -> bool:
     """Makes the database follow a changed password. Returns False until this server is the primary."""
-    role = DatabaseSection().user
+    role = container.login().user
     try:
         with psycopg.connect(
             host=sockets,

@@ -21,6 +21,8 @@ _NAME: Final = "app.kubernetes.io/name"
 _COMPONENT: Final = "app.kubernetes.io/component"
 _DASK_MAP: Final = "zkp-ledger-dask"
 """While this config map exists, nodes that start use the Dask cluster."""
+_NODE_PAUSE_SECONDS: Final = 35
+"""A node outlives the start of its successor by so long, since nginx finds nodes by DNS, and CoreDNS caches for 30."""
 _CONFINED: Final = {
     "allowPrivilegeEscalation": False,
     "readOnlyRootFilesystem": True,
@@ -44,7 +46,11 @@ def files() -> dict[str, list[Manifest]]:
     for service in layout.SERVICES:
         if not service.is_dask:
             found[f"30-{service.name}.yaml"] = [_service(service), _workload(service), *_budget(service)]
-    found |= _dask() | _restore() | {"update/preflight.yaml": [_preflight()]}
+    found |= (
+        _dask()
+        | _restore()
+        | {"update/preflight.yaml": [_preflight()], "update/check-data.yaml": _check_data()}
+    )
     nodes = {"matchLabels": {_COMPONENT: "node"}}
     metrics = [{"name": "metrics", "port": layout.PRIMARY.ports["metrics"]}]
     every_node = {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": nodes["matchLabels"]}
@@ -63,6 +69,11 @@ def files() -> dict[str, list[Manifest]]:
     every_nginx = every_node | {"selector": {_NAME: layout.NGINX.name}, "ports": metrics}
     found["30-nginx.yaml"].append(_object("v1", "Service", layout.ALL_NGINX, spec=every_nginx))
     return dict(sorted(found.items()))
+
+
+def shipped_settings(text: str) -> Manifest:
+    """The config map with the text of config/production.toml."""
+    return _object("v1", "ConfigMap", "zkp-ledger-config", data={layout.SHIPPED_SETTINGS: text})
 
 
 def _dask() -> dict[str, list[Manifest]]:
@@ -126,23 +137,52 @@ def _preflight() -> Manifest:
     return _object("batch/v1", "Job", "preflight", spec=spec)
 
 
+def _check_data() -> list[Manifest]:
+    """A job with a node's settings. deploy.sh gives it the earlier image, and scripts/deploy/check_data.py."""
+    name = "check-data"
+    node = layout.PRIMARY
+    volumes = _volumes(node) | {"/check": {"name": "script", "configMap": {"name": name}}}
+    container = _container(name, node.image, (), ("256Mi", node.resources[1], "100m", "1000m")) | {
+        "command": ["python", "/check/check_data.py"],
+        "env": _environment(node),
+        "volumeMounts": _mounts(volumes),
+    }
+    pod = _pod(node.uid) | {
+        "automountServiceAccountToken": False,
+        "restartPolicy": "Never",
+        "containers": [container],
+        "volumes": list(volumes.values()),
+    }
+    template = {"metadata": {"labels": {_NAME: name}}, "spec": pod}
+    spec = {"backoffLimit": 0, "ttlSecondsAfterFinished": 600, "template": template}
+    return [*_job_policies(name, layout.POSTGRES), _object("batch/v1", "Job", name, spec=spec)]
+
+
+def _job_policies(job: str, *called: Service, internet: tuple[int, ...] = ()) -> list[Manifest]:
+    """Lets a job connect to the main port of each service."""
+    egress = [_ports(*internet)] if internet else []
+    policies = []
+    for service in called:
+        egress.append({"to": [{"podSelector": _select(service.name)}], **_ports(service.port)})
+        ingress = [{"from": [{"podSelector": _select(job)}], **_ports(service.port)}]
+        policies.append(_policy(f"{service.name}-{job}", _select(service.name), ingress=ingress))
+    return [_policy(job, _select(job), egress=egress), *policies]
+
+
 def _restore() -> dict[str, list[Manifest]]:
     """One object a file where deploy.sh patches it: with the operator's options, and the claims to use."""
-    source, etcd = "--restore-from=s3://$(S3_BUCKET)", layout.ETCD
+    source = "--restore-from=s3://$(S3_BUCKET)"
     claim = _claim(layout.DATA, layout.POSTGRES.volumes[layout.DATA])
     name = f"{layout.DATA.name}-{layout.POSTGRES.name}-0"
     data = {"persistentVolumeClaim": {"claimName": name}}
-    client = _ports(etcd.ports["client"])
-    egress = [{"to": [{"podSelector": _select(etcd.name)}], **client}, _ports(*layout.POSTGRES.internet)]
-    ingress = [{"from": [{"podSelector": _select("restore")}], **client}]
     return {
-        "restore/network-policies.yaml": [
-            _policy("restore", _select("restore"), egress=egress),
-            _policy("etcd-restore", _select(etcd.name), ingress=ingress),
-        ],
+        "restore/network-policies.yaml": _job_policies(
+            "restore", layout.ETCD, layout.POSTGRES, internet=layout.POSTGRES.internet
+        ),
         # On a new cluster, the stateful set later takes over the claim of this name.
         "restore/claim.yaml": [_object("v1", "PersistentVolumeClaim", name, spec=claim["spec"])],
         "restore/check-backup.yaml": [_database_job(("check-backup", source), {"emptyDir": {}})],
+        "restore/archive-wal.yaml": [_database_job(("archive-wal",), {"emptyDir": {}})],
         "restore/restore.yaml": [_database_job(("restore", source), data)],
         "restore/set-aside.yaml": [_database_job(("set-aside",), data)],
     }
@@ -231,6 +271,8 @@ def _workload(service: Service) -> Manifest:
         "template": {"metadata": metadata, "spec": _service_pod(service)},
     }
     spec = {"replicas": _replicas(service), **spec}
+    if service.is_node:
+        spec["minReadySeconds"] = _NODE_PAUSE_SECONDS
     if not service.volumes:
         spec["strategy"] = {"rollingUpdate": {"maxUnavailable": 0, "maxSurge": 1}}
         return _object("apps/v1", "Deployment", service.name, spec=spec)
@@ -248,7 +290,11 @@ def _pod(uid: int) -> Manifest:
         "fsGroupChangePolicy": "OnRootMismatch",  # PostgreSQL refuses a data folder that its group can write
         "seccompProfile": {"type": "RuntimeDefault"},
     }
-    return {"securityContext": context, "enableServiceLinks": False}
+    return {
+        "securityContext": context,
+        "enableServiceLinks": False,
+        "imagePullSecrets": [{"name": "zkp-ledger-registry"}],
+    }
 
 
 def _container(name: str, image: str, command: tuple[str, ...], resources: tuple[str, ...]) -> Manifest:
@@ -385,10 +431,15 @@ def _setup() -> list[Manifest]:
     container["env"] = [{"name": "ZKP_PLATFORM", "value": "kubernetes"}, *_options(("ZKP_PUBLIC_NAME",))]
     pod = _pod(layout.UID) | {
         "serviceAccountName": name,
-        "restartPolicy": "OnFailure",
+        "restartPolicy": "Never",
         "containers": [container],
     }
-    job = {"ttlSecondsAfterFinished": 600, "template": {"metadata": {"labels": {_NAME: name}}, "spec": pod}}
+    refused = {"action": "FailJob", "onExitCodes": {"operator": "In", "values": [layout.EXIT_REFUSED]}}
+    job = {
+        "ttlSecondsAfterFinished": 600,
+        "podFailurePolicy": {"rules": [refused]},
+        "template": {"metadata": {"labels": {_NAME: name}}, "spec": pod},
+    }
     return [
         _object("v1", "ServiceAccount", name),
         _object(f"{rbac}/v1", "Role", name, rules=rules),

@@ -28,6 +28,8 @@ DASK_CERTS: Final = HOME / "dask"
 PUBLIC: Final = HOME / "public"
 """The certificate that clients see."""
 CONFIG: Final = HOME / "config"
+SHIPPED_SETTINGS: Final = "shipped.toml"
+"""The copy of config/production.toml in k8s/. Under a name of its own, applying it never replaces the operator's."""
 MEMBERS: Final = HOME / "members"
 """On Compose, each node announces itself to nginx and Prometheus in a file of this volume."""
 SECRETS: Final = HOME / "secrets"
@@ -54,6 +56,10 @@ NODE_NAME: Final = "zkp-ledger"
 """The name in the certificate of every node, so that a new node needs no new certificate."""
 WEIGHTS: Final = {"primary": 3, "secondary": 2}
 MEMORY_LIMIT_MB: Final = 4096
+NGINX_WORKERS: Final = 2
+"""nginx would start one for each of the machine's processors, whatever its container's limits."""
+EXIT_REFUSED: Final = 4
+"""The exit code after which Kubernetes does not run the setup job again."""
 
 METRICS_SETTING: Final = "ZKP_LEDGER_PROMETHEUS_PORT"
 """The variable that moves the nodes' metrics port on Compose."""
@@ -199,18 +205,32 @@ ETCD: Final = Service(
     calls={"etcd": ("peer",)},
 )
 
+
+def _ask_patroni(path: str) -> Probe:
+    """A command, because Patroni requires a client certificate, which the kubelet's own requests lack."""
+    steps = (
+        "import ssl, http.client as h",
+        f"t = ssl.create_default_context(cafile='{CERTS}/authority.pem')",
+        f"t.load_cert_chain('{CERTS}/server.crt', '{CERTS}/server.key')",
+        f"c = h.HTTPSConnection('localhost', {PORTS['patroni']}, timeout=4, context=t)",
+        f"c.request('GET', '{path}')",
+        "assert c.getresponse().status == 200",
+    )
+    return Probe(PORTS["patroni"], command=("python", "-S", "-c", "; ".join(steps)))
+
+
 # Three servers: a commit needs two, so with only one standby a failover would stop all writes.
 POSTGRES: Final = Service(
     "postgres",
     ("postgres",),
     {"sql": PORTS["postgres"], "patroni": PORTS["patroni"], "backup": BACKUP_METRICS},
-    ready=Probe(PORTS["postgres"], command=("pg_isready", "--host=localhost", "--username=postgres")),
-    live=Probe(PORTS["patroni"]),
+    ready=_ask_patroni(PROBES["patroni"]),
+    live=_ask_patroni("/liveness"),
     members=("postgres-primary", "postgres-standby", "postgres-standby-2"),
     distinct_ports=True,
     certs="postgres",
     secrets=("DB_PASSWORD",),
-    options=(*S3_OPTIONS, "BACKUP_PASSPHRASE"),
+    options=(*S3_OPTIONS, "BACKUP_PASSPHRASE", "ZKP_LEDGER_CLUSTER_ID"),
     volumes={DATA: "50Gi", BACKUPS: "100Gi"},
     calls={"postgres": ("sql", "patroni"), "etcd": ("client",)},
     internet=(443,),

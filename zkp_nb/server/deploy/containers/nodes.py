@@ -7,7 +7,7 @@ import socket
 import time
 import tomllib
 from pathlib import Path
-from typing import Final
+from typing import Final, Literal
 
 import psycopg
 
@@ -16,7 +16,7 @@ from zkp_nb.server.backups.database import Session, fence
 from zkp_nb.server.deploy.containers import dask_cluster, layout
 from zkp_nb.server.deploy.containers.context import Container, Start, log
 from zkp_nb.server.deploy.topology import PORTS, Member
-from zkp_nb.server.settings import DatabaseSection, PerformanceSection
+from zkp_nb.server.settings import PerformanceSection
 from zkp_nb.util.files import write_private
 from zkp_nb.util.memory import CGROUP, cgroup_memory
 
@@ -103,8 +103,10 @@ def _member(container: Container) -> dict[str, str]:
         authority, certificate, key = dask_cluster.certificates(container)
         files = {"dask_authority": authority, "dask_certificate": certificate, "dask_private_key": key}
         found |= variables_for({"crypto": {**files}})
+    login = container.login()
+    found |= variables_for({"database": {"user": login.user, "name": login.database}})
     # The database servers make the backups.
-    return found | {"DB_PASSWORD": container.database_password(), "ZKP_LEDGER_BACKUP__ENABLED": "false"}
+    return found | {"DB_PASSWORD": login.password, "ZKP_LEDGER_BACKUP__ENABLED": "false"}
 
 
 def variables_for(sections: dict[str, dict[str, object]]) -> dict[str, str]:
@@ -119,6 +121,11 @@ def variables_for(sections: dict[str, dict[str, object]]) -> dict[str, str]:
 def start(container: Container) -> Start:
     """Prepares `zkp serve`."""
     variables = environment(container)
+    if container.settings_file.name == layout.SHIPPED_SETTINGS:
+        log(
+            "warning",
+            "using config/production.toml as shipped; to apply edits of it, run ./deploy.sh kubernetes",
+        )
     if "ZKP_PLATFORM" in variables:
         database = _wait_for_database(variables)
         if container.platform == "compose":
@@ -138,23 +145,25 @@ def _address_towards(peer: tuple[str, int]) -> str:
         return str(probe.getsockname()[0])
 
 
-def is_fenced(container: Container) -> bool:
-    """Whether the database was restored, and accepts no entry until `zkp backups resume`."""
+def log_state(container: Container) -> Literal["open", "fenced", "incomplete"]:
+    """A restored log is fenced until `zkp backups resume`. An incomplete one is known to lack signed entries."""
     try:
         with _connect(environment(container)) as connection:
-            return fence(connection) is not None
+            lacking = fence(connection)
     except psycopg.OperationalError as error:
         raise ZkpError("The database does not answer.", why=f"{error}.") from None
+    if lacking is None:
+        return "open"
+    return "incomplete" if lacking else "fenced"
 
 
 def _connect(variables: dict[str, str]) -> Session:
-    default = DatabaseSection()
     servers = [each.rpartition(":") for each in json.loads(variables["ZKP_LEDGER_DATABASE__HOSTS"])]
     return psycopg.connect(
         host=",".join(host for host, _, _ in servers),
         port=",".join(port for _, _, port in servers),
-        user=default.user,
-        dbname=default.name,
+        user=variables["ZKP_LEDGER_DATABASE__USER"],
+        dbname=variables["ZKP_LEDGER_DATABASE__NAME"],
         password=variables["DB_PASSWORD"],
         sslmode="verify-ca",
         sslrootcert=variables["ZKP_LEDGER_DATABASE__TLS_AUTHORITY"],

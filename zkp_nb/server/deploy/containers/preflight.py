@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import subprocess
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from datetime import UTC, datetime
 from ipaddress import ip_address
@@ -21,7 +21,7 @@ from cryptography import x509
 from zkp_nb.server.auth import Authenticator
 from zkp_nb.server.backups.config import configured_bucket, next_run
 from zkp_nb.server.deploy.containers import database, layout, nodes, provisioning, services
-from zkp_nb.server.deploy.containers.context import Container
+from zkp_nb.server.deploy.containers.context import Container, process_environment
 from zkp_nb.server.settings import Settings, SettingsError
 from zkp_nb.server.state import SCHEMA, SqlState
 from zkp_nb.storage.sqlite import Database
@@ -65,7 +65,7 @@ def check_settings(scratch: Container) -> list[str]:
     except (TypeError, ValueError):  # A value of the wrong type breaks the templates, and this names it.
         Settings.load(scratch.settings_file)
         raise
-    with _process_environment(variables):
+    with process_environment(variables):
         settings = Settings.load(scratch.settings_file if scratch.settings_file.exists() else None)
         configured_bucket(settings.backup)
     backup = settings.backup
@@ -81,17 +81,6 @@ def check_settings(scratch: Container) -> list[str]:
             why="Their health checks use the metrics port.",
         )
     return [*_connection_warnings(settings), *_certificate_warnings(scratch)]
-
-
-@contextmanager
-def _process_environment(variables: Mapping[str, str]) -> Iterator[None]:
-    before = dict(os.environ)
-    os.environ.update(variables)
-    try:
-        yield
-    finally:
-        os.environ.clear()
-        os.environ.update(before)
 
 
 def _check_with_programs(scratch: Container, platform: layout.Platform) -> None:

@@ -21,7 +21,8 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy import credentials
 from zkp_nb.server.deploy.containers import jaeger, layout
-from zkp_nb.server.deploy.containers.database_url import database_password
+from zkp_nb.server.deploy.containers.database_url import Login, parse_database_url
+from zkp_nb.server.settings import MIN_SECRET
 from zkp_nb.util.files import write_private
 
 AUTHORITY_NAME: Final = "zkp ledger"
@@ -33,6 +34,16 @@ SHARED: Final = {
     "valkey": ("counters_password",),
 }
 """What a group gets from the group `authority`, besides a certificate."""
+
+
+_RUN_AGAIN: Final = (
+    f"Then run `kubectl -n {layout.NAMESPACE} delete job setup --ignore-not-found`, and repeat your `kubectl apply`"
+    " or `./deploy.sh kubernetes`."
+)
+
+
+class SecretRefused(ZkpError):
+    """A secret of the operator's cannot be used, so another attempt would fail too."""
 
 
 class Store(Protocol):
@@ -107,8 +118,10 @@ def provide(store: Store, platform: layout.Platform, public_name: str = "") -> l
     """Creates what is missing and renews certificates that expire soon. Returns the groups that changed.
 
     Raises:
-        ZkpError: the signing key's group is lost, but the nodes' is not; or `database-url` cannot be used.
+        ZkpError: the signing key's group is lost, but the nodes' is not.
+        SecretRefused: nothing was created, so new pods wait for their secrets instead of crashing.
     """
+    login = _check_operator_secrets(store) if platform == "kubernetes" else None
     changed = []
     root = store.read("authority")
     if "log_signing_key" not in root:
@@ -123,6 +136,8 @@ def provide(store: Store, platform: layout.Platform, public_name: str = "") -> l
         changed.append("authority")
     for group, (wanted, files) in _groups(root, platform, public_name).items():
         present = store.read(group)
+        if login and group == "postgres":
+            files |= {"user": login.user, "database": login.database}
         stem = "tls" if group == "tls" else "server"
         if wanted and _is_due(present.get(f"{stem}.crt"), wanted, root, ours_only=group != "tls"):
             files[f"{stem}.key"], files[f"{stem}.crt"] = _issue(root, wanted)
@@ -131,13 +146,39 @@ def provide(store: Store, platform: layout.Platform, public_name: str = "") -> l
             changed.append(group)
     if _provide_for_dask(store):
         changed.append("dask")
-    if platform == "kubernetes":  # on Compose, these come from the operator's environment
-        for group, files in _operator_secrets().items():
+    if login:  # on Compose, these come from the operator's environment
+        for group, files in _operator_secrets(login).items():
             if missing := {name: files[name] for name in files.keys() - store.read(group).keys()}:
                 store.write(group, missing)
                 changed.append(group)
-        database_password(store.read("secrets")["database-url"])
     return changed
+
+
+def _check_operator_secrets(store: Store) -> Login:
+    """Returns the login of `database-url`, or one with a new password if the operator gave none."""
+    given = store.read("secrets")
+    if "jwt-secret" in given and len(given["jwt-secret"]) < MIN_SECRET:
+        raise SecretRefused(
+            f"The secret jwt-secret has {len(given['jwt-secret'])} characters, and needs at least {MIN_SECRET}.",
+            todo=f"Run `kubectl -n {layout.NAMESPACE} patch secret zkp-ledger-secrets -p 'data: {{jwt-secret: null}}'`"
+            f" to have one generated. {_RUN_AGAIN}",
+        )
+    recorded = store.read("postgres")
+    deployed = Login(
+        secrets.token_urlsafe(32), recorded.get("user", Login.user), recorded.get("database", Login.database)
+    )
+    if "database-url" not in given:
+        return deployed
+    try:
+        login = parse_database_url(given["database-url"])
+    except ZkpError as error:
+        raise SecretRefused(error.what, why=error.why, todo=f"{error.todo} {_RUN_AGAIN}") from None
+    if recorded and (login.user, login.database) != (deployed.user, deployed.database):
+        raise SecretRefused(
+            "The secret database-url names another user or database than this ledger was created with.",
+            todo=f"Write it as postgresql://{deployed.user}:PASSWORD@postgres/{deployed.database}. {_RUN_AGAIN}",
+        )
+    return login
 
 
 def import_authority(store: Store, exported: object) -> None:
@@ -221,8 +262,8 @@ def _new_authority() -> dict[str, str]:
     }
 
 
-def _operator_secrets() -> dict[str, dict[str, str]]:
-    url = f"postgresql://zkp_ledger:{secrets.token_urlsafe(32)}@postgres/zkp_ledger"
+def _operator_secrets(login: Login) -> dict[str, dict[str, str]]:
+    url = f"postgresql://{login.user}:{login.password}@postgres/{login.database}"
     return {
         "secrets": {"database-url": url, "jwt-secret": secrets.token_urlsafe(32)},
         "grafana": {"admin-password": secrets.token_urlsafe(32)},

@@ -1,4 +1,8 @@
-"""The steps of a restore that run in the containers of the PostgreSQL servers."""
+"""The steps of a restore that run in the containers of the PostgreSQL servers.
+
+The trial and the restore itself both compare the restored logs with the high-water marks in etcd, which are the newest
+checkpoints that were signed. The second comparison covers the entries that arrived during the trial.
+"""
 
 from __future__ import annotations
 
@@ -7,29 +11,75 @@ import datetime
 import json
 import os
 import ssl
-import subprocess
 import sys
 import time
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any, Final
 
+import click
 import httpx
+import psycopg
 import yaml
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.server.backups import command, config
+from zkp_nb.server.backups import restore as restoring
+from zkp_nb.server.backups.database import Session, fence
+from zkp_nb.server.backups.replay import Target
 from zkp_nb.server.backups.single import holds_snapshots
 from zkp_nb.server.deploy.configuration import Configuration
 from zkp_nb.server.deploy.containers import layout
-from zkp_nb.server.deploy.containers.context import Container, log
+from zkp_nb.server.deploy.containers.context import Container, log, process_environment
 from zkp_nb.server.deploy.containers.database import backup_environment, configure, data_folder
 
 _ETCD_WAIT_SECONDS: Final = 120
+_ARCHIVE_WAIT_SECONDS: Final = 90
 
 
 class RestoreUnfinished(ZkpError):
     """The data was replaced, so the other servers must not start with theirs."""
+
+
+@dataclass(frozen=True)
+class _Request:
+    """The operator's options."""
+
+    location: str
+    target: Target
+    database: str
+    settings_file: Path | None
+    accepts_loss: bool
+    lists_backups: bool
+
+
+@click.command()
+@command.source_options
+@click.option("--accept-loss", is_flag=True)
+@click.option("--list", is_flag=True)
+def _options() -> None:
+    """Declares the options of a restore in a container."""
+
+
+def _parse_request(container: Container, options: Sequence[str]) -> _Request:
+    try:
+        given = _options.make_context(
+            "restore", [f"--database={container.login().database}", *options]
+        ).params
+    except click.UsageError as error:
+        raise ZkpError(error.format_message(), todo="See ./deploy.sh --help.") from None
+    until = None if given["to_time"] is None else config.parse_time(given["to_time"])
+    return _Request(
+        location=given["location"],
+        target=Target(until, given["wal_from"], given["timeline"], given["label"]),
+        database=given["database"],
+        settings_file=given["config"],
+        accepts_loss=bool(given["accept_loss"] or until or given["timeline"]),
+        lists_backups=given["list"],
+    )
 
 
 def is_needed(container: Container) -> bool:
@@ -44,7 +94,51 @@ def check_backup(container: Container, options: Sequence[str]) -> None:
     Raises:
         ZkpError: a restore with these options would fail.
     """
-    _run_backups(container, "check", *options, "--scratch", str(container.path(layout.DATA)))
+    request = _parse_request(container, options)
+    # In this order, the archive has all that the marks cover, even while clients write.
+    signed = _signed_checkpoints(container)
+    archive_wal(container)
+    with TemporaryDirectory(prefix=".checking-", dir=container.path(layout.DATA)) as scratch:
+        restored = _restore_into(container, Path(scratch, "data"), request, signed)
+    if restored.missing:
+        outcome = "lacks signed entries"
+    else:
+        outcome = "has every signed entry" if signed else "etcd has no checkpoint to compare them with"
+    # deploy.sh compares the locations by this line.
+    click.echo(
+        f"Restorable: {sum(restored.sizes.values())} entries on timeline {restored.timeline}; {outcome}."
+    )
+
+
+def archive_wal(container: Container) -> None:
+    """Has the primary archive its newest WAL, if there is a primary."""
+    deadline = time.monotonic() + _ARCHIVE_WAIT_SECONDS
+    with suppress(psycopg.Error), _connect_to_primary(container) as session:
+        if fence(session) is not None:  # It archives nothing.
+            return
+        [(segment,)] = session.execute("SELECT pg_walfile_name(pg_switch_wal() - 1)").fetchall()
+        waiting = "SELECT 1 FROM pg_ls_archive_statusdir() WHERE name = %s"
+        while session.execute(waiting, [f"{segment}.ready"]).fetchone():
+            if time.monotonic() > deadline:
+                _warn("The primary cannot archive its newest WAL. Its log has pgBackRest's error.")
+                return
+            time.sleep(0.2)
+
+
+def _connect_to_primary(container: Container) -> Session:
+    servers = layout.POSTGRES.addresses(container.platform)
+    return psycopg.connect(
+        host=",".join(servers),
+        port=",".join(map(str, servers.values())),
+        user="postgres",
+        dbname=container.login().database,
+        password=container.secret("postgres_password"),
+        sslmode="verify-ca",
+        sslrootcert=str(container.path(layout.CERTS / "authority.pem")),
+        target_session_attrs="read-write",
+        connect_timeout=5,
+        autocommit=True,
+    )
 
 
 def restore(container: Container, options: Sequence[str]) -> None:
@@ -54,17 +148,16 @@ def restore(container: Container, options: Sequence[str]) -> None:
         ZkpError: nothing was changed, because the database runs, etcd does not answer or the restore failed.
         RestoreUnfinished: the data is replaced, but cannot be started.
     """
+    request = _parse_request(container, options)
     configuration = configure(container)
     data, scope = data_folder(configuration), yaml.safe_load(configuration.render("patroni.yml"))["scope"]
     prefix = f"/service/{scope}/"
     _wait_until_stopped(container, configuration, f"{prefix}leader")
     data.parent.mkdir(parents=True, exist_ok=True)
-    _run_backups(container, "restore", *options, "--into", str(data), "--replace")
+    restored = _restore_into(container, data, request, _signed_checkpoints(container))
+    if restored.previous is not None:
+        click.echo(f"The former data is in {restored.previous}")
     control = data / "global" / "pg_control"
-    if not control.exists():
-        raise RestoreUnfinished(
-            "The restored backup is not one of PostgreSQL.", todo="Restore that of a cluster."
-        )
     # Only Patroni's keys: etcd also holds the newest signed checkpoint, which prevents a fork of the log.
     forgotten = _ask_etcd(container, configuration, "deleterange", key=prefix, range_end=f"/service/{scope}0")
     # With this key, an empty server waits for the restored one instead of creating a new database.
@@ -77,16 +170,59 @@ def restore(container: Container, options: Sequence[str]) -> None:
         )
 
 
-def _run_backups(container: Container, *arguments: str) -> None:
-    for folder in (argument.partition("--restore-from=")[2] for argument in arguments):
-        if folder.startswith("/"):
-            _check_folder(Path(folder))
-    command = ["zkp", "backups", *arguments]
-    if subprocess.run(command, env=backup_environment(container), check=False).returncode:
-        raise ZkpError(
-            "The backup cannot be restored, and the database is unchanged.",
-            why="The message above has the cause.",
-        )
+def _restore_into(
+    container: Container, folder: Path, request: _Request, signed: Sequence[bytes]
+) -> restoring.Restored:
+    def approve(restored: restoring.Restored) -> None:
+        if restored.missing and not request.accepts_loss:
+            raise config.BackupError(
+                "These backups lack entries that were signed, so the database is unchanged.",
+                why=" ".join(restored.missing),
+                todo="Without --restore-from, the restore searches every location. After a failover, wait for the"
+                " new primary's first backup. To give the entries up, add --accept-loss:"
+                " the log then never signs again.",
+            )
+
+    if request.location.startswith("/"):
+        _check_folder(Path(request.location))
+    try:
+        with process_environment(backup_environment(container)):
+            if request.lists_backups:
+                click.Context(command.list_).invoke(
+                    command.list_, location=request.location, config=request.settings_file
+                )
+            location = config.parse_location(request.location, config.load(request.settings_file))
+            restored = restoring.restore(
+                location, folder, request.target, request.database, click.echo, _warn, signed, approve
+            )
+    except OSError as error:
+        raise config.BackupError("The backup cannot be restored.", why=f"{error}.") from None
+    for name, size in restored.sizes.items():
+        click.echo(f"{name}: {size:,} entries, consistent")
+    if restored.missing:
+        _warn(" ".join([*restored.missing, command.READ_ONLY]))
+    return restored
+
+
+def _warn(text: str) -> None:
+    click.echo(f"Warning: {text}", err=True)
+
+
+def _signed_checkpoints(container: Container) -> list[bytes]:
+    """Returns the high-water mark of each log; none if etcd was lost with the database."""
+    configuration = configure(container)
+    cluster = container.environment.get("ZKP_LEDGER_CLUSTER_ID") or configuration["cluster_id"]
+    key = f"/zkp-ledger/{cluster}/checkpoint"
+    deadline = time.monotonic() + _ETCD_WAIT_SECONDS
+    # A namespace's key goes on with "/", and "0" is the next character.
+    while not (answer := _ask_etcd(container, configuration, "range", key=key, range_end=f"{key}0")):
+        if time.monotonic() > deadline:
+            raise ZkpError(
+                "The backups cannot be compared with what was signed, because etcd does not answer.",
+                todo="Start etcd, empty if its data is lost, and restore again.",
+            )
+        time.sleep(2)
+    return [base64.b64decode(mark["value"]) for mark in answer.get("kvs", ())]
 
 
 def _check_folder(folder: Path) -> None:

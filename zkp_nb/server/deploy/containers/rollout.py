@@ -2,6 +2,7 @@
 
 Services that are down come first, and all that are down of one kind start together, because etcd needs a majority to
 become healthy. Healthy services follow one at a time. So no healthy member is replaced while one of its kind is down.
+The database's primary follows its standbys, and hands over to one of them as it stops. So it moves only once.
 """
 
 from __future__ import annotations
@@ -42,15 +43,21 @@ def read_health(listing: str) -> dict[str, Health]:
 
 
 def next_step(
-    services: Collection[str], updated: Collection[str], health: Mapping[str, Health], *, new_password: bool
+    services: Collection[str],
+    updated: Collection[str],
+    health: Mapping[str, Health],
+    *,
+    new_password: bool,
+    primary: str = "",
 ) -> Step:
     """Returns the next step.
 
     Args:
         updated: the services that this run has already started.
         new_password: `DB_PASSWORD` changes, so a new node cannot start before every database server has it.
+        primary: the database server that is the primary now, if that is known.
     """
-    ordered = sorted(services, key=lambda name: (_start_position(name), name))
+    ordered = sorted(services, key=lambda name: (_start_position(name), name == primary, name))
     if failed := [name for name in ordered if name in updated and health.get(name, "down") == "down"]:
         return Step("stop", failed)
     pending = [name for name in ordered if name not in updated or health[name] != "healthy"]

@@ -46,7 +46,12 @@ def nginx(container: Container) -> Start:
         if written == (known, public):
             return False
         configuration = container.configure(
-            layout.NGINX, me, *known, public_listen=layout.HTTPS, status_listen=layout.STATUS
+            layout.NGINX,
+            me,
+            *known,
+            public_listen=layout.HTTPS,
+            status_listen=layout.STATUS,
+            nginx_workers=layout.NGINX_WORKERS,
         )
         container.write("nginx.conf", configuration.render("nginx.conf"))
         container.write("public.pem", public)

@@ -1,0 +1,61 @@
+"""The trial and the restore of both container platforms, on real backups and a real etcd."""
+
+import json
+import os
+import shutil
+
+import psycopg
+import pytest
+
+from tests.backups.conftest import running
+from tests.backups.test_restore import pgbackrest
+from tests.containers.test_manifests import container_of
+from tests.server.services import etcd
+from zkp_nb.errors import ZkpError
+from zkp_nb.server.cluster.coordination import Coordination
+from zkp_nb.server.deploy.containers import layout, recovery
+from zkp_nb.server.settings import ClusterSection
+
+
+def test_a_backup_that_lacks_signed_entries_needs_the_operators_word(folder, monkeypatch, capsys):
+    variables = {"ZKP_PLATFORM": "compose", "ZKP_MEMBER": "postgres-primary", "DB_PASSWORD": "unused"}
+    variables |= {"ZKP_LEDGER_CLUSTER_ID": "ours", "PATH": os.environ["PATH"]}
+    container = container_of(folder, "compose", "postgres", variables)
+    volume = container.path(layout.DATA)
+    volume.mkdir()
+    certificates = folder / "secrets/etcd"
+    parameters, plan = pgbackrest(folder)
+    with running(folder / "data", parameters) as database, etcd(certificates) as endpoint:
+        # The names of the containers do not resolve here.
+        monkeypatch.setattr(
+            recovery,
+            "_connect_to_primary",
+            lambda _: psycopg.connect(database.address, dbname="zkp_ledger", autocommit=True),
+        )
+        endpoints = [endpoint.replace("127.0.0.1", "localhost")]
+        variables["ZKP_LEDGER_CLUSTER__ETCD_ENDPOINTS"] = json.dumps(endpoints)
+        cluster = ClusterSection(
+            cluster_id="ours",
+            etcd_endpoints=endpoints,
+            etcd_authority=certificates / "authority.pem",
+            etcd_certificate=certificates / "server.crt",
+            etcd_private_key=certificates / "server.key",
+        )
+        home_mark, _ = database.append("before the backup")
+        plan.take("full")
+        stale = f"--restore-from={shutil.copytree(folder / 'local', folder / 'stale', symlinks=True)}"
+        _, team_mark = database.append("not yet archived")
+        for key, mark in (("checkpoint", home_mark), ("checkpoint/team", team_mark)):
+            assert Coordination(cluster).swap(key, mark, None)
+
+        recovery.check_backup(container, ["--list", f"--restore-from={folder / 'local'}"])
+        printed = capsys.readouterr().out
+        assert "  full  " in printed
+        assert "Restorable: 4 entries on timeline 1; has every signed entry." in printed
+        for step in (recovery.check_backup, recovery.restore):
+            with pytest.raises(ZkpError, match=r"has 1 entries, but 2 were signed.*--accept-loss"):
+                step(container, [stale])
+        assert not list(volume.rglob("PG_VERSION"))
+        recovery.restore(container, [stale, "--accept-loss"])
+        assert "never signs again" in capsys.readouterr().err
+        assert (volume / "patroni/data/PG_VERSION").exists()
