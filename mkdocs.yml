@@ -134,6 +134,7 @@ nav:
       - specification/meaning.md
       - specification/conditions.md
       - specification/scans.md
+      - specification/shared-circuits.md
       - specification/strict.md
       - specification/floats.md
       - specification/distributions.md

@@ -81,7 +81,8 @@ def test_the_costly_step_is_named(script):
     assert not oversized_outputs(made.method, made.dummies, 500)
     assert [refusal.output for refusal in oversized_outputs(made.method, made.dummies, 10**6)] == ["out"]
     assert setup_size(made.method, made.dummies, None).rows == MAX_DEFAULT_SETUP
-    assert 1500 < source_capacity(made.method, made.dummies, MAX_DEFAULT_SETUP) < 3000
+    # Half of the setup is headroom for longer names.
+    assert 750 < source_capacity(made.method, made.dummies, MAX_DEFAULT_SETUP) < 1500
 
 
 @pytest.mark.slow("methods")

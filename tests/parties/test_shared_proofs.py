@@ -1,6 +1,8 @@
 """A method with many outputs has one receipt for all of them."""
 
 import shutil
+from base64 import b64decode
+from copy import deepcopy
 from pathlib import Path
 from zipfile import ZipFile
 
@@ -10,10 +12,12 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import members_of, party
 from zkp_nb.cli import run
-from zkp_nb.errors import ProofRejected
+from zkp_nb.errors import ProofRejected, ProvingInterrupted
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.methods import shared_proofs
+from zkp_nb.proving.statements.plans import shared
 from zkp_nb.server.node import verify_with_catalogue
+from zkp_nb.verification.entries import verify_entry
 from zkp_nb.views.receiptview import receipt_view
 
 SCRIPT = """\
@@ -73,6 +77,7 @@ def test_one_receipt_confirms_all_outputs(result, capsys):
 
 def test_both_verifiers_refuse_an_edited_value(result):
     file = ReceiptFile.parse(Path(RECEIPT).read_bytes())
+    assert file.entry.statement["parameters"]["shares_circuit"]
     assert len(zkp.verify(file, verifier="reference").published_tables) == 8
     *others, same, empty = file.published_outputs
     (_, sex), *rows = same.rows
@@ -116,9 +121,65 @@ def test_an_edited_file_fails_although_no_receipt_is_named_after_it(result):
 @pytest.mark.slow("methods")
 @pytest.mark.parametrize(("limit", "value", "receipts"), [("MAX_CLAIMS", 7, 2), ("_MAX_CELLS", 110_000, 4)])
 def test_outputs_beyond_a_batch_get_further_receipts(result, monkeypatch, limit, value, receipts):
+    monkeypatch.setattr(shared, "MAX_CELLS", 0)  # Each plan then has a circuit of its own.
     monkeypatch.setattr(shared_proofs, limit, value)
     audit = zkp.check_result(zkp.prove_result("many.handover", out="again"), "many.agreement")
     assert (audit.status, len(audit.trace.receipts)) == ("confirmed", receipts)
+
+
+def test_both_verifiers_refuse_the_proofs_for_other_plans(result):
+    file = ReceiptFile.parse(Path(RECEIPT).read_bytes())
+    statement = deepcopy(file.entry.statement)
+    _, second, third, *_ = (claim["parameters"] for claim in statement["parameters"]["claims"])
+    second["plan"], third["plan"] = third["plan"], second["plan"]
+    forged = file.entry.model_copy(update={"statement": statement})
+    for verifier in ("native", "reference"):
+        with pytest.raises(ProofRejected):
+            verify_entry(
+                forged, file.records(), b64decode(file.verification_key), file.ledger_id, verifier=verifier
+            )
+
+
+@pytest.mark.slow("methods")
+def test_an_interrupted_run_is_resumed(result, monkeypatch):
+    monkeypatch.setattr(shared_proofs, "MAX_CLAIMS", 5)
+
+    def interrupt(stage, *_):
+        if "results 6 to 8 of 8" in stage:
+            raise KeyboardInterrupt
+
+    with pytest.raises((KeyboardInterrupt, ProvingInterrupted)):
+        zkp.prove_result("many.handover", out="again", progress=interrupt)
+    (kept,) = (path.read_bytes() for path in Path("again.result.partial").iterdir())
+    Path("again.result.partial/damaged.finished").write_bytes(kept[:-9])
+    Path("again.result.partial/other.finished").write_bytes(members_of("total.result")["files/total.csv.zkp"])
+    said = []
+    resumed = zkp.prove_result("many.handover", out="again", announce=said.append)
+    assert said[0] == "Resuming with the proofs of 5 of 8 results."
+    assert members_of(resumed)[RECEIPT].strip() == kept.strip()
+    assert zkp.check_result(resumed, "many.agreement").status == "confirmed"
+    assert resumed.disclosed.warnings == result.disclosed.warnings
+    assert not Path("again.result.partial").exists()
+
+
+def test_outputs_under_a_rule_share_a_circuit_that_discloses_nothing(job, monkeypatch):
+    monkeypatch.setattr(shared_proofs, "MIN_OUTPUTS", 2)
+    payroll = pd.DataFrame({"sex": [*"FM" * 20, "X"], "pay": range(100, 141)})
+    payroll.to_csv("payroll.csv", index=False)
+    Path("ruled.py").write_text(
+        "import pandas as pd\n"
+        "table = pd.read_csv('payroll.csv').groupby('sex')['pay'].agg(['count', 'sum'])\n"
+        "for name in ('count', 'sum'):\n"
+        "    table[table['count'] > 9][name].to_csv(f'{name}.csv')\n"
+    )
+    agreement = zkp.agree(
+        "ruled.py", by="Union", custodians=job.key, setup="total.agreement", rule="acro", check=False
+    )
+    result = zkp.prove_result(zkp.make_handover(payroll, agreement, project="ruled project", out="ruled"))
+    audit = zkp.check_result(result, agreement.id)
+    assert (audit.status, len(audit.trace.receipts)) == ("confirmed", 1)
+    assert members_of(result)["files/sum.csv"].split() == [b"sex,sum", b"F,2380", b"M,2400"]
+    assert not result.disclosed.properties
 
 
 def test_the_card_of_a_shared_receipt_has_every_table(result):

@@ -29,6 +29,7 @@ class Conjunction(Statement):
     Attributes:
         claims: the documents of two or more statements, none of which is a conjunction.
         publishes: the claims are plans, and the statement holds only with the values of all their outputs.
+        shares_circuit: those plans have one circuit, in place of their own tasks.
     """
 
     kind: ClassVar[str] = "all"
@@ -36,6 +37,7 @@ class Conjunction(Statement):
 
     claims: Annotated[tuple[dict[str, JsonValue], ...], Field(min_length=2, max_length=MAX_CLAIMS)]
     publishes: bool = Field(default=False, exclude_if=lambda publishes: not publishes)
+    shares_circuit: bool = Field(default=False, exclude_if=lambda shares: not shares)
 
     @cached_property
     def parts(self) -> tuple[Statement, ...]:
@@ -53,6 +55,8 @@ class Conjunction(Statement):
             raise StatementError(
                 "Only plans can be published together. Each needs an output of its own, which no other reads."
             )
+        if self.shares_circuit and not self.publishes:
+            raise StatementError("Only plans that are published together can share a circuit.")
         return parts
 
     def _are_independent_plans(self, parts: Sequence[Statement]) -> bool:
@@ -64,12 +68,22 @@ class Conjunction(Statement):
 
     @property
     def format_version(self) -> FormatVersion:
+        if self.shares_circuit:
+            return 9
         return 8 if self.publishes else super().format_version
+
+    @property
+    def accepts_padding(self) -> bool:
+        return self.shares_circuit
 
     def sentence(self, names: Mapping[str, str]) -> str:
         return " ".join(part.sentence(names) for part in self.parts)
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
+        if self.shares_circuit:
+            from zkp_nb.circuits.plans.shared.statement import shared_tasks  # Other receipts need none of it.
+
+            return shared_tasks(self, builder)
         return list(chain.from_iterable(part.tasks(builder) for part in self.parts))
 
 

@@ -123,7 +123,9 @@ def write_result(
             say(line)
         return
     with progress_bar(quiet) as progress:
-        result = prove_result(*handovers, out=out, progress=progress, script=script)
+        result = prove_result(
+            *handovers, announce=None if quiet else say, out=out, progress=progress, script=script
+        )
     for line in (*proven_lines(result), *result._comparison):
         say(line)
     if details or not quiet:

@@ -31,7 +31,7 @@ from zkp_nb.proving.statements.plans.distinct import distinct_values_of
 from zkp_nb.proving.statements.plans.evaluator import Evaluator as Evaluator
 from zkp_nb.proving.statements.plans.evaluator import Key, Reading, read_witnesses
 from zkp_nb.proving.statements.plans.evaluator import LoweredPlan as LoweredPlan
-from zkp_nb.table import Table, from_frame
+from zkp_nb.table import ColumnType, Table, from_frame
 from zkp_nb.util.shared_work import shared_by
 
 Tables: TypeAlias = Mapping[str, BoundTable]
@@ -56,6 +56,7 @@ class Result:
         cells: as they are published, row by row.
         ranks: ascending, one for each row. The plan leaves open the order of rows of equal rank.
         sizes: the row counts of the tables that its proof commits, and of plans that were evaluated with it.
+        witness: the types of the columns of those tables, by row count. Results of one circuit have the same object.
     """
 
     columns: tuple[str, ...]
@@ -63,6 +64,7 @@ class Result:
     ranks: Sequence[int]
     sizes: frozenset[int] = frozenset([1])
     plan: op.Project | None = field(default=None, repr=False, compare=False)
+    witness: Mapping[int, Sequence[ColumnType]] = field(default_factory=dict, repr=False, compare=False)
 
     @property
     def most_rows(self) -> int:
@@ -165,6 +167,7 @@ def evaluate_plans(
     *,
     hides_groups: bool = False,
     runs_deferred: bool = False,
+    lowering: type[Evaluator] = Evaluator,
 ) -> dict[Key, Result | ZkpError]:
     """The result of each plan, or the error that `evaluate` raises for it. The options change only `sizes`.
 
@@ -173,20 +176,28 @@ def evaluate_plans(
         runs_deferred: also builds the tables that no cell needs, such as the SHA-256 trace of the strings.
     """
     if not runs_deferred:
-        return read_plans(plans, tables, result_of, hides_groups=hides_groups)
+        return read_plans(plans, tables, result_of, lowering=lowering, hides_groups=hides_groups)
     readings = read_plans(
-        plans, tables, lambda lowered: (result_of(lowered), lowered.lowering), hides_groups=hides_groups
+        plans,
+        tables,
+        lambda lowered: (result_of(lowered), lowered.lowering),
+        lowering=lowering,
+        hides_groups=hides_groups,
     )
     results: dict[Key, Result | ZkpError] = {}
     for key, reading in readings.items():
         try:
-            result, lowering = unwrap(reading)
-            results[key] = replace(result, sizes=result.sizes | lowering.table_sizes())
+            result, evaluator = unwrap(reading)
+            results[key] = replace(result, sizes=result.sizes | evaluator.table_sizes())
         except ZkpError as error:
             results[key] = error
             if error is not reading and len(plans) > 1:  # The tables may be too large only together.
                 results |= evaluate_plans(
-                    {key: plans[key]}, tables, hides_groups=hides_groups, runs_deferred=True
+                    {key: plans[key]},
+                    tables,
+                    hides_groups=hides_groups,
+                    runs_deferred=True,
+                    lowering=lowering,
                 )
     return results
 
@@ -232,6 +243,7 @@ def result_of(lowered: LoweredPlan) -> Result:
         ranks,
         frozenset([1, len(live), *relation.rows.circuit.witness_types]),
         lowered.stated,
+        relation.rows.circuit.witness_types,
     )
 
 

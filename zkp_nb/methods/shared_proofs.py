@@ -1,40 +1,42 @@
-"""Proves many outputs of a method in batches, each of which has one statement and one receipt.
+"""Proves the outputs of a method in batches, each of which has one statement and one receipt.
 
-Every plan keeps its own circuit. A batch is their conjunction, so its proofs have one quotient, one range table and one
-opening for all plans, and they check the type of each source column once.
+The plans of a batch share one circuit if they can, so their common steps and conditions are proven once. Otherwise a
+batch is a conjunction of circuits, which still have one quotient, one range table and one opening.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
-from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final, TypeVar
 
 from zkp_nb.circuits.conjunctions import MAX_CLAIMS
 from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.plan.sharing import to_shared
 from zkp_nb.formats.published import PublishedValues, Rows
-from zkp_nb.formats.records import DatasetRecord, canonical_json
-from zkp_nb.methods.output_files import files_of, path_in, write_output_file
-from zkp_nb.methods.published import published_rows
-from zkp_nb.methods.publishing import hides_values
-from zkp_nb.methods.results import compute_output
-from zkp_nb.methods.sources import MethodSources
+from zkp_nb.formats.records import canonical_json
+from zkp_nb.methods.committed_outputs import CommittedOutput
 from zkp_nb.progress import Progress
-from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
+from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project import Project
-from zkp_nb.proving.project.outputs import OutputStep
 from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.statements.plans import settings
+from zkp_nb.proving.statements.plans.shared import share_circuits
+from zkp_nb.proving.statements.plans.statement import Evaluation
 from zkp_nb.receipt import Dataset, Receipt
+
+Item = TypeVar("Item")
 
 MIN_OUTPUTS: Final = 8
 """Fewer outputs gain little, and keep receipts that a reader can pass on one by one."""
 
+_FEW_ROWS: Final = 1_000
+"""On larger sources, even a few shown results are proven together."""
+
 _MAX_CELLS: Final = 4_000_000
-"""The witness cells of a batch, which bound the prover's memory."""
+"""The witness cells of a conjunction of circuits, which bound the prover's memory."""
 
 _PROOF_COLUMNS: Final = 8
 """About how many further columns the proof of a plan adds to its largest table."""
@@ -46,66 +48,97 @@ _BYTES_PER_COLUMN: Final = 400
 """A generous estimate for a column's record and its part of the proofs."""
 
 
-class _Output(NamedTuple):
-    """An output that is committed, and waits for its proof.
+def can_share_proofs(method: Method, source_rows: int) -> bool:
+    """Whether `Batches.together` suits a method whose largest source has that many rows."""
+    least = 2 if method.notebook and source_rows > _FEW_ROWS else MIN_OUTPUTS
+    return len(method.outputs) >= least and method.version > 1 and settings.max_proof() == MAX_LARGE_PROOF
 
-    Attributes:
-        labels: how many of its last columns label the rows.
-        load: the fraction of a batch that it fills.
+
+class Batches:
+    """Proves committed outputs, inside `strict_plans` and `publishing_values`.
+
+    Args:
+        total: the number of the method's outputs, with those that have a receipt already.
     """
 
-    name: str
-    path: Path
-    statement: Statement
-    record: DatasetRecord
-    rows: Rows
-    labels: int
-    load: float
+    def __init__(
+        self, project: Project, outputs: Mapping[str, CommittedOutput], total: int, progress: Progress | None
+    ) -> None:
+        self._project = project
+        self._waiting = {**outputs}
+        self._total = total
+        self._progress = progress
+
+    def separately(self) -> Iterator[Receipt]:
+        """Yields a receipt for each output."""
+        for name in [*self._waiting]:
+            yield self._prove({name: self._state_alone(name)})
+
+    def together(self) -> Iterator[Receipt]:
+        """Yields as few receipts as the limits allow."""
+        for names in _batches_of([*self._waiting], lambda name: _bytes_of(self._waiting[name]) / _MAX_BYTES):
+            yield from share_circuits({name: self._waiting[name].claim for name in names}, self._prove_shared)
+        if settings.withholds_choices():  # A conjunction of circuits cannot read a padded table.
+            yield from self.separately()
+        stated = ((name, self._state_for_batch(name)) for name in [*self._waiting])
+        for batch in _batches_of(
+            stated, lambda pair: _load_of(self._project, pair[1], self._waiting[pair[0]].rows)
+        ):
+            yield self._prove(dict(batch))
+
+    def _state_alone(self, name: str) -> Statement:
+        output = self._waiting[name]
+        return output.step.statement_of(output.step.fit_result(output.guards), output.claim.output.record)
+
+    def _state_for_batch(self, name: str) -> Statement:
+        with settings.sharing_proofs():
+            return self._state_alone(name)
+
+    def _prove_shared(self, evaluations: Mapping[str, Evaluation]) -> Receipt:
+        statements = {}
+        for name, evaluation in evaluations.items():
+            plan, tables, output = self._waiting[name].claim
+            with settings.sharing_proofs():
+                statements[name] = self._waiting[name].step.statement_of(
+                    Planned(plan, tables, evaluation), output.record
+                )
+        return self._prove(statements, shares_circuit=True)
+
+    def _prove(self, statements: Mapping[str, Statement], *, shares_circuit: bool = False) -> Receipt:
+        workspace = self._project.workspace
+        progress = self._progress_of(len(statements))
+        statement = conjunction([*statements.values()], publishes=True, shares_circuit=shares_circuit)
+        with workspace.gate.releasing():
+            receipt = workspace.recorder.prove_anew(statement, progress)
+        values = []
+        for output in (self._waiting[name] for name in statements):
+            opening = self._project.opening(Dataset(output.claim.output.record, receipt), progress)
+            values.append(
+                PublishedValues(
+                    rows=output.rows, labels=output.labels, seed=opening.seed, proof=opening.proof
+                )
+            )
+        file = (
+            receipt.file.with_output_values(values)
+            if len(values) > 1
+            else receipt.file.with_values(values[0])
+        )
+        for name in statements:
+            del self._waiting[name]
+        return replace(receipt, file=file)
+
+    def _progress_of(self, count: int) -> Progress | None:
+        """Adds to each stage which of the results it is for."""
+        progress = self._progress
+        if progress is None or self._total == 1:
+            return progress
+        first = self._total - len(self._waiting) + 1
+        results = f"results {first} to {first + count - 1}" if count > 1 else f"result {first}"
+        return lambda stage, done, total: progress(f"{stage} ({results} of {self._total})", done, total)
 
 
-def can_share_proofs(project: Project, method: Method) -> bool:
-    """Whether `prove_together` suits a method and the tables that a project has adopted."""
-    source_rows = max(adopted.record.n_rows for adopted in project.workspace.tables.adopted())
-    return (
-        len(method.outputs) >= MIN_OUTPUTS
-        and method.version > 1
-        and not hides_values(project, method)
-        and settings.max_proof() == MAX_LARGE_PROOF
-        and 2 * source_rows * _PROOF_COLUMNS <= _MAX_CELLS
-    )
-
-
-def prove_together(
-    project: Project, method: Method, sources: MethodSources, folder: Path, progress: Progress | None
-) -> Iterator[tuple[Path, Receipt]]:
-    """Yields the receipt of each batch with the path of its first table, and then writes the method's files."""
-    values: dict[str, tuple[DatasetRecord, Rows]] = {}
-    with project.workspace.tables.step_scope():
-        for batch in _batches_of(_commit_outputs(project, method, sources, folder, progress)):
-            values |= {output.name: (output.record, output.rows) for output in batch}
-            batch[0].path.parent.mkdir(parents=True, exist_ok=True)
-            yield batch[0].path, _prove_batch(project, batch, progress)
-    for file in files_of(method):
-        file_values = {table.output: values[table.output] for table in file.tables}
-        write_output_file(path_in(folder, file), file, file_values, exact=True)
-
-
-def _commit_outputs(
-    project: Project, method: Method, sources: MethodSources, folder: Path, progress: Progress | None
-) -> Iterator[_Output]:
-    """Yields each output once, even if several files hold it."""
-    places: dict[str, tuple[Path, int]] = {}
-    for file in files_of(method):
-        paths = file.table_paths(path_in(folder, file)).values()
-        for table, path in zip(file.tables, paths, strict=True):
-            places.setdefault(table.output, (path, len(table.index)))
-    for name, (path, labels) in places.items():
-        step = OutputStep(project.workspace, None, name, sources, method, progress)
-        with settings.publishing_values(), settings.sharing_proofs():
-            compute_output(step, method, name, None)
-            statement, record, cells = step.state()
-        rows = published_rows(cells, name)
-        yield _Output(name, path, statement, record, rows, labels, _load_of(project, statement, rows))
+def _bytes_of(output: CommittedOutput) -> int:
+    return len(canonical_json([to_shared(output.claim.plan), output.rows]))
 
 
 def _load_of(project: Project, statement: Statement, rows: Rows) -> float:
@@ -120,28 +153,17 @@ def _load_of(project: Project, statement: Statement, rows: Rows) -> float:
     return max(cells / _MAX_CELLS, size / _MAX_BYTES)
 
 
-def _batches_of(outputs: Iterable[_Output]) -> Iterator[list[_Output]]:
-    batch: list[_Output] = []
-    for output in outputs:
-        if batch and (len(batch) == MAX_CLAIMS or sum(member.load for member in batch) + output.load > 1):
+def _batches_of(items: Iterable[Item], load_of: Callable[[Item], float]) -> Iterator[list[Item]]:
+    """`load_of` gives the fraction of a batch that an item fills."""
+    batch: list[Item] = []
+    filled = 0.0
+    for item in items:
+        load = load_of(item)
+        if batch and (len(batch) == MAX_CLAIMS or filled + load > 1):
             yield batch
             batch = []
-        batch.append(output)
-    yield batch
-
-
-def _prove_batch(project: Project, batch: Sequence[_Output], progress: Progress | None) -> Receipt:
-    workspace = project.workspace
-    statement = conjunction([output.statement for output in batch], publishes=True)
-    with workspace.gate.releasing():
-        receipt = workspace.recorder.prove_anew(statement, progress)
-    values = []
-    warnings: list[str] = []
-    for output in batch:
-        opening = project.opening(Dataset(output.record, receipt), progress)
-        values.append(
-            PublishedValues(rows=output.rows, labels=output.labels, seed=opening.seed, proof=opening.proof)
-        )
-        warnings += small_cell_warnings(output.statement, workspace.tables.bound_table)
-    file = receipt.file.with_output_values(values) if len(values) > 1 else receipt.file.with_values(values[0])
-    return replace(receipt, file=file, notes=replace(receipt.notes, small_cells=tuple(warnings)))
+            filled = 0.0
+        batch.append(item)
+        filled += load
+    if batch:
+        yield batch

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -17,6 +17,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import unread_sources
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.methods.proving import prove_outputs
+from zkp_nb.methods.resuming import FinishedReceipts
 from zkp_nb.methods.sources import adopted_frames, handed_over_part
 from zkp_nb.parties.custody.handover import adopt_file
 from zkp_nb.parties.encryption import open_handover
@@ -64,17 +65,20 @@ class ResultFile:
 def prove_result(
     handover: str | os.PathLike[str], *others: str | os.PathLike[str], out: str | os.PathLike[str] | None = None,
     progress: Progress | None = None, script: str | os.PathLike[str] | None = None,
+    announce: Callable[[str], object] | None = None,
 ) -> ResultFile:  # fmt: skip
     """Proves the agreed outputs from the custodians' handovers, and returns the file for readers.
 
     No code of the other parties is run. The data are unpacked into a temporary project, which is then deleted.
     An encrypted handover is opened with the private half of your `encryption_key`.
     If the agreement names a ledger, the result is filed there.
+    Finished proofs wait in the folder `OUT.partial`, so the same call resumes after an interruption.
 
     Args:
         handover, others: the files of `make_handover`, which together hold each source once.
         out: the file; by default the method's title with `.result`.
         progress: is called with a stage, the work done and its total. If it is left out, a bar is shown.
+        announce: such as `print`. Before long proofs, it is told roughly how much time and memory they take.
         script: the agreed script or notebook, which is then RUN on the signed tables first. Nothing is proven if
             one of its figures differs from the method's. It needs its files here, and dummy files will do.
 
@@ -101,7 +105,8 @@ def prove_result(
             filed.check_current(statement_ids(statements))
         covered = handed_over_part(project, method)
         comparison = _compare_script(script, project, covered, progress) if script else []
-        proven = prove_outputs(project, covered, scratch / FILES, progress)
+        finished = FinishedReceipts(target)
+        proven = prove_outputs(project, covered, scratch / FILES, progress, finished, announce)
         for source, file_name in unread_sources(covered).items():
             (table,) = project.workspace.tables.adopted().named(source)
             proven.paths.append(
@@ -110,10 +115,12 @@ def prove_result(
         checked = audit(scratch / FILES, {"method": {"file": method, "id": method.agreement_id}})
         checked = without_standing(checked)
         if not checked.ok:
+            finished.remove()
             raise MethodError("The result would fail its check.", why=checked.failures[0].detail)
         members: dict[str, Path | bytes] = {METHOD: method.to_bytes()}
         members |= {path.relative_to(scratch).as_posix(): path for path in proven.paths}
         write_bundle(target, "result", members)
+        finished.remove()
     if filed:
         file_result(target)
     tables = {table.name: table for table in checked.trace.published.values()}

@@ -28,7 +28,7 @@ def has_row_local_witness(statement: Statement, records: Records) -> bool:
         assert isinstance(part, PlanStatement)
         return not reads_positions(part.cached_circuit(Builder(records)).constraints)
 
-    return all(map(is_local, statement.parts))
+    return not getattr(statement, "shares_circuit", False) and all(map(is_local, statement.parts))
 
 
 def of_all_rows(statements: Sequence[Statement]) -> Statement | None:

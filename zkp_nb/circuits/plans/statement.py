@@ -332,6 +332,10 @@ class PlanStatement(Lowered):
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         named, circuit = self._input_and_output_tables(builder), self.cached_circuit(builder)
+        return self.tasks_of(circuit, named, builder)
+
+    def tasks_of(self, circuit: Circuit, named: Sequence[Source], builder: Builder) -> Sequence[Task]:
+        """The constraints of a circuit over its witness tables, and over these inputs and outputs."""
         sources = [builder.table(each) for each in self.witnesses]
         shapes = [(it.extent.rows, [(each.type, each.nullable) for each in it.columns]) for it in sources]
         if shapes != [

@@ -17,6 +17,7 @@ from zkp_nb.methods.compiler.records import one_row
 from zkp_nb.methods.compiler.session import Failure, current
 from zkp_nb.methods.compiler.values import ABSENT, Value, options_of
 from zkp_nb.methods.script import Location
+from zkp_nb.proving.planner.null_tests import without_unread_strings
 from zkp_nb.proving.planner.rewriting import pruned
 from zkp_nb.proving.planner.templates import whole_plan
 
@@ -66,6 +67,7 @@ def draft_table(
         )
         needed = pruned(plan, [column.name for column in plan.columns], session.files.schemas)
         assert isinstance(needed, op.Project)
+        needed = without_unread_strings(needed, session.files.schemas)
         problems = tuple(sorted(dict.fromkeys(_problems_in(needed, location)), key=_position))
     except ZkpError as error:
         return Draft(

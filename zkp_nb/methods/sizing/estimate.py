@@ -1,17 +1,18 @@
-"""The largest table that the proof of one output commits, for sources of a given size.
+"""The largest table that the proof of some outputs commits, for sources of a given size.
 
 That table can be far larger than any source: a string function takes a row for each character that it reads. The
-output's circuit is built for two small samples, and the tables that differ between them are extrapolated.
+outputs' circuit is built for a few small samples, and the tables that differ between them are extrapolated.
 """
 
 from __future__ import annotations
 
-from collections.abc import Set
+from collections.abc import Sequence, Set
 from contextlib import suppress
 from math import ceil
-from typing import Final
+from typing import Final, TypeAlias
 
 from zkp_nb.circuits.plans.circuit import MANY_ROWS
+from zkp_nb.circuits.plans.conditions import UnmetCondition
 from zkp_nb.circuits.plans.lowering import has_groups
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError, ZkpError
@@ -19,18 +20,23 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.steps import step_numbers
 from zkp_nb.formats.methods.template import Template, stated_categories
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.conditions import without_checks
+from zkp_nb.formats.plan.conditions import Condition
 from zkp_nb.formats.plan.expressions import Call, Column, walk
 from zkp_nb.methods.checking.origins import step_text
-from zkp_nb.methods.evaluation import Tables, evaluate_plan, instantiate
+from zkp_nb.methods.evaluation import Evaluator, Tables, evaluate_plans, instantiate_outputs, unwrap
 from zkp_nb.methods.sizing.growth import SAMPLE_ROWS, grown_tables
+
+_Steps: TypeAlias = tuple[tuple[str, op.Plan], ...]
+"""A step of each of some outputs."""
 
 _MEDIUM: Final = 2 * SAMPLE_ROWS + 1
 _LARGE: Final = MANY_ROWS + 5
 """From this size on, groups move into small tables, so a larger source can need less."""
 
-_MAX_BUILT: Final = 300_000
-"""The large sample is skipped if its strings or pairs would take more rows."""
+_BETWEEN: Final = 4 * _MEDIUM + 1
+
+_MAX_BUILT: Final = 600_000
+"""A sample is skipped if its strings or pairs would take more rows."""
 
 _ACTIONS: Final = {
     op.Union: "stacks tables",
@@ -40,73 +46,115 @@ _ACTIONS: Final = {
 }
 
 
-class OutputSize:
-    """Estimates for one output. Its methods raise `ZkpError` if the grown dummy data have no result."""
+class _Unchecked(Evaluator):
+    """Repeated rows may fail a condition that real ones meet. Its steps count towards the size all the same."""
 
-    def __init__(self, method: Method, name: str, dummies: Tables) -> None:
-        self._template = method.outputs[name]
+    def _require_condition(self, condition: Condition, test: op.Plan) -> None:
+        with suppress(UnmetCondition):
+            super()._require_condition(condition, test)
+
+
+class OutputSize:
+    """Estimates for one output, or for several in one circuit.
+
+    Its methods raise `ZkpError` if the grown dummy data have no result.
+    """
+
+    def __init__(self, method: Method, names: str | Sequence[str], dummies: Tables) -> None:
+        self._templates = {
+            name: method.outputs[name] for name in ([names] if isinstance(names, str) else names)
+        }
         self._dummies = dummies
         self._is_padded = method.rule is not None
-        self._categories = stated_categories(instantiate(self._template, dummies))
-        self._sizes: dict[tuple[op.Plan, int], Set[int]] = {}
+        self._instances = instantiate_outputs(self._templates, dummies)
+        self._plans = tuple((name, template.plan) for name, template in self._templates.items())
+        self._sizes: dict[tuple[_Steps, int], Set[int]] = {}
 
     def setup_rows(self, rows: int) -> int:
         """The rows of a setup that suffices for any sources of up to `rows` rows."""
-        plan = self._template.plan
-        if max(self._measure(plan, _MEDIUM)) <= _MEDIUM:
+        medium = self._measure(self._plans, _MEDIUM)
+        if max(medium) <= _MEDIUM:
             return rows
         padded = _next_power(rows) if self._is_padded else rows
-        fixed = self._measure(plan, SAMPLE_ROWS) & self._measure(plan, _MEDIUM)
-        small = max(self._measure(plan, SAMPLE_ROWS) - fixed, default=0)
-        medium = max(self._measure(plan, _MEDIUM) - fixed, default=0)
-        if medium <= _MEDIUM:
+        # Sizes are rounded up, so only samples that are far apart show whether and how fast a table grows.
+        fixed, largest, power = self._growth(SAMPLE_ROWS, _MEDIUM)
+        sample = _MEDIUM
+        if self.depends_on_values() and _extrapolate(largest, _BETWEEN / _MEDIUM, power) <= _MAX_BUILT:
+            fixed, largest, power = self._growth(SAMPLE_ROWS, _BETWEEN)
+            sample = _BETWEEN
+        if largest <= sample:
             return max([rows, *fixed])
-        power = 2 if medium > 3 * max(small, SAMPLE_ROWS) else 1
-        needed = _extrapolate(medium, padded / _MEDIUM, power)
-        before_large = _extrapolate(medium, MANY_ROWS / _MEDIUM, power)
-        is_affordable = before_large <= _MAX_BUILT or (power == 1 and not _is_rounded(medium))
-        if padded > MANY_ROWS and has_groups(plan) and is_affordable:
-            large = max(self._measure(plan, _LARGE) - fixed, default=0)
+        needed = _extrapolate(largest, padded / sample, power)
+        before_large = _extrapolate(largest, MANY_ROWS / sample, power)
+        is_affordable = before_large <= _MAX_BUILT or (power == 1 and not _is_rounded(largest))
+        if padded > MANY_ROWS and is_affordable and any(has_groups(plan) for _, plan in self._plans):
+            large = max(self._measure(self._plans, _LARGE) - fixed, default=0)
             beyond = _extrapolate(large, padded / _LARGE, power) if large > _LARGE else rows
             needed = max(before_large, min(needed, beyond))
         return max(rows, needed, *fixed)
 
+    def depends_on_values(self) -> bool:
+        """Whether a table that outgrows the sources holds characters or pairs, of which real data may have more."""
+        return any(size > _MEDIUM and _is_rounded(size) for size in self._measure(self._plans, _MEDIUM))
+
     def has_one_growing_size(self) -> bool:
         """Whether each of its tables has either the rows of the source, or a small number that does not grow."""
-        plan = self._template.plan
-        fixed = self._measure(plan, SAMPLE_ROWS)
-        others = self._measure(plan, _MEDIUM) - {_MEDIUM}
+        fixed = self._measure(self._plans, SAMPLE_ROWS)
+        others = self._measure(self._plans, _MEDIUM) - {_MEDIUM}
         return all(size in fixed and size <= MANY_ROWS for size in others)
 
+    def costly_output(self) -> str:
+        """The first output that needs most of those rows alone, or else the one that needs the most."""
+        enough = max(self._measure(self._plans, _MEDIUM)) // 2
+        costly = (name for name, plan in self._plans if self._largest_table(name, plan) > enough)
+        return next(costly, None) or max(self._plans, key=lambda output: self._largest_table(*output))[0]
+
     def costly_step(self) -> str:
-        """Names the first step that needs most of those rows, with its line in the script and what it does."""
-        step: op.Plan = self._template.plan
-        threshold = max(_MEDIUM, self._largest_table(step) // 2)
+        """Names the first step of that output to need most of its rows, with its line and what it does."""
+        name = self.costly_output()
+        template = self._templates[name]
+        step: op.Plan = template.plan
+        threshold = max(_MEDIUM, self._largest_table(name, step) // 2)
         while costly := next(
-            (source for source in op.inputs_of(step) if self._largest_table(source) > threshold), None
+            (source for source in op.inputs_of(step) if self._largest_table(name, source) > threshold), None
         ):
             step = costly
-        return step_text(self._template, step_numbers(self._template)[step]) + _action_of(step)
+        return step_text(template, step_numbers(template)[step]) + _action_of(step)
 
-    def _largest_table(self, step: op.Plan) -> int:
+    def _growth(self, few: int, many: int) -> tuple[Set[int], int, int]:
+        """The sizes that two samples have in common, the largest other, and the power of the rows that it follows."""
+        before = self._measure(self._plans, few)
+        after = self._measure(self._plans, many)
+        fixed = before & after
+        largest = max(after - fixed, default=0)
+        # A growing table may have had the size that another one has now.
+        earlier = max([few, *(size for size in before if size < largest)])
+        return fixed, largest, 2 if largest > earlier * (many / few) ** 1.6 else 1
+
+    def _largest_table(self, name: str, step: op.Plan) -> int:
         with suppress(ZkpError):  # The whole plan may be provable where a part alone is not.
-            return max(self._measure(step, _MEDIUM))
+            return max(self._measure(((name, step),), _MEDIUM))
         return 0
 
-    def _measure(self, step: op.Plan, rows: int) -> Set[int]:
-        if (step, rows) not in self._sizes:
-            template = Template(plan=self._as_output(step), categories=self._template.categories)
-            # Repeated rows may fail a condition that real ones meet.
-            plan = without_checks(template.expand(self._categories, ()))
-            tables = grown_tables(plan, self._dummies, rows)
+    def _measure(self, steps: _Steps, rows: int) -> Set[int]:
+        if (steps, rows) not in self._sizes:
+            plans = {name: self._expanded(name, step) for name, step in steps}
+            tables = grown_tables([*plans.values()], self._dummies, rows)
+            results = evaluate_plans(
+                plans, tables, hides_groups=self._is_padded, runs_deferred=True, lowering=_Unchecked
+            )
             try:
-                sizes = evaluate_plan(plan, tables, hides_groups=self._is_padded, runs_deferred=True).sizes
+                sizes = frozenset(size for result in results.values() for size in unwrap(result).sizes)
             except ZkpError:
                 sizes = frozenset()
-            self._sizes[step, rows] = sizes
-        if not self._sizes[step, rows]:
+            self._sizes[steps, rows] = sizes
+        if not self._sizes[steps, rows]:
             raise MethodError("The step has no result on the grown dummy data.")
-        return self._sizes[step, rows]
+        return self._sizes[steps, rows]
+
+    def _expanded(self, name: str, step: op.Plan) -> op.Project:
+        template = Template(plan=self._as_output(step), categories=self._templates[name].categories)
+        return template.expand(stated_categories(unwrap(self._instances[name])), ())
 
     def _as_output(self, step: op.Plan) -> op.Project:
         if isinstance(step, op.Project):

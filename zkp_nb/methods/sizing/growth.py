@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import string
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
 import numpy as np
@@ -33,25 +33,32 @@ _DATE: Final = re.compile(r"\d{1,4}[-/.]\w{1,3}[-/.]\d{1,4}(?P<time>[ T].+)?")
 _ALPHABETS: Final = (string.digits, string.ascii_lowercase, string.ascii_uppercase)
 
 
-def grown_tables(plan: op.Plan, dummies: Tables, rows: int) -> Tables:
-    """The sources of a plan, made of copies of their dummy rows. Each copy has its own identifiers and join keys."""
+def grown_tables(plans: Sequence[op.Plan], dummies: Tables, rows: int) -> Tables:
+    """The sources of plans, made of copies of their dummy rows. Each copy has its own identifiers and join keys."""
     largest = max(1, *(dummy.table.n_rows for dummy in dummies.values()))
     growing = {name for name, dummy in dummies.items() if dummy.table.n_rows * _LOOKUP_RATIO > largest}
-    keys = {*_join_keys(plan, dummies, growing)}
-    tables = {name: dummies[name].table for name in op.tables_of(plan)}
+    schemas = {name: dummy.data_names for name, dummy in dummies.items()}
+    keys = {key for plan in plans for key in _join_keys(plan, schemas, growing)}
+    tables = {name: dummies[name].table for plan in plans for name in op.tables_of(plan)}
     for name in growing & tables.keys():
         own_keys = frozenset(column for column in tables[name].names if (name, column) in keys)
         tables[name] = _grown_table(tables[name], rows, own_keys)
     return bind_frames(tables)
 
 
-def _join_keys(plan: op.Plan, dummies: Tables, growing: Collection[str]) -> Iterator[object]:
+def _join_keys(plan: op.Plan, schemas: op.Schemas, growing: Collection[str]) -> Iterator[object]:
     """Yields the source columns by which single rows are paired. Repeating them would multiply the pairs."""
-    schemas = {name: dummy.data_names for name, dummy in dummies.items()}
     for join in op.operators_of(plan):
-        if isinstance(join, op.Join) and all(_has_source_rows(side, growing) for side in op.inputs_of(join)):
-            pairs = op.Join(how="inner", left=join.left, right=join.right)
-            yield from lineage_of(pairs, schemas).origins(join.on)
+        if isinstance(join, op.Join):
+            yield from _keys_of(join, schemas, growing)
+
+
+@shared_by()
+def _keys_of(join: op.Join, schemas: op.Schemas, growing: Collection[str]) -> Collection[object]:
+    if not all(_has_source_rows(side, growing) for side in op.inputs_of(join)):
+        return ()
+    pairs = op.Join(how="inner", left=join.left, right=join.right)
+    return lineage_of(pairs, schemas).origins(join.on)
 
 
 def _has_source_rows(plan: op.Plan, growing: Collection[str]) -> bool:

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Sequence
+from contextlib import suppress
+from functools import partial
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checking.report import Difference
@@ -18,8 +21,11 @@ from zkp_nb.util.shared_work import shared_by
 MAX_DEFAULT_SETUP: Final = 1 << 18
 """Unless the user states the rows of the real tables, a setup grows no further. It then takes about 20 MB."""
 
-_NEARLY_DEFAULT: Final = MAX_SMALL_ROWS * 11 // 10
+_NEARLY_DEFAULT: Final = MAX_SMALL_ROWS * 9 // 10
 """The next size of setup costs several times more, so by default an agreement rather holds a few rows less."""
+
+_HEADROOM: Final = 2
+"""Real strings may be so many times longer or more varied than the dummy ones, and a join have as many more pairs."""
 
 
 class SetupSize(NamedTuple):
@@ -31,15 +37,17 @@ class SetupSize(NamedTuple):
 
 def oversized_outputs(method: Method, dummies: Tables, rows: int) -> list[Difference]:
     """A difference for each output that no setup holds for sources of `rows` rows."""
+    if all(needed <= MAX_ROWS for needed in _needed_rows(method, dummies, rows).values()):
+        return []
     return [
         Difference(
             name,
             f"tables of {rows:,} rows",
             f"its proof would need a setup for about {needed:,} rows, and the largest has {MAX_ROWS:,}. "
-            f"The costly step is {_size_of(method, name, dummies).costly_step()}. "
+            f"The costly step is {_size_of(method, (name,), dummies).costly_step()}. "
             "Simplify that step, lower --rows, or overrule this estimate with --no-check",
         )
-        for name, needed in _needed_rows(method, dummies, rows).items()
+        for (name,), needed in _needed_alone(method, dummies, rows).items()
         if needed > MAX_ROWS >= rows
     ]
 
@@ -51,18 +59,29 @@ def setup_size(method: Method, dummies: Tables, rows: int | None) -> SetupSize:
     notes = [
         f"Note: The size of the proof of {fence(name)} could not be estimated. The handover will check it."
         for name in method.outputs
-        if name not in needs
+        if not any(name in names for names in needs)
     ]
-    name = max(needs, key=needs.__getitem__, default="")
-    if not name or needs[name] <= (max(rows, MAX_SMALL_ROWS) if rows else _NEARLY_DEFAULT):
+    if _setup_rows(method, dummies, rows or _NEARLY_DEFAULT) <= max(wanted, MAX_SMALL_ROWS):
         return SetupSize(wanted, notes)
-    notes.append(
-        f"Note: For sources of {wanted:,} rows, the proof of {fence(name)} needs a setup for about "
-        f"{needs[name]:,} rows. The costly step is {_size_of(method, name, dummies).costly_step()}."
-    )
-    least = rows or min(needs[name], MAX_DEFAULT_SETUP)
-    required = _needed_rows(method, dummies, rows or _dummy_rows(dummies)).values()
-    return SetupSize(max([least, *(needed for needed in required if needed <= MAX_ROWS)]), notes)
+    names = max(needs, key=needs.__getitem__)
+    if needs[names] > wanted:
+        size = _size_of(method, names, dummies)
+        notes.append(
+            f"Note: For sources of {wanted:,} rows, the proof of {fence(size.costly_output())} needs a setup for "
+            f"about {needs[names]:,} rows. The costly step is {size.costly_step()}."
+        )
+    least = rows or min(_setup_rows(method, dummies, wanted), MAX_DEFAULT_SETUP)
+    promised = rows or _dummy_rows(dummies)
+    if oversized := [fence(difference.output) for difference in oversized_outputs(method, dummies, promised)]:
+        notes.append(
+            f"Warning: no setup is large enough for {listed(oversized)} on {promised:,} rows, so expect the handover "
+            "to fail. Simplify the costly step, or leave that result out."
+        )
+        others = (
+            needed for needed in _needed_alone(method, dummies, promised).values() if needed <= MAX_ROWS
+        )
+        return SetupSize(max([least, *others]), notes)
+    return SetupSize(max(least, min(_setup_rows(method, dummies, promised), MAX_ROWS)), notes)
 
 
 def fits_narrow_setup(method: Method, dummies: Tables, rows: int | None) -> bool:
@@ -73,28 +92,44 @@ def fits_narrow_setup(method: Method, dummies: Tables, rows: int | None) -> bool
     if not rows or rows <= MAX_SMALL_ROWS or len(method.sources) > 1 or method.rule:
         return False
     try:
-        return all(_size_of(method, name, dummies).has_one_growing_size() for name in method.outputs)
+        return _size_of(method, (*method.outputs,), dummies).has_one_growing_size()
     except ZkpError:
         return False
 
 
 def source_capacity(method: Method, dummies: Tables, setup_rows: int) -> int:
     """About how many rows the sources may have under a setup of that size."""
+    needed = partial(_setup_rows, method, dummies)
+    # From below, since sources that no setup holds take an estimate for each output.
+    limit = 1
+    while limit < setup_rows and needed(limit) <= setup_rows:
+        limit *= 2
+    return bisect_right(range(1, min(limit, setup_rows) + 1), setup_rows, key=needed)
 
-    def most_needed(rows: int) -> int:
-        return max(_needed_rows(method, dummies, rows).values(), default=rows)
 
-    return bisect_right(range(1, setup_rows + 1), setup_rows, key=most_needed)
+def _setup_rows(method: Method, dummies: Tables, rows: int) -> int:
+    """The setup for all outputs that can be estimated, with headroom where the real values matter."""
+    sizes = [rows]
+    for names, needed in _needed_rows(method, dummies, rows).items():
+        is_uncertain = needed > rows and _size_of(method, names, dummies).depends_on_values()
+        sizes.append(max(needed, min(_HEADROOM * needed, MAX_ROWS)) if is_uncertain else needed)
+    return max(sizes)
 
 
-def _needed_rows(method: Method, dummies: Tables, rows: int) -> dict[str, int]:
-    """The setup for each output that can be estimated."""
-    needs = {}
+def _needed_rows(method: Method, dummies: Tables, rows: int) -> dict[tuple[str, ...], int]:
+    """The setup for all outputs together. If that cannot be estimated or made, for each that can be alone."""
+    names = (*method.outputs,)
+    with suppress(ZkpError):
+        if (needed := _size_of(method, names, dummies).setup_rows(rows)) <= MAX_ROWS:
+            return {names: needed}
+    return _needed_alone(method, dummies, rows)
+
+
+def _needed_alone(method: Method, dummies: Tables, rows: int) -> dict[tuple[str, ...], int]:
+    needs: dict[tuple[str, ...], int] = {}
     for name in method.outputs:
-        try:
-            needs[name] = _size_of(method, name, dummies).setup_rows(rows)
-        except ZkpError:
-            continue
+        with suppress(ZkpError):
+            needs[name,] = _size_of(method, (name,), dummies).setup_rows(rows)
     return needs
 
 
@@ -103,6 +138,6 @@ def _dummy_rows(dummies: Tables) -> int:
 
 
 # One command has one set of dummy data, but may make its method several times, with fewer outputs.
-@shared_by(lambda method, name, _: (method.outputs[name], method.rule is None))
-def _size_of(method: Method, name: str, dummies: Tables) -> OutputSize:
-    return OutputSize(method, name, dummies)
+@shared_by(lambda method, names, _: (names, *(method.outputs[name] for name in names), method.rule is None))
+def _size_of(method: Method, names: tuple[str, ...], dummies: Tables) -> OutputSize:
+    return OutputSize(method, names, dummies)

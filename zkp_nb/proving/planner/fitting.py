@@ -17,10 +17,11 @@ from zkp_nb.table import Table
 
 @dataclass(frozen=True)
 class Planned:
-    """A plan and the tables that it scans."""
+    """A plan and the tables that it scans. One that shares a circuit comes with its `evaluation`."""
 
     plan: Plan
     tables: Mapping[str, BoundTable]
+    evaluation: Evaluation | None = None
 
     @cached_property
     def expressions(self) -> list[Expr]:
@@ -68,4 +69,4 @@ class Planned:
 
     def statement(self, result: BoundTable) -> PlanStatement:
         """States that a table is the plan's result, and commits the witness tables. Raises as `fitted`."""
-        return state_plan(self.plan, self.tables, result)
+        return state_plan(self.plan, self.tables, result, self.evaluation)

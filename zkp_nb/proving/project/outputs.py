@@ -18,7 +18,7 @@ from zkp_nb.errors import MethodError, StatementError, StatementFalse, ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource, type_family
 from zkp_nb.formats.methods.output_rules import guarded_output, method_overlaps
 from zkp_nb.formats.methods.steps import condition_sentence, first_difference
-from zkp_nb.formats.methods.template import Template, as_method_error
+from zkp_nb.formats.methods.template import Template, as_method_error, stated_categories
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.output_rules.ties import with_ties_by_keys
 from zkp_nb.formats.plan import operators as op
@@ -183,16 +183,48 @@ class OutputStep:
         with strict_plans() if self._is_strict else nullcontext():
             return self._prove(self._template, check, rule, {} if proven is None else proven, on_statement)
 
-    def state(self) -> tuple[Statement, DatasetRecord, Table]:
-        """Commits the output of a method without a rule, and returns its statement, its record and its cells.
+    def agreed_sources(self) -> dict[str, BoundTable]:
+        """The committed sources of the method's output."""
+        assert self._method
+        self._check_adopted_sources(self._method, self._template)
+        return {
+            name: table for plan in self._template.plans for name, table in self._commit_sources(plan).items()
+        }
 
-        The caller must prove the statement in the same `step_scope`. Raises as `prove`.
+    def commit_result(self, plan: op.Project, result: pa.Table) -> BoundTable:
+        """Commits the result of the method's plan on `agreed_sources`. It must be proven in the same `step_scope`."""
+        self.use_result(result)
+        self._strict_plan = plan
+        categories = stated_categories(plan)
+        for rule in self._template.categories:
+            self._values[rule.rows] = rule.sorted_literals(categories[rule.name])
+        tables = self._commit_sources(plan)
+        self._refuse_private_categories(self._template, Planned(plan, tables))
+        record = self._workspace.commit_with_step(
+            self._output_content(tables), self._name, None, self._progress
+        )
+        return self._workspace.tables.bound_table(record.id)
+
+    def fit_result(self, guards: Sequence[op.Plan]) -> Planned:
+        """Fits the plan of `commit_result` in a circuit of its own, inside `strict_plans`. Raises as `prove`.
+
+        Args:
+            guards: those across the outputs of a method with a rule, if this one proves them.
         """
         assert self._method
-        assert not self._method.rule
-        with strict_plans() if self._is_strict else nullcontext():
-            planned, record = self._commit_output(self._template, None, None)
-            return self._statement_of(planned, record), record, self._output_content(planned.tables).table
+        assert self._strict_plan
+        plan = self._strict_plan
+        if self._method.rule:
+            planned = self._fit_with_rule(
+                Planned(plan, self._commit_sources(plan)), self._method.rule, guards
+            )
+        else:
+            try:
+                planned = self._fit_plan(plan)
+            except (StatementError, MethodError) as error:
+                raise self._method_mismatch_error(self._template, error) from None
+        self._refuse_leaking_choices(planned)
+        return planned
 
     def _prove(
         self,
@@ -207,7 +239,7 @@ class OutputStep:
         if claim in proven:
             on_statement(proven[claim].results.statements[-1])
             return proven[claim]
-        statement = self._statement_of(planned, record)
+        statement = self.statement_of(planned, record)
         on_statement(statement)
         with self._workspace.gate.releasing():
             receipt = proven[claim] = self._workspace.recorder.prove(statement, self._progress)
@@ -233,7 +265,7 @@ class OutputStep:
             raise self._method_mismatch_error(template, error) from None
         self._refuse_private_categories(template, planned)
         if rule:
-            planned = self._fit_with_rule(planned, rule)
+            planned = self._fit_with_rule(planned, rule, self._guards_across_outputs())
         self._refuse_leaking_choices(planned)  # The checks of a rule have choices too.
         workspace = self._workspace
         if self._strict_plan:  # Its exact values may differ from the frame's in float rounding.
@@ -245,7 +277,8 @@ class OutputStep:
             check(record, self._output_content(planned.tables).table)
         return planned, record
 
-    def _statement_of(self, planned: Planned, output: DatasetRecord) -> Statement:
+    def statement_of(self, planned: Planned, output: DatasetRecord) -> Statement:
+        """States that the output is the plan's result, and commits the witness tables."""
         parents = [table.dataset_id for table in planned.tables.values()]
         subject = self._workspace.bind_with_parents(output.id, parents, self._frame)
         return self._workspace.gate.state_plan(planned, subject, self._computation.written)
@@ -411,8 +444,8 @@ class OutputStep:
         sources = self._commit_sources(plan)
         return fit_plan(plan, sources, self._output_content(sources).table)
 
-    def _fit_with_rule(self, planned: Planned, rule: OutputRule) -> Planned:
-        plan, guards = planned.plan, self._guards_across_outputs()
+    def _fit_with_rule(self, planned: Planned, rule: OutputRule, guards: Sequence[op.Plan]) -> Planned:
+        plan = planned.plan
         schemas = {name: table.data_names for name, table in planned.tables.items()}
         if not self._method and with_ties_by_keys(plan, schemas) != plan:
             plan = without_tie_breaks(plan)  # The rule would refuse the code's own order of ties.

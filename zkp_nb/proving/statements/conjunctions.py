@@ -11,7 +11,9 @@ from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 
 
-def conjunction(statements: Sequence[Statement], *, publishes: bool = False) -> Statement:
+def conjunction(
+    statements: Sequence[Statement], *, publishes: bool = False, shares_circuit: bool = False
+) -> Statement:
     """Combines statements into one. A single statement is returned unchanged, and conjunctions are flattened.
 
     Raises:
@@ -29,4 +31,6 @@ def conjunction(statements: Sequence[Statement], *, publishes: bool = False) -> 
             todo=f"Prove at most {MAX_CLAIMS} at a time.",
         )
     documents: list[dict[str, Any]] = [statement.document() for statement in distinct]
-    return Conjunction(**roles(distinct), claims=tuple(documents), publishes=publishes)
+    return Conjunction(
+        **roles(distinct), claims=tuple(documents), publishes=publishes, shares_circuit=shares_circuit
+    )

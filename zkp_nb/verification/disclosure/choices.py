@@ -73,6 +73,20 @@ def describe_circuit_leaks(
     return [*clauses, *narrow_clauses(circuit, narrow if isinstance(narrow, tuple) else narrowable(circuit))]
 
 
+def describe_shared_leaks(
+    conjunction: Statement, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> list[str]:
+    """What the choices of a circuit that several plans share reveal."""
+    from zkp_nb.circuits.plans.shared.statement import shared_circuit  # Other receipts need none of it.
+
+    try:
+        circuit = shared_circuit(conjunction, Builder(records))
+    except ZkpError:
+        return ["the choices cannot be explained, as they do not fit the plans"]
+    describe = residual_leaks if circuit.withholds_choices else _describe_choice_leaks
+    return [*describe(circuit, records, names)]
+
+
 def residual_leaks(
     circuit: Circuit, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
 ) -> list[str]:

@@ -50,7 +50,7 @@ _FIELDS: Final = {
         KeyFlagged.unknown ManyJoin.keeps_left Measure.distinct Melt.ordered Opaque.reason Part.row Part.seed
         Lowered.version Lowered.max_proof Lowered.hides_magnitudes PlanStatement.withholds_choices
         PlanStatement.published_order PlanStatement.scans Regress.centers_effects Regress.endogenous
-        Regress.tests_by_rows PlanStatement.splits_balances Conjunction.publishes
+        Regress.tests_by_rows PlanStatement.splits_balances Conjunction.publishes Conjunction.shares_circuit
         PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded
         Forest.exponent Forest.float32 Forest.groups Forest.rounds Forest.strings Forest.values Prediction.score
         PlanStatement.strict Estimate.term Objective.intercept Objective.targets Parsing.packed

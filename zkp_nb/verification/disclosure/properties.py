@@ -101,8 +101,7 @@ class Properties(Sequence[str]):
         lines = (
             f"{fence(names.get(table, table[:12]))}: {clause}"
             for entry in self._entries
-            for table, statement, records in _circuit_statements(entry, self._records)
-            for clause in _disclosure_clauses(statement, records, names)
+            for table, clause in _clauses_by_table(entry, self._records, names)
         )
         return tuple(dict.fromkeys(lines))
 
@@ -124,6 +123,23 @@ class Properties(Sequence[str]):
 
     def __repr__(self) -> str:
         return repr(self._lines)
+
+
+def _clauses_by_table(
+    entry: ProofEntry, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> Iterator[tuple[str, str]]:
+    whole = parse(entry.statement)
+    if not getattr(whole, "shares_circuit", False):
+        for table, statement, known in _circuit_statements(entry, records):
+            yield from ((table, clause) for clause in _disclosure_clauses(statement, known, names))
+        return
+    # Imported on first use: building the classes of plans takes time.
+    from zkp_nb.verification.disclosure.choices import describe_shared_leaks
+
+    yield from ((whole.inputs[0], clause) for clause in describe_shared_leaks(whole, records, names))
+    for plan in whole.parts:
+        if not getattr(plan, "withholds_choices", False):
+            yield from ((plan.outputs[0], clause) for clause in _describe_choices(plan))
 
 
 def _circuit_statements(
