@@ -1,6 +1,8 @@
 """A handover leaves results out, and neither party can do so unseen."""
 
 import shutil
+import subprocess
+import sys
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,6 +17,7 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import MANIFEST, write_bundle
 from zkp_nb.formats.handovers import LeftOut
 from zkp_nb.formats.methods.left_out import left_out_by, narrowed
+from zkp_nb.formats.output_rules.rule import OutputRuleError
 from zkp_nb.formats.receipt import ReceiptFile
 
 CELLS = [
@@ -172,3 +175,63 @@ def test_a_terminal_asks_before_it_signs(job, monkeypatch, capsys):
     assert run(command) == 1
     assert run(command) == 0
     assert "It leaves out `cell_4` by choice" in capsys.readouterr().out
+
+
+def agree_on(job, *cells, **options):
+    write_notebook(Path(), cells, staff(140))
+    keys = job.method.sources["staff"].signed_by
+    with party("union"):
+        return zkp.agree(
+            "job.ipynb",
+            by="Union",
+            custodians=keys,
+            setup="total.agreement",
+            check=False,
+            out="new",
+            **options,
+        )
+
+
+@pytest.mark.slow("methods")
+def test_the_remaining_results_prove_the_rule_together(job):
+    total = "{}.groupby('sex').pay.sum()".format
+    agreement = agree_on(
+        job, "df.groupby('desk').age.sum()", total("df"), total("df[df.age > 30]"), rule="acro,blank"
+    )
+    assert len(agreement.method.outputs) == 3
+    real = staff(140, seed=4)
+    with pytest.raises(OutputRuleError):
+        zkp.make_handover(real.assign(age=[20] + [40] * 139), agreement, leave_out="cell_2")
+    checked = zkp.check_result(
+        zkp.prove_result(zkp.make_handover(real, agreement, leave_out="cell_2")), agreement.id
+    )
+    assert (checked.status, checked.left_out) == ("confirmed", {"cell_2": "choice"})
+    assert "No difference of exact row counts" in str(checked)
+
+
+@pytest.mark.slow("methods")
+def test_a_text_file_marks_its_gap(job):
+    code = "with open('report.txt', 'w') as file:\n    print(df.pay.max(), file=file)\n    print(len(df), file=file)"
+    agreement = agree_on(job, code, shown=True)
+    result = zkp.prove_result(zkp.make_handover(REAL, agreement, leave_out="cell_2"))
+    assert zkp.check_result(result, agreement.id).status == "confirmed"
+    assert members_of(result)["files/report.txt"] == b"[The custodian left out cell_2.]\n42\n"
+
+
+@pytest.mark.slow("methods")
+def test_a_run_without_an_agreement_leaves_out_the_same(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    write_notebook(tmp_path, ["df.pay.max()", "df.pay.sum()"])
+
+    def command(*words):
+        subprocess.run([sys.executable, "-m", "zkp_nb", *words], check=True)
+
+    with party("custodian"):
+        key = zkp.create_key("payroll@example.org")
+        assert run(["method", "make", "job.ipynb", "--custodian", key, "--no-check"]) == 0
+        assert run(["handover", "staff.csv", "--method", "job.method", "--leave-out", "cell_2"]) == 0
+    with party("analyst"):
+        assert run(["adopt", "staff.csv"]) == 0
+        command("run", "--method", "job.method", "--out", "proven")
+    checked = zkp.audit("proven", {"allow": {"untrusted_setup": True}}, method="job.method")
+    assert (checked.ok, checked.left_out) == (True, {"cell_2": "choice"})

@@ -46,6 +46,7 @@ def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, c
     assert not any(name in private + public for name in real.name)
     assert server.anyone.get(f"{page}/2.result").status_code == 401
     assert server.client.get(f"{page}/2.result").status_code == 200
+    assert server.anyone.get("/api/v1/tile/entries/000.p/1").status_code == 401
 
 
 def test_only_a_custodian_unpublishes_and_only_earlier_results(job, server, monkeypatch):

@@ -55,8 +55,10 @@ class NoIdentifiers(Identifiers):
     """Answers as if no column told people apart."""
 
     def __init__(self, identifiers: Identifiers) -> None:
-        vars(self).update(vars(identifiers))
-        self.names = dict.fromkeys(self.names, frozenset())
+        self._tables = identifiers._tables
+        self._counts = identifiers._counts
+        self.schemas = identifiers.schemas
+        self.names = dict.fromkeys(identifiers.names, frozenset())
 
     def identifies(self, aggregate: op.Aggregate) -> bool:
         """Never."""

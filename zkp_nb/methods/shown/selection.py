@@ -154,7 +154,7 @@ class ShownSelection:
                 if plans and not self._can_defer(compiled, plans):
                     self.leave_out(name, "withheld")
                 elif any(output.lists_rare_category for output in outputs):
-                    # One unexpected category would fail the handover, and with it all other results.
+                    # One unexpected category would fail it at the handover, and a rare one may identify someone.
                     self.leave_out(name, "unconfirmed", _RARE_CATEGORY)
                     self.details[name] = (
                         f"{_RARE_CATEGORY} Give each category ten dummy rows, or use `groupby`."

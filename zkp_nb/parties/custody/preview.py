@@ -175,7 +175,7 @@ def make_preview(
             for source in sources.values()
             for finding in source.findings
         ),
-        notes=(*review_notes(decision), *check_notes, *reading_notes(sources)),
+        notes=(*check_notes, *review_notes(decision), *reading_notes(sources)),
         _places={
             name: f"the sheet {fence(source.sheet)} of {source.file.name}"
             if source.sheet
