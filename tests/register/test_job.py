@@ -198,7 +198,7 @@ def test_the_ledger_remembers_what_the_custodian_forgot(job, server):
 def test_a_result_is_filed_late_and_then_withdrawn(job, server, monkeypatch):
     with member_of(server, "union"):
         options = {"by": "Union", "custodians": job.key, "period": "2027", "out": "next"}
-        with pytest.raises(zkp.ZkpError, match="--ledger"):
+        with pytest.raises(zkp.ZkpError, match="ledger="):
             zkp.agree("total.agreement", **options)
         agreement = zkp.agree("total.agreement", ledger=server.url, **options)
     with member_of(server, "custodian"):

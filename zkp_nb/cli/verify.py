@@ -121,7 +121,12 @@ _allow_asserted = click.option(
     help="Also check that the receipt proves the SQL query in this file.",
 )
 @_allow_asserted
-@click.option("--json", "as_json", is_flag=True, help="Print a JSON array.")
+@click.option(
+    "--json",
+    "as_json",
+    is_flag=True,
+    help="Print a JSON array. Its `unchecked_file` names a file beside a receipt that was not compared.",
+)
 def verify(
     paths: Sequence[Path],
     verifier: Verifier,
@@ -159,7 +164,11 @@ def verify(
     )
     verdicts = list(zip(files, with_pins(found, pins), strict=True))
     if as_json:
-        click.echo(json.dumps([_verdict_document(file, verdict) for file, verdict in verdicts], indent=2))
+        documents = [
+            _verdict_document(file, verdict) | {"unchecked_file": _unchecked_file(file, table)}
+            for file, verdict in verdicts
+        ]
+        click.echo(json.dumps(documents, indent=2))
     else:
         for file, verdict in verdicts:
             _print_verdict(file, verdict)
@@ -303,15 +312,20 @@ def _print_verdict(file: str, verdict: Verdict) -> None:
         say(f"    table  {dataset} is {fence(name)}{note and '.'}{note}")
 
 
-def _print_unchecked(verdicts: Sequence[tuple[str, Verdict]], table: Source | None) -> None:
-    """Prints what a reader could take for verified: the file that a receipt is named after, and the log's owner."""
+def _unchecked_file(receipt_file: str, table: Source | None) -> str | None:
+    """The file that a receipt is named after, if it exists and was not compared with it."""
     from zkp_nb.formats.receipt import SUFFIX
 
+    beside = receipt_file.removesuffix(SUFFIX)
+    is_checked = table is not None and os.path.realpath(beside) == os.path.realpath(table)
+    return beside if beside != receipt_file and os.path.isfile(beside) and not is_checked else None
+
+
+def _print_unchecked(verdicts: Sequence[tuple[str, Verdict]], table: Source | None) -> None:
+    """Prints what a reader could take for verified: the file that a receipt is named after, and the log's owner."""
     accepted = {file: verdict for file, verdict in verdicts if verdict.ok}
-    checked_path = os.path.realpath(table) if table else None
     for file in accepted:
-        beside = file.removesuffix(SUFFIX)
-        if beside != file and os.path.isfile(beside) and os.path.realpath(beside) != checked_path:
+        if beside := _unchecked_file(file, table):
             say(
                 f"Note: {beside} was NOT checked, and may differ from its receipt. "
                 f"For a line that compares them, among other checks, run: zkp audit {shlex.quote(file)}"

@@ -13,6 +13,7 @@ from types import FunctionType, ModuleType
 from typing import Any, Final
 
 from zkp_nb.errors import MethodError
+from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.methods.script import without_magics
 from zkp_nb.notebook.cell_history import Cell, cells_so_far
 from zkp_nb.notebook.shell import variables
@@ -47,6 +48,8 @@ def write_cells(stem: str, *, is_shown: bool | None = False) -> Path:
     """
     remover = _CallRemover(name for name, value in variables().items() if _is_of_package(value))
     parsed = [*_parse(cells_so_far())]
+    if parsed:
+        parsed[0][0].body[:0] = _earlier_imports(cells_so_far(), [module for module, _ in parsed])
     modules = [remover.visit(module) for module, _ in parsed]
     blocks = [ast.unparse(module) for module in modules if module.body]
     path = Path(f"{stem}_cells.py")
@@ -69,6 +72,29 @@ def write_cells(stem: str, *, is_shown: bool | None = False) -> Path:
             f"{path} cannot be written.", why=f"{error.strerror}.", todo="Work in another folder."
         ) from None
     return path
+
+
+def _earlier_imports(cells: Sequence[Cell], analysis: Sequence[ast.Module]) -> list[ast.stmt]:
+    """The imports above `%zkp_begin` of the names that the analysis reads and never binds."""
+    nodes = [node for module in analysis for node in ast.walk(module)]
+    missing = {node.id for node in nodes if isinstance(node, ast.Name)}
+    missing -= {_imported_name(node) for node in nodes if isinstance(node, ast.alias)}
+    missing -= {node.name for node in nodes if isinstance(node, ast.FunctionDef | ast.ClassDef)}
+    missing = missing.difference(*map(_bound_names, analysis))
+    imports: dict[str, ast.stmt] = {}
+    for cell in cells:
+        for statement in statements_of("\n".join(without_magics(cell.code)[0])):
+            for name in _bound_names(statement, with_inner=False):
+                imports.pop(name, None)
+            if isinstance(statement, ast.Import | ast.ImportFrom):
+                statement.names = [alias for alias in statement.names if _imported_name(alias) in missing]
+                statement.end_lineno = 1
+                imports |= {alias.asname or alias.name: statement for alias in statement.names}
+    return [*dict.fromkeys(imports.values())]
+
+
+def _imported_name(alias: ast.alias) -> str:
+    return alias.asname or alias.name.partition(".")[0]
 
 
 def _stored_cell(module: ast.Module, typed: str) -> dict[str, object]:
@@ -122,7 +148,7 @@ class _CallRemover(ast.NodeTransformer):
     def visit_Import(self, node: ast.Import | ast.ImportFrom) -> ast.AST | None:
         kept = []
         for alias in node.names:
-            name = alias.asname or alias.name.partition(".")[0]
+            name = _imported_name(alias)
             if (getattr(node, "module", None) or alias.name).partition(".")[0] == _PACKAGE:
                 self._removed.add(name)
             else:

@@ -6,6 +6,7 @@ import linecache
 import sys
 from collections.abc import Mapping
 from itertools import islice
+from traceback import walk_stack
 from types import FrameType, SimpleNamespace
 from typing import Any
 
@@ -23,7 +24,17 @@ def watch_cells(shell: Any) -> None:
     if shell_of(shell) is not shell:
         return
     _cells[:] = shell.history_manager.input_hist_parsed
+    _cells.extend(_silent_cell(shell.user_ns))
     shell.events.register("pre_run_cell", _remember)
+
+
+def _silent_cell(namespace: Mapping[str, object]) -> list[str]:
+    """The running cell, if it is that of `ipython FILE.ipy`. IPython neither stores nor announces it."""
+    frames = [frame for frame, _ in walk_stack(sys._getframe())]
+    running = [frame for frame in frames if is_cell(frame, namespace)]
+    if len(running) != 1 or not any(frame.f_code.co_name == "safe_execfile_ipy" for frame in frames):
+        return []
+    return ["".join(linecache.getlines(running[0].f_code.co_filename))]
 
 
 def follow_script(shell: Any) -> None:

@@ -19,6 +19,7 @@ from zkp_nb.methods.script import ShownOptions
 from zkp_nb.methods.sizing.setup import fits_narrow_setup, setup_size, source_capacity
 from zkp_nb.notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.example_page import check_has_example, write_example_page
+from zkp_nb.parties.keyword_advice import advising_keywords, with_keywords
 from zkp_nb.parties.methods import Arguments, Paths, parse_custodians, script_at
 from zkp_nb.parties.proposals import approved_ledger, unconfirmed_keys_warning, with_approved_custodians
 from zkp_nb.parties.register import file_agreement
@@ -50,6 +51,7 @@ class Agreement:
         return str(self.path)
 
 
+@advising_keywords
 @with_progress_bar
 @sharing_work()
 def agree(
@@ -108,7 +110,7 @@ def agree(
     if target.exists() and not (force or (is_bundle and target.samefile(path))):
         raise MethodError(
             f"{target} exists already.",
-            todo="Name another file with --out, or replace it with --force (force=True).",
+            todo="Name another file with --out, or replace it with --force.",
         )
     notes: Sequence[str] = ()
     proposal = None
@@ -185,6 +187,7 @@ def agree(
         notes = [*notes, *file_agreement(agreed, target)]
     capacity = source_capacity(method, dummies, written.rows) if dummies else written.rows
     notes = (*notes, *_missing_terms_warning(agreed), *written.notes, *key_warning)
+    notes = tuple(with_keywords(note, agree) for note in notes)
     return Agreement(target, agreed.agreement_id, agreed, capacity, notes, _notes_list_left_out=not proposal)
 
 

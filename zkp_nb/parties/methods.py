@@ -12,12 +12,14 @@ from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.methods import making
 from zkp_nb.methods.script import Script, ShownOptions
 from zkp_nb.notebook.cell_script import notebook_title, write_cells
+from zkp_nb.parties.keyword_advice import advising_keywords, with_keywords
 from zkp_nb.progress import Progress, with_progress_bar
 
 Arguments: TypeAlias = Sequence[str] | Mapping[str, object]
 Paths: TypeAlias = str | os.PathLike[str] | Sequence[str | os.PathLike[str]]
 
 
+@advising_keywords
 @with_progress_bar
 def make_method(
     script: str | os.PathLike[str] | None = None, arguments: Arguments = (), *,
@@ -47,7 +49,7 @@ def make_method(
         check=check, progress=progress, rule=rule,
     )  # fmt: skip
     for note in notes:
-        print(note)
+        print(with_keywords(note, make_method))
     return method
 
 

@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 from scipy import stats
 
+import zkp_nb as zkp
 from tests.methods.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
 
@@ -59,3 +60,14 @@ def test_a_fitted_estimator_is_said_to_be_outside_methods(job, value):
 def test_a_format_gets_a_fixed_number_of_decimals(job):
     assert "`.2f`" in refusal(job, "out = f'{x.mean():.3g}'")
     job.make(START + "out = f'{x.mean():.2f}'")
+
+
+def test_a_caller_in_python_is_told_of_keywords(job):
+    (job.folder / "job.agreement").touch()
+    with pytest.raises(MethodError, match=r"with out=, or replace it with force=True\.$"):
+        zkp.agree("job.py", by="Union")
+    (job.folder / "used columns.csv").write_text("name\npay\n")
+    code = "out = pd.read_csv('staff.csv', usecols=[*pd.read_csv('used columns.csv').name]).sum()"
+    assert "--public 'used columns.csv'" in refusal(job, code)
+    with pytest.raises(MethodError, match=r"add public=\['used columns.csv'\]\."):
+        zkp.make_method("job.py")

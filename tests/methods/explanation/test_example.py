@@ -58,5 +58,5 @@ def test_the_example_shows_values_of_rows_beside_their_operands(job):
 
 
 def test_a_finished_method_has_no_example(tmp_path):
-    with pytest.raises(MethodError, match="Leave out --example"):
+    with pytest.raises(MethodError, match="Leave out example="):
         zkp.agree(method_of("SELECT pay FROM staff"), by="Union", out=tmp_path / "a", example="a.html")

@@ -242,6 +242,11 @@ class Evaluator:
         if self.any_file and reads_a_file(node):
             return stand_in(self.any_file)
         function = self.value(node.func, scope)
+        if isinstance(function, Unknown) and reads_a_file(node) and CONTEXT.get().spreads:
+            raise Unsupported(
+                "The table that it reads is not committed. Assign it to a variable and call its `zkp.commit()`, "
+                "or run `%zkp_track on` before reading it."
+            )
         args, options = [*self._spread(node.args, scope)], dict[str, Any]()
         for word in node.keywords:
             value = self.value(word.value, scope)

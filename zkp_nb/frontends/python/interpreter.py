@@ -155,7 +155,7 @@ class Interpreter:
         self._block(loop.orelse, scope)
 
     def _loop_over_rows(self, loop: ast.For, source: Symbolic, scope: Scope) -> None:
-        """Follows a loop that appends to lists or assigns cells. What it carries from row to row is unknown."""
+        """Follows a loop that appends to lists, adds to totals or assigns cells. What else it carries is unknown."""
         unknown = self._evaluator.unknown(loop, Unsupported("The loop carries a value from row to row."))
         bound, appended, assigned = set[str](), dict[str, Any](), dict[str, Any]()
         for node in ast.walk(loop):
@@ -171,6 +171,8 @@ class Interpreter:
             name for name, it in appended.items() if name not in bound and isinstance(it, list) and not it
         ]
         frames = {name: it for name, it in assigned.items() if name not in bound and isinstance(it, Symbolic)}
+        starts = {name: scope.holder(name).values.get(name) for name in _totals_in(loop)}
+        starts = {name: start for name, start in starts.items() if type(start) in (int, float)}
 
         def forget(names: Iterable[str]) -> None:
             for name in names:
@@ -181,16 +183,21 @@ class Interpreter:
             added: list[list[Any]] = [[] for _ in lists]
             for name, each in zip(lists, added, strict=True):
                 scope.holder(name).set(name, each)
+            for name in starts:
+                scope.set(name, 0)
             self._evaluator.assign(loop.target, item, scope)
             self._turn(loop.body, scope)
-            return added
+            return [*added, *([scope.holder(name).values[name]] for name in starts)]
 
         try:
             made = source.for_each(turn, list(frames.values()))
         finally:
             forget({*bound, *appended, *assigned} - frames.keys())
-        for name, each in zip(lists, made, strict=True):
+        for name, each in zip(lists, made, strict=False):
             scope.holder(name).set(name, each)
+        for (name, start), terms in zip(starts.items(), made[len(lists) :], strict=True):
+            total = terms.as_argument_of("sum")
+            scope.set(name, total + start if start else total)
 
     def _turn(self, body: Sequence[ast.stmt], scope: Scope) -> bool:
         """Runs the body of a loop, and says whether the loop goes on."""
@@ -225,3 +232,17 @@ class Interpreter:
         self._block(node.body, body)
         fields = [ast.unparse(each.target) for each in node.body if isinstance(each, ast.AnnAssign)]
         return Class(body.values | {"__fields__": fields, "__name__": node.name})
+
+
+def _totals_in(loop: ast.For) -> list[str]:
+    """The variables that a loop uses only with `+=` and `-=`, if it visits every row."""
+    nodes = [*ast.walk(loop)]
+    if any(isinstance(node, ast.Break | ast.Return) for node in nodes):
+        return []
+    targets = {
+        node.target
+        for node in nodes
+        if isinstance(node, ast.AugAssign) and isinstance(node.op, ast.Add | ast.Sub)
+    }
+    names = [node for node in nodes if isinstance(node, ast.Name)]
+    return sorted({name.id for name in names} - {name.id for name in names if name not in targets})

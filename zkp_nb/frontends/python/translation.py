@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections import defaultdict
-from collections.abc import Callable, Container, Mapping, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cache, partial
@@ -111,6 +111,11 @@ def translate(
     return found
 
 
+def steps_to(code: Code, expression: str) -> Iterator[tuple[int, ast.stmt | Anchor]]:
+    """Yields the statements and anchors that lead to an expression, in their order and each with its cell."""
+    return _Run(code, ()).steps_to(expression)
+
+
 class _Run:
     def __init__(self, code: Code, guesses: Sequence[bool], mask: Mask | None = None) -> None:
         self._code, self._guesses, self._mask = code, guesses, mask
@@ -157,6 +162,15 @@ class _Run:
             return Translation(result, context.computed, codes, places, disclosed, masked, spreads)
         finally:
             CONTEXT.reset(token)
+
+    def steps_to(self, expression: str) -> Iterator[tuple[int, ast.stmt | Anchor]]:
+        (last,) = analyzed_statements(expression)
+        anchors, places = self._slice(last, self._code.anchors)
+        for place in range(-1, len(self._history)):
+            if place in places:
+                moment, statement = self._history[place]
+                yield moment.cell, statement.node
+            yield from ((anchor.moment.cell, anchor) for anchor in anchors.get(place, ()))
 
     def _slice(self, last: Statement, given: Sequence[Anchor]) -> tuple[dict[int, list[Anchor]], set[int]]:
         anchors = self._anchors(given)

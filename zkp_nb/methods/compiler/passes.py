@@ -60,7 +60,12 @@ def compile_script(script: Script) -> Compilation:
     """
     if not script.is_module:
         read_source(script.folder / script.path, script.folder)
-    return compile_with_sources(script, lambda script, files: _Passes(script, files).compilation())
+    return compile_with_sources(script, compile_on)
+
+
+def compile_on(script: Script, files: DummyFiles) -> Compilation:
+    """As `compile_script`. The sources keep the names that they have in `files`."""
+    return _Passes(script, files).compilation()
 
 
 @dataclass(frozen=True)

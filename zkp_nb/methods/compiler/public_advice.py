@@ -30,7 +30,7 @@ def public_option_advice(names: Sequence[str]) -> str:
 
 
 def advice_for_constant(value: Value, read: Path | None = None) -> str:
-    """The advice for a value of the data that decides how a file is read. Empty unless it comes from other small files."""
+    """The advice for a value that decides how a file is read. Empty unless it comes from other small files."""
     session = current()
     tables = _tables_behind(value)
     paths = {file.path for name, file in session.files.files.items() if name in tables}

@@ -13,7 +13,6 @@ import operator
 import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from functools import partial
 from types import SimpleNamespace
 from typing import Final
 
@@ -23,7 +22,7 @@ from zkp_nb.methods.compiler.merging import is_scalar
 from zkp_nb.methods.compiler.modules import Module
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.unknown_code import MUTATORS, is_in_place
-from zkp_nb.methods.compiler.values import ABSENT, Bound, Foreign, Items, Value, is_stand_in, parts_of
+from zkp_nb.methods.compiler.values import ABSENT, Foreign, Items, Value, is_stand_in, parts_of
 from zkp_nb.util.lazy_polars import pl
 
 _IMPURE: Final = re.compile(
@@ -61,7 +60,7 @@ def _shadowing(name: str, hook: Callable[..., Value]) -> Callable[..., Value]:
         if _is_plain(real):
             return real
         result = hook(*args, **options)
-        if real is not ABSENT and (is_stand_in(result) or isinstance(result, Bound | partial)):
+        if real is not ABSENT and (is_stand_in(result) or callable(result)):
             if id(result) in shadows and isinstance(
                 result, Table
             ):  # `lazy` and `collect` give the same stand-in.

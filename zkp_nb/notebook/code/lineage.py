@@ -163,6 +163,10 @@ class _Walk:
                     self._write(name, self._read(over), statement)
                 # A second round lets what one round made flow into the next.
                 self._block([*body, *body, *orelse])
+                # A counter comes from what is looped over, though `n += 1` does not name that.
+                for node in _walk(statement):
+                    if isinstance(node, ast.AugAssign) and isinstance(node.target, ast.Name):
+                        self._write(node.target.id, self._read(over), statement, edit=True)
             case ast.While(body=body, orelse=orelse):
                 self._block([*body, *body, *orelse])
             case ast.If(body=body, orelse=orelse):

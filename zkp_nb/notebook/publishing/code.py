@@ -24,6 +24,7 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.code.literals import ARGUMENT, RUN_TIME
 from zkp_nb.notebook.derivations import layout_of
 from zkp_nb.notebook.origins import Origin
+from zkp_nb.notebook.publishing.compiled_cells import compiled_templates
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import Version, is_followed
@@ -35,10 +36,25 @@ from zkp_nb.proving.project.outputs import Input, OutputStep
 from zkp_nb.proving.project.workspace import Workspace
 
 
-class WholeCode:
-    """A `Computation`: the code up to this moment that leads to a frame. It can be read later."""
+class _PrivateConstant(Unsupported):
+    """The plan would hold a value that the user did not write."""
 
-    def __init__(self, frame: object) -> None:
+
+class WholeCode:
+    """A `Computation`: the code up to this moment that leads to a frame. It can be read later.
+
+    Args:
+        may_compile: code that cannot be traced is compiled.
+        may_copy: the frame may be proven as a copy of itself, if it is committed.
+
+    Attributes:
+        is_copy: the last template may be such a copy.
+    """
+
+    def __init__(self, frame: object, *, may_compile: bool = False, may_copy: bool = True) -> None:
+        self._may_compile = may_compile
+        self._may_copy = may_copy
+        self.is_copy = False
         self._variable = session.variable_of(frame)
         moment = session.at_this_moment("")
         self._code = Code(with_tables(cells()), Moment(moment.cell, moment.line), dict(variables()))
@@ -72,10 +88,20 @@ class WholeCode:
         if len(others) < len(code.anchors):
             with suppress(StatementError):
                 yield from self._templates_with_arguments(replace(code, anchors=others), step)
+            self.is_copy = self._may_copy
+        if not self._may_copy:
+            code = replace(code, anchors=others)
         # The plan of a method comes first. The data may fail its conditions, and still fit a guess.
         with suppress(StatementError):
             yield from self._templates_with_arguments(code, step)
-        yield from self._templates_with_arguments(replace(code, may_guess=True), step)
+        try:
+            yield from self._templates_with_arguments(replace(code, may_guess=True), step)
+        except StatementError as error:
+            if self._may_compile and not isinstance(error, _PrivateConstant):
+                yield from compiled_templates(code, self._variable, self.written, step)
+            raise
+        if self._may_compile:
+            yield from compiled_templates(code, self._variable, self.written, step)
 
     def _templates_with_arguments(self, code: Code, step: OutputStep) -> Iterator[Template]:
         # An argument such as `len(df)` must be computed again. One from the command line is known only by its value.
@@ -162,7 +188,7 @@ class WholeCode:
                     continue
             except (StatementError, IndexError):
                 pass
-            raise Unsupported(
+            raise _PrivateConstant(
                 "It uses a value that is not written in the code: from a file, a function that is not followed, "
                 "or a loop over the data.",
                 todo="Write it as a literal, or use a group-by. ZKP_NB_PUBLISH=values makes it a public constant.",

@@ -12,6 +12,7 @@ import polars as pl
 from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.methods.files import OutputFile
+from zkp_nb.formats.published import output_name
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.methods.output_files import files_of
 from zkp_nb.methods.publishing import publish_file
@@ -47,7 +48,12 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
                 session.tracking.wait(progress)
         with TemporaryDirectory(dir=file.parent) as scratch, session.watched(quiet) as progress:
             draft, is_csv = Path(scratch, file.name), file.suffix.lower() == ".csv"
-            written = WrittenTable(draft, frame, run.sources() if run else WholeCode(frame))
+            computation = (
+                run.sources()
+                if run
+                else WholeCode(frame, may_compile=not agreed, may_copy=_may_copy(frame, file))
+            )
+            written = WrittenTable(draft, frame, computation)
             if isinstance(table, pl.DataFrame):
                 (table.write_csv if is_csv else table.write_parquet)(draft)
             else:
@@ -67,7 +73,7 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
         ) from None
     if note:
         print(f"Note: {note}", file=sys.stderr)
-    if not output_ids(receipt.file.entry):
+    if not output_ids(receipt.file.entry) or (isinstance(computation, WholeCode) and computation.is_copy):
         print(
             f"Note: {file.name} holds a source table, so nothing is proven about where its values came from. "
             "If you computed it, run that code in notebook cells, or in a script with `zkp run`.",
@@ -80,6 +86,18 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
     if run and agreed == run.method:
         run.published.add(file.absolute())
     return receipt
+
+
+def _may_copy(frame: object, file: Path) -> bool:
+    """Under another name, the copy of an asserted frame would look like a proven result."""
+    project = session.project()
+    dataset = project.dataset(frame)
+    if dataset is None or dataset.name == output_name(file):
+        return True
+    return not any(
+        receipt.status == "asserted" and dataset.id in output_ids(receipt.file.entry)
+        for receipt in project.history(dataset)
+    )
 
 
 def _file_of(method: Method, table: WrittenTable) -> OutputFile:
