@@ -68,9 +68,8 @@ class Conjunction(Statement):
 
     @property
     def format_version(self) -> FormatVersion:
-        if self.shares_circuit:
-            return 9
-        return 8 if self.publishes else super().format_version
+        own: FormatVersion = 9 if self.shares_circuit else 8 if self.publishes else 1
+        return max(own, super().format_version)
 
     @property
     def accepts_padding(self) -> bool:

@@ -35,6 +35,8 @@ _COMPARISON: Final = re.compile(r"`.*` agrees with the script on the dummy data 
 _FORMULA: Final = re.compile(r"\s*(=.|[-+@].*[(|!])", re.DOTALL)
 """A sign alone, as in a negative number, calls nothing."""
 
+_STEP_HEADINGS: Final = ("Output ", "Shown results.")
+_MAX_STEP_LINES: Final = 80
 _TABLE_VERDICTS: Final = {
     "confirmed": "✓ {} is confirmed:",
     "unconfirmed": "? {} (not confirmed):",
@@ -47,7 +49,10 @@ def agree_lines(agreement: Agreement, *, details: bool, quiet: bool) -> Iterator
     file = _argument(agreement.path)
     if details or not quiet:
         yield from agreed_method_lines(
-            agreement.method, details=details, names_left_out=not agreement._notes_list_left_out
+            agreement.method,
+            details=details,
+            names_left_out=not agreement._notes_list_left_out,
+            shortens=not details,
         )
         if not details:
             yield f"To read every step, with the rules for rounding and empty cells, run: zkp method show {file}"
@@ -59,8 +64,14 @@ def agree_lines(agreement: Agreement, *, details: bool, quiet: bool) -> Iterator
     yield f"Give readers the agreement id: {agreement.id}"
 
 
-def agreed_method_lines(method: Method, *, details: bool, names_left_out: bool) -> Iterator[str]:
-    """Yields a method for those who approve or sign for it, perhaps with the results that it leaves out."""
+def agreed_method_lines(
+    method: Method, *, details: bool, names_left_out: bool, shortens: bool = False
+) -> Iterator[str]:
+    """Yields a method for those who approve or sign for it, perhaps with the results that it leaves out.
+
+    Args:
+        shortens: steps that would fill several screens are only counted.
+    """
     from zkp_nb.formats.methods.explanation import outline, shown_results  # A check needs none of it.
     from zkp_nb.formats.methods.precision import INEXACT_PREFIX
 
@@ -75,7 +86,14 @@ def agreed_method_lines(method: Method, *, details: bool, names_left_out: bool) 
     if not names_left_out:
         omitted |= shown_results.LEFT_OUT_HEADINGS
     has_labels = False
-    for section in outline.sections_of(method):
+    sections = [*outline.sections_of(method)]
+    steps = [
+        section for section in sections if section.is_shared or section.heading.startswith(_STEP_HEADINGS)
+    ]
+    step_lines = sum(1 for section in steps for _ in section.lines())
+    if is_shortened := shortens and step_lines > _MAX_STEP_LINES:
+        omitted |= {section.heading for section in steps}
+    for section in sections:
         if section.heading not in omitted:
             has_labels |= any(sentence.text.startswith("[") for sentence in section.sentences)
             yield from ("", *section.lines())
@@ -83,6 +101,11 @@ def agreed_method_lines(method: Method, *, details: bool, names_left_out: bool) 
             # Unlike the general rules, these depend on the method.
             yield from (text for text, _ in section.sentences if text.startswith(INEXACT_PREFIX))
     yield ""
+    if is_shortened:
+        yield (
+            f"The steps of its {count_of(len(method.outputs), 'output')} take {step_lines:,} lines, which --details "
+            "prints. They are what you approve, so read them before you send the agreement."
+        )
     if has_labels and not details:
         yield "A name in [brackets] is only a label that the author chose: go by its definition."
     yield from standard.lines() if standard else [CUSTOM]

@@ -117,6 +117,8 @@ class Circuit:
         """The intervals that comparisons on all rows prove of committed columns."""
         self.hides_magnitudes = False
         """The prover takes no windows, and the full width of every range check."""
+        self.has_tight_windows = False
+        """The intervals of large columns exceed their windows by less, so more products are known to fit int64."""
         self.withholds_choices = False
         """The prover takes the default of each choice that the data allow, so only the others reveal anything."""
         self.is_strict = False

@@ -37,6 +37,8 @@ _UNITS: Final = {86_400: "days", 1: "seconds"}
 _SLACK: Final = 8
 """Bits by which the interval of a large column exceeds its window, so that a comparison can stand in for the window."""
 
+_TIGHT_SLACK: Final = 2
+
 _FLOAT_WIDTH: Final = 62
 """Two intervals of this width cover the codes of one sign."""
 
@@ -156,7 +158,8 @@ class ColumnTypes:
         low, high = window.low, window.high
         if rows.count > MAX_SMALL_ROWS and not self._circuit.is_part:
             least, most = _type_range_in_steps(column, window.step)
-            low, high = max(-(1 << window.bits + _SLACK), least), min(1 << window.bits + _SLACK, most)
+            reach = 1 << window.bits + (_TIGHT_SLACK if self._circuit.has_tight_windows else _SLACK)
+            low, high = max(-reach, least), min(reach, most)
         else:
             self._circuit.grounded[wire] = low, high
         return rows.space.term(wire, low, high)

@@ -42,7 +42,6 @@ from zkp_nb.formats.plan.expressions import (
     Unsupported,
     columns_of,
     conjuncts,
-    walk,
 )
 from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of
 from zkp_nb.formats.plan.positions import top_sort
@@ -87,9 +86,9 @@ class Lowering:
             from zkp_nb.circuits.plans.strict.mode import StrictMode  # On first use, like trees.
 
             circuit.strict = StrictMode(self._plan, self._records, [test for _, test in self._conditions])
-        parts = walk(*(expr for each in op.operators_of(plan) for expr in expressions_of(each)))
+        parts = (part for operator in op.operators_of(plan) for part in op.parts_of(operator))
         circuit.string_literals += [
-            part.value for part in parts if isinstance(part, Literal) and part.type == "string"
+            part.value for part in parts if type(part) is Literal and part.type == "string"
         ]
         check_shuffles(plan, circuit.version)
         self._needed: dict[Plan, set[str]] = {}

@@ -119,6 +119,7 @@ class PlanStatement(Lowered):
             so the statement holds only with the output's values; from version 4 on.
         scans: the circuits for many rows that it uses; from version 4 on.
         splits_balances: wide balances are split to fit `max_proof`; from version 4 on.
+        tight_windows: as in `Circuit`; only if it is strict.
     """
 
     kind: ClassVar[str] = "plan"
@@ -142,6 +143,7 @@ class PlanStatement(Lowered):
     published_order: int = Field(default=0, ge=0, exclude_if=lambda keys: not keys)
     scans: Scans = Field(default="all", exclude_if=lambda scans: scans == "all")
     splits_balances: bool = Field(default=False, exclude_if=lambda splits: not splits)
+    tight_windows: bool = Field(default=False, exclude_if=lambda tight: not tight)
 
     @field_validator("plan", mode="before")
     @classmethod
@@ -172,6 +174,8 @@ class PlanStatement(Lowered):
             )
         if self.splits_balances and (self.version < 4 or self.max_proof == MAX_LARGE_PROOF):
             raise StatementError("Only a plan of version 4 with a `max_proof` splits its balances.")
+        if self.tight_windows and not self.strict:
+            raise StatementError("Only a strict plan has tight windows.")
         if self.strict and (
             self.version < 4 or (self.floats and self.floats.floating) or self._quantized_digits("nearest")
         ):
@@ -183,6 +187,8 @@ class PlanStatement(Lowered):
 
     @property
     def format_version(self) -> FormatVersion:
+        if self.tight_windows:
+            return 9
         if self.splits_balances:
             return 8
         if self.version > 2:
@@ -378,6 +384,7 @@ class PlanStatement(Lowered):
         circuit = Circuit(self.width, self.choices, version=self.version)
         circuit.hides_magnitudes, circuit.is_strict = self.hides_magnitudes, self.strict
         circuit.published_order, circuit.scans = self.published_order, self.scans
+        circuit.has_tight_windows = self.tight_windows
         output = builder.table(self.outputs[0], may_be_empty=True)
         if self.withholds_choices:
             circuit.withhold_choices(output.extent.rows, len(output.columns))

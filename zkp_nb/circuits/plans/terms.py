@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Final, NamedTuple, Protocol, TypeAlias
 
 from zkp_nb.circuits.plans import integers
@@ -45,7 +45,8 @@ class Home(Protocol):
         """A linear term with the same value."""
 
 
-@dataclass(frozen=True)
+# Terms are never changed. `frozen` would triple the time that it takes to make one.
+@dataclass(slots=True, unsafe_hash=True)
 class Term:
     """A linear form plus products of linear forms, each with a coefficient."""
 
@@ -80,7 +81,7 @@ class Term:
 
     def within(self, low: int, high: int) -> Term:
         """The same term, with an interval that the caller's constraints imply."""
-        return self if self.constant is not None else replace(self, low=low, high=high)
+        return self if self.constant is not None else Term(self.linear, low, high, self.home, self.products)
 
     def flat(self) -> Term:
         """A linear term with the same value."""
@@ -88,7 +89,9 @@ class Term:
 
     def __add__(self, other: Term | int) -> Term:
         a, b = self, lift(other)
-        while a.form_count + b.form_count - bool(a.linear[0] and b.linear[0]) > MAX_FACTORS:
+        while (a.products or b.products) and (
+            a.form_count + b.form_count - bool(a.linear[0] and b.linear[0]) > MAX_FACTORS
+        ):
             a, b = (a.flat(), b) if a.form_count >= b.form_count else (a, b.flat())
         wires = dict(a.linear[0])
         for wire, factor in b.linear[0]:

@@ -9,6 +9,7 @@ from typing import TypeAlias
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr
 from zkp_nb.formats.plan.operators import Plan, Schemas
+from zkp_nb.util.shared_work import shared_by
 
 Origin: TypeAlias = tuple[str, str]
 """A table and its column."""
@@ -30,6 +31,7 @@ class Uses:
     has_outer_join: bool = False
 
 
+@shared_by()
 def column_uses(plan: Plan, schemas: Schemas) -> Uses:
     """The uses in a plan whose names are valid."""
     uses = Uses()

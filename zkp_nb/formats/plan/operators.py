@@ -314,6 +314,12 @@ def expressions_of(plan: Plan) -> list[Expr]:
 
 
 @cached_on_node
+def parts_of(plan: Plan) -> tuple[Expr, ...]:
+    """The expressions of one operator, and all that they contain."""
+    return tuple(expressions.walk(*expressions_of(plan)))
+
+
+@cached_on_node
 def columns_read_by(plan: Plan) -> frozenset[str]:
     """The columns of its inputs that the expressions of one operator read."""
     return frozenset(columns_of(*expressions_of(plan)))

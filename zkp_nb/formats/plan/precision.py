@@ -76,7 +76,11 @@ class Precisions:
         self, plan: op.Plan, inputs: Sequence[dict[str, Precision]]
     ) -> dict[str, Precision]:
         visible = {name: precision for columns in inputs for name, precision in columns.items()}
-        known: dict[Expr, Precision] = {Column(name=name): precision for name, precision in visible.items()}
+        known: dict[Expr, Precision] = {
+            part: visible[part.name]
+            for part in op.parts_of(plan)
+            if type(part) is Column and part.name in visible
+        }
         read = [self._classify(expr, known) for expr in op.expressions_of(plan)]
         if not isinstance(plan, op.Project | op.Filter | op.Join):
             self.of_operators = max([self.of_operators, *read])

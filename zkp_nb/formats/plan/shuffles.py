@@ -7,8 +7,8 @@ from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Unsupported, call, columns_of, walk
-from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Unsupported, call, columns_of
+from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of, parts_of
 from zkp_nb.util.shared_work import shared_by
 
 if TYPE_CHECKING:  # Imported where it is used, so that only a plan with a shuffle loads it.
@@ -172,8 +172,8 @@ def check_limits(*shuffles: Shuffle) -> None:
 @shared_by()
 def shuffles_of(plan: Plan) -> list[Shuffle]:
     """The distinct shuffles of a plan."""
-    parts = (part for step in operators_of(plan) for expr in expressions_of(step) for part in walk(expr))
-    calls = (part for part in parts if isinstance(part, Call) and part.function == "shuffled")
+    parts = (part for step in operators_of(plan) for part in parts_of(step))
+    calls = (part for part in parts if type(part) is Call and part.function == "shuffled")
     return [*dict.fromkeys(Shuffle.of(*part.args[1:]) for part in calls)]
 
 

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 
+from zkp_nb._core import Srs
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.wording import listed
@@ -27,9 +28,9 @@ from zkp_nb.methods.output_rules import check_rule, check_together
 from zkp_nb.methods.review.reviewing import Evaluated, Review, Reviewer, hides_groups, people_in
 from zkp_nb.parties.custody.inspection import UnmetConditions, Violation
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
-from zkp_nb.srs import check_grid, check_mixed_sizes, current_srs, table_depth, usable_rows
+from zkp_nb.srs import check_grid, check_mixed_sizes, chosen, current_srs, override, table_depth, usable_rows
 from zkp_nb.table.padding import bucket_of, pad
-from zkp_nb.util.shared_work import sharing_work
+from zkp_nb.util.shared_work import shared_by, sharing_work
 from zkp_nb.verification.standard.recognition import recognise
 
 
@@ -157,7 +158,7 @@ def _padded(plain: Tables) -> Tables:
     """The tables as they will be committed."""
     tables = {}
     for name, bound in plain.items():
-        table = pad(bound.table, bucket_of(bound.table.n_rows, usable_rows(current_srs())))
+        table = pad(bound.table, bucket_of(bound.table.n_rows, usable_rows(_setup_in_use())))
         record = uncommitted(table, name).record.model_copy(update={"version": 6})  # that of padded records
         tables[name] = BoundTable(record.id, record, table)
     return tables
@@ -183,11 +184,17 @@ def _check_plan(method: Method, plan: op.Project, tables: Tables) -> None:
 def _check_sizes(plan: op.Project, sizes: frozenset[int], tables: Tables) -> None:
     _check_setup(max(sizes))
     source_sizes = {tables[name].table.n_rows for name in op.tables_of(plan)}
-    check_mixed_sizes(current_srs(), sizes | source_sizes)
+    check_mixed_sizes(_setup_in_use(), sizes | source_sizes)
+
+
+@shared_by(lambda: (chosen(), override()))
+def _setup_in_use() -> Srs:
+    """Loading it takes longer than evaluating an output."""
+    return current_srs()
 
 
 def _check_setup(rows: int) -> None:
-    depth, setup = table_depth(rows), current_srs()
+    depth, setup = table_depth(rows), _setup_in_use()
     try:
         check_grid(setup, depth, Extent(depth, rows).lanes)
     except SetupError as error:

@@ -53,6 +53,7 @@ _FIELDS: Final = {
         Regress.tests_by_rows PlanStatement.splits_balances Conjunction.publishes Conjunction.shares_circuit
         PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded
         Forest.exponent Forest.float32 Forest.groups Forest.rounds Forest.strings Forest.values Prediction.score
+        PlanStatement.tight_windows
         PlanStatement.strict Estimate.term Objective.intercept Objective.targets Parsing.packed
         Bucket.count Bucket.keys Bucket.nulls Bucket.number Exchanged.sides Exchanged.table ExchangeChecksum.blank
         Proof.claim Stage.checksums Stage.sides Stage.totals Quotient.digits Rank.descending

@@ -139,12 +139,11 @@ def test_the_cost_of_a_row(cost_of, code, fractions, cells, most_bytes):
     assert sum(cost.proofs) <= most_bytes
 
 
-def test_a_product_in_pandas_costs_two_range_checks_against_overflow(cost_of):
-    """Each bound of int64 takes four limbs. SQL needs no check, since its integers do not wrap around."""
+def test_the_windows_of_its_factors_show_that_a_product_in_pandas_does_not_overflow(cost_of):
+    """SQL needs no check, since its integers do not wrap around."""
     checked = cost_of(RANGES_IN_PANDAS)
-    assert checked.fractions == cost_of(RANGES).fractions + 2 * 4
-    assert checked.cells == 10
-    assert checked.proofs == [2784]
+    assert checked.fractions == cost_of(RANGES).fractions
+    assert sum(checked.proofs) <= 2048
 
 
 def test_a_published_count_and_sum_is_one_short_proof(cost_of):
@@ -178,7 +177,7 @@ def test_suppressed_counts_of_a_padded_table(cost_of):
 
 @pytest.mark.parametrize(
     ("code", "fractions"),
-    [(PAY_GAP, 4), (RANGES, 8), (RANGES_IN_PANDAS, 16)],
+    [(PAY_GAP, 4), (RANGES, 8), (RANGES_IN_PANDAS, 8)],
     ids=["pay gap", "three ranges", "three ranges in pandas"],
 )
 def test_capped_proofs_take_no_table(cost_of, monkeypatch, code, fractions):

@@ -15,7 +15,7 @@ from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.statement import DocumentModel
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.formats.plan import expressions
-from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of
+from zkp_nb.formats.plan.operators import Plan, operators_of, parts_of
 from zkp_nb.util.arrays import np
 
 Arithmetic: TypeAlias = Literal["numpy", "python", "float32"] | tuple[int, ...]
@@ -83,8 +83,7 @@ def margin_text(decision: Decision, exponent: int) -> str:
 
 def float32_casts(plan: Plan) -> list[expressions.Expr]:
     """The expressions that a plan casts to float32."""
-    exprs = (expr for each in operators_of(plan) for expr in expressions_of(each))
-    calls = (it for expr in exprs for it in expressions.walk(expr) if isinstance(it, expressions.Call))
+    calls = (part for step in operators_of(plan) for part in parts_of(step) if type(part) is expressions.Call)
     return [arg for call in calls if call.function == "to_float32" for arg in call.args]
 
 

@@ -165,8 +165,11 @@ class _Resolver:
                 columns |= {output.name: LogicalType(sources=frozenset({""})) for output in plan.outputs}
             case op.Join():
                 columns = _types_after_join(plan.how, columns, inputs[0][1])
-        plan = op.map_expressions(plan, lambda expr: typed[expr].expr)
-        return op.with_inputs(plan, [resolved for resolved, _ in inputs]), columns
+        # A node that needs no conversion is kept, with all that is cached on it.
+        if any(typed[expr].expr != expr for expr in op.expressions_of(plan)):
+            plan = op.map_expressions(plan, lambda expr: typed[expr].expr)
+        resolved = tuple(source for source, _ in inputs)
+        return plan if resolved == op.inputs_of(plan) else op.with_inputs(plan, resolved), columns
 
     def _is_partitioned(self, plan: Plan) -> bool:
         return any(table in op.tables_of(plan) for table in self._partitioned or ())
@@ -205,7 +208,8 @@ class _Resolver:
             args = _with_items(args, places, options)
         else:
             type_ = call_type(expr, [arg.type for arg in args])
-        return _Typed(call(expr.function, *(arg.expr for arg in args)), type_, args)
+        resolved = tuple(arg.expr for arg in args)
+        return _Typed(expr if resolved == expr.args else call(expr.function, *resolved), type_, args)
 
     def _coerce_compared(self, function: str, operands: Sequence[_Typed]) -> Sequence[_Typed]:
         """Converts a value and those that it is compared with."""

@@ -21,7 +21,7 @@ from functools import partial
 from typing import Final, NamedTuple, TypeVar
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, substitute
+from zkp_nb.formats.plan.expressions import Column, Unsupported, substitute
 
 Definition = TypeVar("Definition", op.Named, op.Measure, op.Estimate)
 
@@ -199,8 +199,10 @@ class Merged:
 
 def _reading(operator: op.AnyPlan, names: Mapping[str, str]) -> op.AnyPlan:
     """The operator, with expressions that read the columns of its inputs by their new names."""
-    columns: dict[Expr, Expr] = {
-        Column(name=name): Column(name=names[name]) for name in op.columns_read_by(operator)
+    columns = {
+        part: Column(name=names[part.name])
+        for part in op.parts_of(operator)
+        if type(part) is Column and names[part.name] != part.name
     }
     renamed: op.AnyPlan = op.map_expressions(operator, partial(substitute, new=columns))
     return renamed

@@ -50,6 +50,7 @@ def _circuit_of(stated: StatementSource) -> Circuit:
     circuit = Circuit(first.width, first.choices, version=first.version)
     circuit.is_strict = True
     circuit.hides_magnitudes = first.hides_magnitudes
+    circuit.has_tight_windows = first.tight_windows
     if first.withholds_choices:
         withhold_choices(circuit, claims)
     leeway_of(circuit).allows_compact = bool(first.floats and first.floats.compact)
@@ -68,7 +69,10 @@ def _circuit_of(stated: StatementSource) -> Circuit:
 
 def _plans_of(conjunction: Statement) -> list[PlanStatement]:
     plans = [part for part in conjunction.parts if type(part) is PlanStatement and _is_plain(part)]
-    settings = {(plan.version, plan.width, plan.hides_magnitudes, plan.withholds_choices) for plan in plans}
+    settings = {
+        (plan.version, plan.width, plan.hides_magnitudes, plan.withholds_choices, plan.tight_windows)
+        for plan in plans
+    }
     if len(plans) < len(conjunction.parts) or len(settings) > 1:
         raise StatementError("Only strict plans with the same settings can share a circuit.")
     if any(plan.choices or plan.witnesses for plan in plans[1:]):

@@ -6,9 +6,8 @@ from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import NamedTuple, TypeVar
 
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, TooNarrow
+from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, TooNarrow
 from zkp_nb.circuits.plans.conditions import UnmetCondition
-from zkp_nb.circuits.plans.constraints import Constraint
 from zkp_nb.circuits.plans.relation import Relation
 from zkp_nb.circuits.plans.shared.steps import SharedSteps
 from zkp_nb.errors import StatementError, ZkpError
@@ -20,16 +19,10 @@ from zkp_nb.formats.plan.precision import Precision
 from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.statements.plans.distinct import empty_output
+from zkp_nb.proving.statements.plans.witness import Witness
 
 Key = TypeVar("Key", bound=Hashable)
 Reading = TypeVar("Reading")
-
-
-class _Witness(Circuit):
-    """A circuit that nobody proves."""
-
-    def add(self, constraint: Constraint) -> None:
-        pass
 
 
 class Evaluator(SharedSteps):
@@ -39,7 +32,7 @@ class Evaluator(SharedSteps):
         self, plans: Sequence[op.Project], tables: Mapping[str, BoundTable], width: int, hides_groups: bool
     ) -> None:
         data = {table.dataset_id: table.table for table in tables.values()}
-        circuit = _Witness(width, tables=data, version=LATEST)
+        circuit = Witness(width, tables=data, version=LATEST)
         circuit.is_strict = True
         circuit.hides_groups = hides_groups
         sources = {name: tables[name].source for plan in plans for name in op.tables_of(plan)}

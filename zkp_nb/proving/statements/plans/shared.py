@@ -32,7 +32,7 @@ from zkp_nb.proving.bound_table import BoundTable, records_of
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.evaluator import suits_merging
 from zkp_nb.proving.statements.plans.published_order import count_ordering_keys
-from zkp_nb.proving.statements.plans.statement import Evaluation
+from zkp_nb.proving.statements.plans.statement import Evaluation, needs_tight_windows
 from zkp_nb.verification.disclosure.choices import residual_leaks
 
 Outcome = TypeVar("Outcome")
@@ -153,6 +153,7 @@ def _lower(results: Sequence[PlanResult]) -> tuple[Circuit, list[Proven], list[C
         circuit = _BoundedCircuit(width, tables=data, version=LATEST)
         circuit.is_strict = True
         circuit.hides_magnitudes = settings.hides_magnitudes()
+        circuit.has_tight_windows = any(needs_tight_windows(result.plan, result.tables) for result in results)
         if withholds:
             withhold_choices(circuit, claims)
         leeway_of(circuit).allows_compact = allows_compact

@@ -32,7 +32,7 @@ from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan.conditions import has_checks
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, distinct_nodes
 from zkp_nb.formats.plan.operators import Plan, Regress, operators_of, tables_of
 from zkp_nb.formats.plan.sharing import check_extent, check_limits, check_size
 from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
@@ -41,6 +41,7 @@ from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.published_order import count_ordering_keys
 from zkp_nb.proving.statements.plans.short_proofs import choose_scans
 from zkp_nb.proving.statements.witness_tables import WitnessTables, witness_tables_of
+from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import Table
 from zkp_nb.verification.disclosure.choices import residual_leaks
 
@@ -115,6 +116,13 @@ def evaluated(
     return withheld
 
 
+def needs_tight_windows(plan: Plan, tables: Mapping[str, BoundTable]) -> bool:
+    """Whether they can save the range checks of a condition against overflow. Fewer verifiers read them."""
+    is_large = any(table.table.n_rows > MAX_SMALL_ROWS for table in tables.values())
+    largest = Literal(type="number", value=str(2**63 - 1))
+    return is_large and not settings.hides_magnitudes() and largest in distinct_nodes([plan])
+
+
 def _is_loose(circuit: Circuit) -> bool:
     """Whether it has a margin or a tolerance that can make its step weak."""
     leeway = leeway_of(circuit)
@@ -138,6 +146,7 @@ def _evaluated(
         circuit = Circuit(width, tables=data, version=version)
         circuit.hides_magnitudes = version > 1 and settings.hides_magnitudes()
         circuit.is_strict = settings.is_strict()
+        circuit.has_tight_windows = circuit.is_strict and needs_tight_windows(plan, tables)
         circuit.published_order, circuit.scans = published_order, scans if version > 3 else "all"
         if withholds:
             circuit.withhold_choices(output.table.n_rows, len(output.table.columns))
@@ -220,6 +229,8 @@ class Evaluation(NamedTuple):
             "withholds_choices": circuit.withholds_choices, "strict": circuit.is_strict,
             "published_order": circuit.published_order, "scans": circuit.scans,
         }  # fmt: skip
+        if circuit.has_tight_windows:
+            fields["tight_windows"] = True
         if circuit.version > 3 and max_proof < MAX_LARGE_PROOF:
             fields["splits_balances"] = any(
                 len(split_balance(constraint, max_proof)) > 1 for constraint in circuit.constraints
