@@ -127,6 +127,7 @@ def test_example(name: str, request: pytest.FixtureRequest) -> None:
         request.getfixturevalue("monkeypatch").setenv("ZKP_NB_SIGNING_KEY", "signing.key")
     if name in (
         "agree",
+        "make_dummy_files",
         "make_method",
         "make_handover",
         "prove_result",

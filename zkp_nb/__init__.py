@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from zkp_nb.parties.agreement import agree
     from zkp_nb.parties.custody.api import adopt, handover
     from zkp_nb.parties.custody.slips import make_slips
+    from zkp_nb.parties.dummies.making import make_dummy_files
     from zkp_nb.parties.encryption import encryption_key
     from zkp_nb.parties.handover import make_handover
     from zkp_nb.parties.keys import public_key
@@ -87,6 +88,7 @@ _HOMES = {
     "evaluate": "zkp_nb.notebook.evaluating",
     "handover": "zkp_nb.parties.custody.api",
     "load_ipython_extension": "zkp_nb.notebook",
+    "make_dummy_files": "zkp_nb.parties.dummies.making",
     "make_handover": "zkp_nb.parties.handover",
     "make_method": "zkp_nb.parties.methods",
     "file_result": "zkp_nb.parties.register",
@@ -137,6 +139,7 @@ __all__ = [
     "file_result",
     "handover",
     "load_ipython_extension",
+    "make_dummy_files",
     "make_handover",
     "make_method",
     "make_slips",

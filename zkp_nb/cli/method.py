@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 import click
 
 from zkp_nb.cli.method_check import check
+from zkp_nb.cli.method_dummy import dummy
 from zkp_nb.cli.output import data_file, say
 from zkp_nb.errors import MethodError
 
@@ -24,6 +25,7 @@ def method() -> None:
 
 
 method.add_command(check)
+method.add_command(dummy)
 
 
 @method.command(context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False})
@@ -71,7 +73,11 @@ method.add_command(check)
 @click.option(
     "--rename", "renames", multiple=True, metavar="OLD=NEW", help="Another name for a source. Repeatable."
 )
-@click.option("--rule", metavar="RULE", help="The output rule of the method, such as acro,lookup=sites.")
+@click.option(
+    "--rule",
+    metavar="RULE",
+    help="The output rule of the method, such as acro. Add ,blank to blank small cells.",
+)
 @click.option("--organisation", default="", help="The organisation that every handover must state.")
 @click.option("--period", default="", help="The period that every handover must state, such as 2026.")
 @click.option("--named-in-handovers", is_flag=True, help="Accept only handovers that name this method.")

@@ -71,6 +71,8 @@ _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 
 def least_version(fields: Mapping[str, object]) -> int:
     """The earliest version from 2 on that has these fields of a method."""
+    if isinstance(rule := fields.get("rule"), OutputRule) and rule.blank:
+        return 4
     notebook = fields.get("notebook")
     if any(map(fields.get, _VERSION_4_FIELDS)) or (isinstance(notebook, Notebook) and notebook.has_charts):
         return 4
