@@ -55,6 +55,7 @@ nav:
       - How it works: how-it-works.md
       - Glossary: glossary.md
   - Tutorials:
+      - tutorials/00-confirm-your-notebook.md
       - tutorials/01-first-proof.md
       - tutorials/02-tracking.md
       - tutorials/03-preparing-data.md

@@ -86,12 +86,14 @@ def page(theme: str, body: str) -> str:
 
 
 @contextmanager
-def run_in_lab(browser: Browser, cells: Sequence[str], height: int) -> Iterator[Page]:
+def run_in_lab(
+    browser: Browser, cells: Sequence[str], height: int, name: str = "flights.ipynb"
+) -> Iterator[Page]:
     """Yields JupyterLab while it runs a notebook of these cells."""
     notebook = nbformat.v4.new_notebook(cells=[*map(nbformat.v4.new_code_cell, cells)])
     notebook.metadata.kernelspec = {"name": "python3", "display_name": "Python 3"}
-    nbformat.write(notebook, "flights.ipynb")
-    with open_in_lab(browser, Path("flights.ipynb"), width=1400, height=height) as view:
+    nbformat.write(notebook, name)
+    with open_in_lab(browser, Path(name), width=1400, height=height) as view:
         view.wait_for_function(
             "jupyterapp.shell.currentWidget.sessionContext.session?.kernel?.status === 'idle'"
         )
@@ -110,6 +112,18 @@ def take_notebook(browser: Browser) -> None:
         run_command(view, "zkp-nb:show-graph")
         view.locator("#zkp-nb-graph .zkp-node", has_text="counts").first.wait_for()
         save_both_themes(view, IMAGES / "notebook")
+
+
+def take_marks(browser: Browser) -> None:
+    """Marks the first cells of the first tutorial."""
+    tutorials = IMAGES.parents[1] / "notebooks"
+    shutil.copy(tutorials / "staff.csv", ".")
+    tutorial = nbformat.read(tutorials / "00-confirm-your-notebook.ipynb", 4)
+    cells = [cell.source for cell in tutorial.cells if cell.cell_type == "code"]
+    with run_in_lab(browser, cells[:3], height=800, name="pay.ipynb") as view:
+        run_command(view, "zkp-nb:toggle-marks")
+        view.get_by_text("✓ Can be confirmed").wait_for()
+        save_both_themes(view, IMAGES / "marks")
 
 
 def take_panel(browser: Browser) -> None:
@@ -201,6 +215,7 @@ def take_cards(browser: Browser) -> None:
 
 PICTURES = {
     "notebook": take_notebook,
+    "marks": take_marks,
     "panel": take_panel,
     "confirmed": take_confirmed,
     "register": take_register,

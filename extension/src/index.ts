@@ -11,6 +11,7 @@ import { FilePageFactory, KINDS } from './fileviewer';
 import { showGraphOutputs } from './graphoutput';
 import { Graphs } from './graphs';
 import { graphIcon } from './icon';
+import { marks } from './marks/plugin';
 import { RECEIPT_TYPE } from './output';
 import { GraphPanel } from './panel';
 import { StatusItem } from './status';
@@ -113,4 +114,4 @@ const graph: JupyterFrontEndPlugin<void> = {
   }
 };
 
-export default [viewer, graph];
+export default [viewer, graph, marks];

@@ -27,6 +27,9 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.accessors import ZkpAccessor
 from zkp_nb.notebook.code.claimtext import read_claim, read_scales, read_widths, split_words, unquoted
 from zkp_nb.notebook.code.frametext import is_claim, public_name, read_frames, variables_in
+from zkp_nb.notebook.marks.comm import page
+from zkp_nb.notebook.marks.frames import remember_frame
+from zkp_nb.notebook.marks.front_end import has_extension, saved_notebook
 from zkp_nb.notebook.scheduling import DEFAULT_BUDGET
 from zkp_nb.notebook.sql.running import sql
 from zkp_nb.notebook.tracking import TrackingStatus, tracker
@@ -41,6 +44,7 @@ from zkp_nb.views.cards import LogView
 from zkp_nb.views.graphview import GraphView
 
 if TYPE_CHECKING:
+    from zkp_nb.notebook.marks.table import MarksTable
     from zkp_nb.notebook.reporting import Report
 
 Shown = TypeVar("Shown")
@@ -131,6 +135,8 @@ class ZkpMagics(Magics):
             )
             for text, frame, scale, width in zip(texts, frames, scales, widths, strict=True)
         )
+        for text, frame in zip(texts, frames, strict=True):
+            remember_frame(text, frame)
         return self._shown(datasets if len(datasets) > 1 else datasets[0])
 
     @no_var_expand
@@ -390,6 +396,91 @@ class ZkpMagics(Magics):
         print(
             "A method of this notebook begins with this cell."
         )  # cell_script.py finds the mark in the code.
+
+    @no_var_expand
+    @magic_arguments()
+    @argument("switch", nargs="?", choices=("on", "off", "table"), default="on")
+    @argument(
+        "--public",
+        action="append",
+        default=[],
+        type=unquoted,
+        metavar="FILE",
+        help="a small file that readers may see",
+    )
+    @argument(
+        "--person",
+        action="append",
+        default=[],
+        type=unquoted,
+        metavar="COLUMN",
+        help="identifies a person; or each-row, or none",
+    )
+    @argument("--notebook", type=unquoted, metavar="FILE", help="the saved notebook, for the table")
+    @argument("-q", "--quiet", action="store_true", help="no progress bar")
+    @line_magic
+    def zkp_marks(self, line: str) -> MarksTable | None:
+        """Marks each result: it can be confirmed, it is withheld, or it cannot be confirmed, and why.
+
+        The cells are RUN again in another process. Without the Jupyter extension, it returns the marks of the saved
+        notebook as a table. While this line is in the notebook, `--public` and `--person` also apply to publishing.
+
+        Examples:
+            >>> %zkp_marks off
+            Marks are off.
+        """
+        given = _read(self.zkp_marks, line)
+        is_live = has_extension(self._shell) and given.switch != "table" and not given.notebook
+        if is_live:
+            page.open(given.switch)
+        if given.switch == "off":
+            print("Marks are off.")
+            return None
+        if is_live:
+            print("Marks are on. `%zkp_marks table` lists them.")
+            return None
+        from zkp_nb.notebook.marks.table import mark_saved_notebook
+
+        path = saved_notebook(self._shell, given.notebook)
+        return self._shown(mark_saved_notebook(path, given.public, given.person, quiet=given.quiet))
+
+    @no_var_expand
+    @magic_arguments()
+    @argument("--by", type=unquoted, metavar="NAME", help="your public name")
+    @argument(
+        "--setup", choices=("public", "draft"), help="the trusted setup; the public one may be downloaded"
+    )
+    @argument(
+        "--without", action="append", default=[], metavar="RESULT", help="leave out a result, such as cell_4"
+    )
+    @argument("--with-code", action="store_true", help="publish the code too")
+    @argument("--propose", action="store_true", help="write a proposal for a reader and a custodian instead")
+    @argument("--notebook", type=unquoted, metavar="FILE", help="the saved notebook; by default this one")
+    @argument("--out", type=unquoted, metavar="FILE", help="by default beside the notebook")
+    @argument("-y", "--yes", action="store_true", help="ask nothing, and accept all warnings")
+    @argument("-q", "--quiet", action="store_true", help="no progress bar")
+    @line_magic
+    def zkp_publish(self, line: str) -> None:
+        """Shows what will become public, asks, and then writes the proven result and a page for readers.
+
+        Without options, it opens the dialog of the Jupyter extension. Otherwise it uses the notebook as last saved.
+
+        Examples:
+            >>> import nbformat
+            >>> pd.DataFrame({"age": range(20, 60)}).to_csv("loans.csv")
+            >>> cell = nbformat.v4.new_code_cell("import pandas as pd; pd.read_csv('loans.csv').age.mean()")
+            >>> nbformat.write(nbformat.v4.new_notebook(cells=[cell]), "ages.ipynb")
+            >>> %zkp_publish --notebook ages.ipynb --propose
+            This uses ages.ipynb as last saved.
+            Wrote the proposal ages.method. ...
+        """
+        given = _read(self.zkp_publish, line)
+        if has_extension(self._shell) and not any(vars(given).values()):
+            page.open("publish")
+            return
+        from zkp_nb.notebook.marks.text_dialog import publish_saved_notebook
+
+        publish_saved_notebook(self._shell, given)
 
     @property
     def _shell(self) -> Any:

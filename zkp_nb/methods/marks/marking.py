@@ -23,7 +23,7 @@ from zkp_nb.methods.public_files import read_public_files, require_public_files_
 from zkp_nb.methods.review import Review, review_method
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.methods.script import Script, ShownOptions
-from zkp_nb.methods.shown.cells import notebook_of
+from zkp_nb.methods.shown.cells import notebook_of, removed_cells
 from zkp_nb.methods.shown.making import ShownMaker
 from zkp_nb.methods.shown.selection import ShownSelection
 from zkp_nb.progress import Progress
@@ -148,6 +148,7 @@ class _Marker:
             self._selection.leave_out(
                 name, "unconfirmed", f"{problem.location}: This step cannot be compiled."
             )
+        self._removed_cells = removed_cells(script)
         self._outcomes: dict[str, Outcome] = {}
 
     def finish(
@@ -238,6 +239,9 @@ class _Marker:
             return mark._replace(state=outcome.state, detail=outcome.detail)
         if compiled.outputs:
             return mark._replace(state="pending")
+        is_removed = statement.cell in self._removed_cells and not result.file
+        if is_removed or result.name in self._script.shown.without:
+            return mark._replace(state="withheld", detail="You have left it out.")
         if result.status == "withheld":
             return mark._replace(state="withheld", detail=_ROWS)
         if result.status == "constant":

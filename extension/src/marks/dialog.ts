@@ -1,0 +1,169 @@
+// The dialog that shows what will become public, and publishes it. See `zkp_nb/notebook/marks/dialog.py`.
+
+import { PathExt } from '@jupyterlab/coreutils';
+import type { NotebookPanel } from '@jupyterlab/notebook';
+import type { Contents } from '@jupyterlab/services';
+import type { JSONObject } from '@lumino/coreutils';
+import { Signal } from '@lumino/signaling';
+
+import { add, build, type Markup } from '../../../zkp_nb/views/static/receipt.js';
+import { button } from '../dom';
+import type { KernelLink } from './kernel';
+import { snapshot } from './snapshot';
+import { addProse } from './view';
+
+interface IReview {
+  readonly card: Markup;
+  readonly author: string;
+  /** The results that have a warning. */
+  readonly flagged: readonly string[];
+  readonly setups: readonly (readonly [value: string, label: string])[];
+}
+
+interface IOutcome {
+  readonly card: Markup;
+  /** The name of the reader's page in the notebook's folder. */
+  readonly page: string;
+  readonly link: string;
+}
+
+interface IUpdate {
+  readonly progress?: readonly [stage: string, done: number, total: number];
+  readonly review?: IReview;
+  readonly outcome?: IOutcome;
+  readonly error?: string;
+}
+
+/** Nothing is written until the author has seen the review and pressed a button. */
+export class PublishDialog {
+  private readonly _node = add(document.body, 'dialog', undefined, 'zkp-publish');
+  private readonly _title = add(this._node, 'h2');
+  private readonly _body = add(this._node, 'div', undefined, 'zkp-publish-body');
+  private readonly _choices = add(this._node, 'fieldset');
+  private readonly _status = add(this._node, 'p');
+  private readonly _footer = add(this._node, 'footer');
+  private readonly _actions = add(this._footer, 'fieldset');
+  private _isWorking = false;
+  private _without: string[] = [];
+
+  static open(panel: NotebookPanel, link: KernelLink, contents: Contents.IManager): void {
+    if (!document.querySelector('body > dialog.zkp-publish')) {
+      void new PublishDialog(panel, link, contents)._review([]);
+    }
+  }
+
+  private constructor(
+    private readonly _panel: NotebookPanel,
+    private readonly _link: KernelLink,
+    private readonly _contents: Contents.IManager
+  ) {
+    this._title.textContent = `Publish ${_panel.title.label}`;
+    this._node.setAttribute('aria-label', this._title.textContent);
+    this._node.dataset.lmSuppressShortcuts = 'true';
+    this._status.setAttribute('role', 'status');
+    this._body.tabIndex = 0;
+    button(this._footer, 'Close', () => this._node.close());
+    this._node.addEventListener('close', () => this._dispose());
+    _link.received.connect((_, data) => this._update((data.dialog ?? {}) as IUpdate), this);
+    this._node.showModal();
+  }
+
+  private async _review(without: string[]): Promise<void> {
+    this._without = without;
+    await this._call('review', () => {
+      const { name, content } = snapshot(this._panel);
+      return { name, content, without };
+    });
+  }
+
+  private async _call(action: string, options: () => JSONObject): Promise<void> {
+    this._setEnabled(false);
+    this._showProgress('Waiting for the kernel', 0, 0);
+    try {
+      await this._link.connect();
+      await this._link.call('comm', 'page'); // Queued cells run first, so their outputs are complete.
+      if (this._node.open) {
+        // A JSON string is also a Python string.
+        await this._link.call('dialog', `answer("${action}", ${JSON.stringify(JSON.stringify(options()))})`);
+      }
+    } catch (error) {
+      this._update({ error: (error as Error).message });
+    }
+    this._isWorking = false;
+    this._setEnabled(true);
+  }
+
+  private _setEnabled(isEnabled: boolean): void {
+    this._choices.disabled = !isEnabled;
+    this._actions.disabled = !isEnabled;
+  }
+
+  private _update({ progress, review, outcome, error }: IUpdate): void {
+    if (progress) {
+      this._isWorking = true;
+      this._showProgress(...progress);
+    } else if (review) {
+      this._showReview(review);
+    } else if (outcome) {
+      void this._showOutcome(outcome);
+    } else if (error) {
+      this._status.replaceChildren();
+      addProse(add(this._status, 'span', undefined, 'zkp-publish-error'), error);
+    }
+  }
+
+  private _showProgress(stage: string, done: number, total: number): void {
+    this._status.replaceChildren();
+    const bar = add(this._status, 'progress');
+    bar.setAttribute('aria-label', stage);
+    if (total > 0) {
+      bar.value = done / total;
+    }
+    add(this._status, 'span', ` ${stage}`);
+  }
+
+  private _showCard(card: Markup): void {
+    this._isWorking = false;
+    for (const part of [this._body, this._choices, this._status, this._actions]) {
+      part.replaceChildren();
+    }
+    build(this._body, card);
+    this._body.focus();
+  }
+
+  private _showReview({ card, author, flagged, setups }: IReview): void {
+    this._showCard(card);
+    const name = add(add(this._choices, 'label', 'Your public name'), 'input');
+    name.value = author;
+    const setup = add(add(this._choices, 'label', 'Trusted setup'), 'select');
+    setups.forEach(([value, label]) => setup.add(new Option(label, value)));
+    const choices = () => ({ author: name.value, setup: setup.value });
+    button(this._actions, 'Publish', () => void this._call('publish', choices));
+    if (flagged.length > 0) {
+      const without = [...this._without, ...flagged];
+      button(this._actions, 'Leave out results with warnings', () => void this._review(without));
+    }
+    button(this._actions, 'Write a proposal instead', () => void this._call('propose', () => ({})));
+  }
+
+  private async _showOutcome({ card, page, link }: IOutcome): Promise<void> {
+    this._showCard(card);
+    if (page || link) {
+      const path = PathExt.join(PathExt.dirname(this._panel.context.path), page);
+      const address = /^https?:\/\//.test(link) ? link : await this._contents.getDownloadUrl(path);
+      const anchor = add(this._actions, 'a', 'Open as a reader', 'zkp-button');
+      anchor.href = address;
+      anchor.target = '_blank';
+      anchor.rel = 'noopener';
+    }
+  }
+
+  private _dispose(): void {
+    // Only after the first progress report is it this dialog's work that runs, and not a cell.
+    if (this._isWorking) {
+      void this._link.kernel?.interrupt();
+    }
+    Signal.clearData(this);
+    this._node.remove();
+  }
+}

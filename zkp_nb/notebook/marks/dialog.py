@@ -1,0 +1,131 @@
+"""Answers the extension's dialog for publishing. The page calls `answer` like a cell, so it can interrupt it."""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from collections.abc import Callable, Sequence
+from math import ceil
+from typing import Final
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.methods.marks.mark import tally
+from zkp_nb.methods.script import ShownOptions
+from zkp_nb.notebook import session
+from zkp_nb.notebook.marks.comm import notebook_path, page
+from zkp_nb.notebook.marks.frames import frame_files
+from zkp_nb.notebook.marks.table import tabulate_marks
+from zkp_nb.parties.publication.preparing import Publication, prepare
+from zkp_nb.parties.publication.proposing import propose
+from zkp_nb.parties.publication.publishing import SetupChoice, publish
+from zkp_nb.progress import REDRAW_S
+from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.markup import Content, Element, bullets, element, folded, prose
+
+
+class _Dialog:
+    def __init__(self) -> None:
+        self._publication: Publication | None = None
+        self._stage = ""
+        self._reported_at = 0.0
+
+    def review(self, name: str, content: str, without: Sequence[str]) -> None:
+        self._publication = None
+        publication = self._publication = prepare(
+            notebook_path(name),
+            content=content.encode(),
+            frames=frame_files(),
+            shown=ShownOptions(without=tuple(without)),
+            connection=session.open_connection(),
+            progress=self.report,
+        )
+        names = {mark.name for mark in publication.marked.marks}
+        _send(
+            review={
+                "card": _review_card(publication),
+                "author": publication.author,
+                "setups": _setup_choices(publication),
+                "flagged": sorted(names & {finding.result for finding in publication.review.findings}),
+            }
+        )
+
+    def publish(self, author: str, setup: SetupChoice) -> None:
+        published = publish(self._reviewed(), by=author, setup=setup, progress=self.report)
+        self._finish([*published.lines()], published.page.name, published.link)
+
+    def propose(self) -> None:
+        self._finish([*propose(self._reviewed(), progress=self.report).lines()])
+
+    def report(self, stage: str, done: int, total: int) -> None:
+        if stage != self._stage or time.monotonic() > self._reported_at + REDRAW_S:
+            self._stage = stage
+            self._reported_at = time.monotonic()
+            _send(progress=[stage, done, total])
+
+    def _reviewed(self) -> Publication:
+        if self._publication is None:
+            raise ZkpError("This review is out of date.", todo="Close the dialog, and open it again.")
+        return self._publication
+
+    def _finish(self, lines: Sequence[str], page_name: str = "", link: str = "") -> None:
+        assert self._publication
+        folder = f"{self._publication.notebook.parent}{os.sep}"
+        self._publication = None
+        card = _card(element("p", prose(line.replace(f" {folder}", " "))) for line in lines)
+        _send(outcome={"card": card, "page": page_name, "link": link})
+
+
+_DIALOG: Final = _Dialog()
+_ACTIONS: Final[dict[str, Callable[..., None]]] = {
+    "review": _DIALOG.review,
+    "publish": _DIALOG.publish,
+    "propose": _DIALOG.propose,
+}
+
+
+def answer(action: str, options: str) -> None:
+    """Does one of the dialog's actions with options in JSON, and sends the outcome to the page."""
+    try:
+        _DIALOG.report("Starting", 0, 0)
+        with session.lock:  # The compiler changes the working directory, which tracking relies on.
+            _ACTIONS[action](**json.loads(options))
+    except ZkpError as error:
+        _send(error=str(error))
+    except KeyboardInterrupt:
+        _send(error="The kernel was interrupted.")
+
+
+def _send(**update: object) -> None:
+    page.send({"dialog": update})
+
+
+def _card(*content: Content) -> Element:
+    return element("div", *content, class_="zkp-card")
+
+
+def _review_card(publication: Publication) -> Element:
+    marks = publication.marked.marks
+    left_out = tabulate_marks([mark for mark in marks if mark.state not in ("confirmable", "constant")])
+    return _card(
+        element("p", element("strong", "Results: "), f"{tally(marks)}."),
+        warnings(publication.warnings),
+        element("p", element("strong", "This becomes public")),
+        bullets(publication.disclosed),
+        left_out and folded("Results that are left out", left_out),
+        quiet(
+            [
+                *publication.review.assumptions,
+                "Readers are told that you vouch for the data. For an independent custodian, write a proposal.",
+                publication.setup_offer,
+            ]
+        ),
+    )
+
+
+def _setup_choices(publication: Publication) -> list[tuple[SetupChoice, str]]:
+    """The first is the default, which downloads nothing."""
+    draft: tuple[SetupChoice, str] = ("draft", "Draft: convinces only you")
+    if not publication.download_bytes:
+        return [("public", "Public setup"), draft]
+    return [draft, ("public", f"Public setup: downloads {ceil(publication.download_bytes / 1e6):,} MB")]

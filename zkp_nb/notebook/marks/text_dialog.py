@@ -1,0 +1,62 @@
+"""`%zkp_publish` without the extension, or with options: the review is printed, and questions use `input`."""
+
+from __future__ import annotations
+
+from argparse import Namespace
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.methods.script import ShownOptions
+from zkp_nb.notebook import session
+from zkp_nb.notebook.marks.frames import frame_files
+from zkp_nb.notebook.marks.front_end import saved_notebook
+from zkp_nb.parties.publication.asking import publish_after_asking
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.proposing import propose
+from zkp_nb.progress import progress_bar
+from zkp_nb.util.text import printable
+
+
+def publish_saved_notebook(shell: Any, given: Namespace) -> None:
+    """Publishes the notebook's file, or writes a proposal, with the options of the magic."""
+    path = saved_notebook(shell, given.notebook)
+    out = Path(given.out) if given.out else None
+    _say(f"This uses {path.name} as last saved.")
+    with session.lock, progress_bar(given.quiet) as progress:
+        publication = prepare(
+            path,
+            frames=frame_files(),
+            shown=ShownOptions(with_code=given.with_code, without=tuple(given.without)),
+            connection=session.open_connection(),
+            progress=progress,
+        )
+        if given.propose:
+            for line in propose(publication, out=out, progress=progress).lines():
+                _say(line)
+            return
+    with session.lock:
+        publish_after_asking(
+            publication,
+            by=given.by,
+            setup=given.setup,
+            out=out,
+            is_confirmed=given.yes,
+            say=_say,
+            confirm=_confirm,
+            progress_bar=partial(progress_bar, given.quiet),
+        )
+
+
+def _say(line: str) -> None:
+    print(printable(line))
+
+
+def _confirm(question: str) -> bool:
+    try:
+        return input(f"{question} [y/N] ").strip().lower() in ("y", "yes")
+    except (EOFError, OSError, NotImplementedError):  # The last is a kernel's, as under nbconvert.
+        raise ZkpError(
+            "Nothing was published, because nobody can be asked here.", todo="Add --yes."
+        ) from None
