@@ -92,6 +92,8 @@ class CompiledResult:
         is_once: it is shown exactly once on any data.
         outputs: their paths in `Compilation.outputs`, where each may have problems of its own.
         file: the text file that it is written to. That has an `encoding` if the script writes it in one go.
+        changed_at: the last later statement that changes its chart.
+        is_new_chart: a method of version 3 may have no result for it.
     """
 
     result: ShownResult
@@ -101,6 +103,8 @@ class CompiledResult:
     problems: tuple[Problem, ...] = ()
     file: Path | None = None
     encoding: str | None = None
+    changed_at: Location | None = None
+    is_new_chart: bool = False
 
 
 @dataclass(frozen=True)

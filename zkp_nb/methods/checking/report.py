@@ -26,6 +26,7 @@ class Outcome(Enum):
     SAME = "same"
     DIFFERENT = "different"
     TIE = "rounding errors may decide a tie"
+    UNREAD = "its chart cannot be read, or has a value on the edge of a bin"
     CONDITION = "a condition of the method fails"
     UNPROVABLE = "the method has no proof"
     ACCIDENT = "the script stops early"
@@ -81,6 +82,9 @@ class CheckReport:
         for difference in self.differences:
             yield from difference.lines()
         for output, counts in self.outcomes.items():
+            if counts[Outcome.UNREAD] and not counts[Outcome.SAME]:
+                yield f"{fence(output)} was not compared with the script: {Outcome.UNREAD.value}."
+                continue
             skipped = [
                 f"on {counts[why]} {why.value}" for why in Outcome if counts[why] and why is not Outcome.SAME
             ]

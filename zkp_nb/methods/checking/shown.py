@@ -6,7 +6,9 @@ One line may show several results, as in a loop. They are paired with the real c
 from __future__ import annotations
 
 import sys
+from collections import Counter
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import NamedTuple, cast
 
 import pandas as pd
@@ -14,6 +16,8 @@ import pandas as pd
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart, iteration_column
 from zkp_nb.methods.checking.cells import Cell
+from zkp_nb.methods.checking.charts.comparison import ChartTable, drawn_rows
+from zkp_nb.methods.checking.charts.undescribed import check_table
 from zkp_nb.methods.checking.method_run import MethodRun
 from zkp_nb.methods.checking.shown_frames import (
     ShownDifferently,
@@ -24,7 +28,7 @@ from zkp_nb.methods.checking.shown_frames import (
 )
 from zkp_nb.methods.compilation import Compilation, CompiledResult, ShownSite
 from zkp_nb.methods.running.runs import Failure
-from zkp_nb.methods.running.shown_records import RealShowing, ShownRequest, ShownRun
+from zkp_nb.methods.running.shown_records import TABLE, RealShowing, ShownRequest, ShownRun
 from zkp_nb.verification.output_files.shown import Iteration, order_turns
 
 
@@ -43,7 +47,12 @@ class ShownResults:
         self.results = (
             {result.name: result for result in method.notebook.results()} if method.notebook else {}
         )
+        compilation = replace(compilation, shown=_with_names_of(self.results, compilation.shown))
         self.sites = {compiled.result.name: compiled.site for compiled in compilation.shown}
+        self.last_cells = {
+            compiled.result.name: (compiled.changed_at or compiled.site.statement).cell
+            for compiled in compilation.shown
+        }
         self.at_site: dict[ShownSite, list[CompiledResult]] = {}
         for compiled in compilation.shown:
             self.at_site.setdefault(compiled.site, []).append(compiled)
@@ -53,6 +62,10 @@ class ShownResults:
                 self.by_output.setdefault(output, []).append(result)
         self.layouts = {table.output: table for file in method.files for table in file.tables}
 
+    def is_only_drawn(self, output: str) -> bool:
+        """Whether only charts show an output."""
+        return {result.kind for result in self.by_output.get(output, ())} == {"chart"}
+
     def request(self) -> ShownRequest | None:
         """What a run must record."""
         statements = [
@@ -60,9 +73,14 @@ class ShownResults:
         ]
         if not statements:
             return None
+        charts = [it.name for results in self.by_output.values() for it in results if it.kind == "chart"]
+        # Any later statement of a cell may still change its charts.
+        statements += [
+            statements[0]._replace(cell=self.last_cells[name], line=sys.maxsize) for name in charts
+        ]
         last = max(statements, key=lambda location: (location.cell, location.line))
         has_files = self.method.outputs.keys() > self.by_output.keys()
-        return ShownRequest(last._replace(cell=sys.maxsize) if has_files else last)
+        return ShownRequest(last._replace(cell=sys.maxsize) if has_files else last, draws=bool(charts))
 
 
 class ShownFrames:
@@ -82,6 +100,8 @@ class ShownFrames:
         """
         frames = []
         for result in self._shown.by_output[output]:
+            if result.kind == "chart" and not self._run.has_drawings:
+                continue
             if self._run.statements.get(self._shown.sites[result.name].statement, True) is None:
                 pairs = self._pairs_of(result)
                 is_values = output == result.values
@@ -135,6 +155,9 @@ class ShownFrames:
         rows = []
         for values, real in pairs:
             row = {**values}
+            if real.drawing and result.parts[1:]:  # Its title has figures.
+                title = next(filter(None, real.drawing.titles or ()), "")
+                real = real._replace(text=f"{title}\n{TABLE}")
             for part, text in zip(result.parts, read_parts(result, values, real), strict=True):
                 if isinstance(part, ValuePart):
                     row[part.column] = read_value(part, text, values[part.column])
@@ -145,6 +168,8 @@ class ShownFrames:
         parts = {place: part for place, part in enumerate(result.parts) if isinstance(part, TablePart)}
         place = next(place for place, part in parts.items() if part.output == output)
         part = parts[place]
+        if result.kind == "chart":
+            return self._chart_table(result, part, pairs)
         earlier = sum(other.style not in ("list", "dict") for at, other in parts.items() if at < place)
         names = [column.name for column in self._shown.method.outputs[output].plan.columns]
         width = len(names) - len(self._shown.layouts[output].index)
@@ -170,6 +195,49 @@ class ShownFrames:
         if not frames:
             return pd.DataFrame(columns=[*self._method_run.result_of(output).columns])
         return pd.concat([frame.astype(object) for frame in frames], ignore_index=True).infer_objects()
+
+    def _chart_table(self, result: ShownResult, part: TablePart, pairs: Sequence[_Pair]) -> pd.DataFrame:
+        own = self._method_run.result_of(part.output)
+        width = len(own.columns) - len(self._shown.layouts[part.output].index)
+        cells = range(self._shown.sites[result.name].statement.cell, self._shown.last_cells[result.name] + 1)
+        is_finished = not any(
+            failure for place, failure in self._run.statements.items() if place.cell in cells
+        )
+        is_ordered = len({*own.ranks}) == len(own.rows) and not self._shown.method.rule
+        drawn: list[Sequence[Cell]] = []
+        for values, real in pairs:
+            assert real.drawing
+            iteration = _iteration_in(values, result)
+            rows = [row for row in own.rows if row[width : width + len(iteration)] == iteration]
+            table = ChartTable(own.columns[:width], rows, is_ordered)
+            if part.chart:
+                drawn += drawn_rows(part.chart, table, real.drawing, is_finished=is_finished)
+            else:
+                check_table(table, real.drawing)
+                drawn += rows
+        return pd.DataFrame(drawn, columns=[*own.columns], dtype=object).infer_objects()
+
+
+def _with_names_of(
+    results: Mapping[str, ShownResult], shown: Sequence[CompiledResult]
+) -> tuple[CompiledResult, ...]:
+    """Earlier releases counted fewer calls as charts, so the later results of their cells had other numbers."""
+
+    def group_of(result: ShownResult) -> tuple[str, ...]:
+        return *result.name.split("_")[:2], result.kind
+
+    names: dict[tuple[str, ...], list[str]] = {}
+    for result in results.values():
+        names.setdefault(group_of(result), []).append(result.name)
+    surplus = Counter(group_of(it.result) for it in shown) - Counter(map(group_of, results.values()))
+    renamed = []
+    for compiled in shown:
+        group = group_of(compiled.result)
+        is_new = compiled.is_new_chart and surplus[group] > 0
+        surplus[group] -= is_new
+        name = names[group].pop(0) if names.get(group) and not is_new else ""
+        renamed.append(replace(compiled, result=compiled.result.model_copy(update={"name": name})))
+    return tuple(renamed)
 
 
 def _iteration_in(values: Mapping[str, Cell], result: ShownResult) -> Iteration:

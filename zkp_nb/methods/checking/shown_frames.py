@@ -29,6 +29,10 @@ class ShownDifferently(Exception):
     """The script's text is not the method's."""
 
 
+class NotComparable(ShownDifferently):
+    """On this table, a chart can be shown neither to be the method's nor to differ."""
+
+
 def read_parts(result: ShownResult, expected: Mapping[str, Cell], real: RealShowing) -> list[str]:
     """The real text in the place of each part.
 

@@ -18,7 +18,7 @@ from zkp_nb.methods.checking.columns import SQL_TABLE
 from zkp_nb.methods.checking.method_run import MethodRun
 from zkp_nb.methods.checking.report import Outcome, condition_cause
 from zkp_nb.methods.checking.shown import ShownFrames, ShownResults
-from zkp_nb.methods.checking.shown_frames import ShownDifferently
+from zkp_nb.methods.checking.shown_frames import NotComparable, ShownDifferently
 from zkp_nb.methods.checking.variants import column_names
 from zkp_nb.methods.compilation import Compilation
 from zkp_nb.methods.evaluation import (
@@ -70,7 +70,8 @@ class Trials:
         self._shown_request = self._shown.request()
         start = time.monotonic()
         self.dummy_run = self._run({})
-        if self._shown_request and self.dummy_run.failure and self.dummy_run.failure.is_error:
+        failure = self.dummy_run.failure
+        if self._shown_request and not self._shown_request.draws and failure and failure.is_error:
             # The script may need a plot that was skipped, as when it styles the bars.
             self._shown_request = self._shown_request._replace(draws=True)
             self.dummy_run = self._run({})
@@ -123,6 +124,16 @@ class Trials:
             if self._is_same_table(call, other)
         }
         return self._run(same | calls)
+
+    def stop_drawing(self) -> list[str]:
+        """Lets later runs skip their charts, if the script works without them. Returns the outputs of charts."""
+        request = self._shown_request
+        charts = [*filter(self._shown.is_only_drawn, self._method.outputs)]
+        if request and request.draws and len(charts) < len(self._method.outputs):
+            self._shown_request = request._replace(draws=False)
+            if (failure := self._run({}).failure) and failure.is_error:
+                self._shown_request = request
+        return charts
 
     def is_shown(self, output: str) -> bool:
         """Whether it belongs to a shown result."""
@@ -183,7 +194,7 @@ class Trials:
         verdict = self._verdict(output, run, method_run)
         if verdict.outcome is Outcome.CONDITION:
             return condition_cause(verdict.cause)
-        return "" if verdict.outcome in (Outcome.SAME, Outcome.TIE) else verdict.cause
+        return "" if verdict.outcome in (Outcome.SAME, Outcome.TIE, Outcome.UNREAD) else verdict.cause
 
     def _verdict(self, output: str, run: Run, method_run: MethodRun) -> Verdict:
         template = self._method.outputs[output]
@@ -205,6 +216,8 @@ class Trials:
             if frames:
                 return Verdict(Outcome.SAME)
             result = method_run.result_of(output)
+        except NotComparable as error:
+            return Verdict(Outcome.UNREAD, str(error))
         except ShownDifferently as error:
             return Verdict(Outcome.DIFFERENT, str(error))
         except ConditionFailed as error:

@@ -83,7 +83,7 @@ class Module(Library):
             return Module(path)
         if path.startswith("pandas.io.") and READERS.fullmatch(f"pandas.{name}"):
             return partial(readers.read_table, f"pandas.{name}")
-        if path in ("pyarrow.parquet", "pyarrow.feather", "pyarrow.csv"):
+        if path in ("matplotlib.pyplot", "pyarrow.parquet", "pyarrow.feather", "pyarrow.csv"):
             return Module(path)
         if re.fullmatch(r"tqdm(\.\w+)?\.tqdm", path):
             return _ProgressBar()
@@ -162,7 +162,7 @@ def display(name: str) -> Foreign:
         f"The value comes from `{name}`, which is taken only to show things.",
         "Use the table that goes into it, not what it returns.",
     )
-    return Foreign(reason, is_display=True, name=name.rpartition(".")[2])
+    return Foreign(reason, is_display=True, name=name.rpartition(".")[2], dotted_name=name)
 
 
 class _ProgressBar:

@@ -2,22 +2,35 @@
 
 from __future__ import annotations
 
+from itertools import count, islice
+from typing import Final
+
 import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.methods.compiler.values import Foreign
 
+_NUMBERS: Final = count()
+
+
+class Subplot(Foreign):
+    """One of the axes. Its number is the same however the script reaches it."""
+
+    def __init__(self, reason: str, number: int) -> None:
+        super().__init__(reason, is_display=True)
+        self.number = number
+
 
 class AxesArray(Foreign):
-    """Axes, of which only the arrangement is known. `layout` is an array of the same shape."""
+    """Axes, of which only the arrangement is known. `layout` has their numbers."""
 
-    def __init__(self, reason: str, layout: npt.NDArray[np.float64]) -> None:
+    def __init__(self, reason: str, layout: npt.NDArray[np.int64]) -> None:
         super().__init__(reason, is_display=True)
         self.layout = layout
 
-    def arranged(self, layout: npt.NDArray[np.float64]) -> Foreign:
+    def arranged(self, layout: npt.NDArray[np.int64]) -> Foreign:
         """The array of that shape, or a single one of the axes."""
-        return AxesArray(self.reason, layout) if layout.ndim else Foreign(self.reason, is_display=True)
+        return AxesArray(self.reason, layout) if layout.ndim else Subplot(self.reason, int(layout))
 
     def entries(self) -> list[Foreign]:
         """What a loop over it gets."""
@@ -33,14 +46,14 @@ class AxesArray(Foreign):
 
 
 def figure_and_axes(figure: Foreign, /, *args: object, **options: object) -> object:
-    """The result of `plt.subplots`. It stays unknown unless it has several axes in a constant arrangement."""
+    """The result of `plt.subplots`. It stays unknown unless its arrangement is constant."""
     settings = {**dict(zip(("nrows", "ncols"), args, strict=False)), **options}
     rows = settings.get("nrows", 1)
     columns = settings.get("ncols", 1)
     squeeze = settings.get("squeeze", True)
     if not (isinstance(rows, int) and isinstance(columns, int) and isinstance(squeeze, bool)):
         return figure
-    if rows * columns <= 1:
+    if min(rows, columns) < 1:
         return figure
-    layout = np.zeros((rows, columns))
-    return figure, AxesArray(figure.reason, layout.squeeze() if squeeze else layout)
+    grid = AxesArray(figure.reason, np.array([*islice(_NUMBERS, rows * columns)]).reshape(rows, columns))
+    return Foreign(figure.reason, is_display=True), grid.arranged(grid.layout.squeeze()) if squeeze else grid

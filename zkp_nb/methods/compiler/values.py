@@ -41,15 +41,17 @@ class Foreign(Unknown):
         is_display: it belongs to plotting or logging, which is taken not to raise.
         aliases: objects that it may be, or be a part of.
         real: its value on this machine, if it comes from the environment. That may only name files.
+        dotted_name: its full name, if it is a member of a library that only shows things.
     """
 
     def __init__(
         self, reason: str, *, only_reads: bool = True, is_display: bool = False, aliases: Sequence[Value] = (),
-        real: Value = ABSENT, name: str = "",
+        real: Value = ABSENT, name: str = "", dotted_name: str = "",
     ) -> None:  # fmt: skip
         super().__init__(reason)
         self.only_reads, self.is_display, self.aliases = only_reads, is_display, aliases
         self.real, self.name = real, name
+        self.dotted_name = dotted_name
 
     def __getattr__(self, name: str) -> NoReturn:  # type: ignore[override]
         raise AttributeError(name) if name.startswith("__") else Unsupported(self.reason)

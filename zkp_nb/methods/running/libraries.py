@@ -59,6 +59,7 @@ def fresh_state() -> Iterator[None]:
                 pd.set_option(name, options[name])
         if pyplot := sys.modules.get("matplotlib.pyplot"):
             pyplot.close("all")
+            pyplot.matplotlib.rc_file_defaults()
 
 
 def _pandas_options(group: object, prefix: str = "") -> Iterator[tuple[str, object]]:

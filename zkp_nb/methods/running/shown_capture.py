@@ -24,11 +24,13 @@ import pandas as pd
 
 from zkp_nb.formats.methods.notebook import Kind
 from zkp_nb.methods.compilation import ShownSite
+from zkp_nb.methods.running.drawings.recorder import DrawingRecorder, altair_drawing
+from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.running.runs import Failure
-from zkp_nb.methods.running.shown_records import RealShowing, ShownRequest, ShownRun
+from zkp_nb.methods.running.shown_records import TABLE, RealShowing, ShownRequest, ShownRun
 from zkp_nb.methods.running.shown_values import TableTexts, as_data
 from zkp_nb.methods.script import Location, SourceText, read_source
-from zkp_nb.methods.shown.charts import Plot, chart_table, is_chart
+from zkp_nb.methods.shown.chart_calls import ALTAIR_OUTPUTS, CHART_FUNCTIONS, PLOT_METHODS
 from zkp_nb.methods.shown.containers import joined
 from zkp_nb.methods.shown.marks import MARKS, mark, mark_statements, on_line
 from zkp_nb.methods.shown.summaries import summary_table
@@ -78,7 +80,7 @@ class ShownCapture:
         is_local: Callable[[str], bool],
         describe: Callable[[BaseException], Failure],
     ) -> None:
-        self.run = ShownRun()
+        self.run = ShownRun(has_drawings=request.draws)
         self._folder = folder
         self._request = request
         self._last = request.last
@@ -89,6 +91,7 @@ class ShownCapture:
         self._expressions: set[int] = set()
         self._may_have_changed = False
         self._texts = TableTexts()
+        self._drawings = DrawingRecorder()
 
     @contextmanager
     def installed(self) -> Iterator[None]:
@@ -105,6 +108,7 @@ class ShownCapture:
             self._texts.installed(),
         ):
             yield
+            self._drawings.finish()
 
     def compile(self, file: str) -> CodeType:
         """The marked code of one of the script's files."""
@@ -123,7 +127,10 @@ class ShownCapture:
 
     def statement(self, line: int) -> ShownCapture:
         """Starts a top-level statement."""
+        earlier = self._statement
         self._statement = self._caller()
+        if self._statement.cell != earlier.cell:
+            self._drawings.close_figures()
         if (self._statement.cell, self._statement.line) > (self._last.cell, self._last.line):
             raise SystemExit
         self._may_have_changed = line not in self._expressions
@@ -180,8 +187,17 @@ class ShownCapture:
         site = ShownSite(self._statement, location, kind)
         self.run.showings.setdefault(site, []).append(RealShowing.of(pieces))
 
+    def _record_chart(self, location: Location, drawing: Drawing) -> None:
+        site = ShownSite(self._statement, location, "chart")
+        self.run.showings.setdefault(site, []).append(RealShowing(TABLE, (), drawing))
+
     def _display(self, location: Location, value: object) -> None:
-        if value is not None and not type(value).__module__.startswith(_PLOTTING):
+        library = type(value).__module__.partition(".")[0]
+        if library == "altair" and self._request.draws:
+            self._record_chart(location, altair_drawing(value))
+        elif library == "plotly":
+            self._drawings.finish(value)
+        elif value is not None and not type(value).__module__.startswith(_PLOTTING):
             self._record(location, "value", self._texts.pieces_of(value, is_quoted=True))
 
     def _display_all(self, location: Location, count: int | None, /, *values: object, **_: object) -> None:
@@ -234,20 +250,18 @@ class ShownCapture:
         **options: object,
     ) -> object:
         owner = getattr(draw, "__self__", draw)
-        owner = (
-            vars(owner)["_parent"]
-            if isinstance(owner, pd.plotting.PlotAccessor)
-            else summary_table(owner, "plot")
-        )
-        owner = owner if isinstance(owner, pd.DataFrame | pd.Series) else None
-        if owner is not None or is_chart(name):
-            try:
-                table = chart_table(Plot(name.partition("_")[0], args, options, as_data, owner))
-            except Exception:  # noqa: BLE001 - a chart that the method confirms then counts as different.
-                table = pd.DataFrame()
-            if table is not None:
-                self._record(location, "chart", [pd.DataFrame(table).copy()])
-        return None if is_discarded and not self._request.draws else draw(*args, **options)
+        if name in ALTAIR_OUTPUTS and draw.__module__.startswith("altair"):
+            self._display(location, owner)
+            return None
+        if not self._request.draws:
+            return None if is_discarded else draw(*args, **options)
+        self._drawings.before_call(draw, name)
+        is_pandas = isinstance(owner, pd.plotting.PlotAccessor | pd.DataFrame | pd.Series)
+        if not (is_pandas or name in CHART_FUNCTIONS or name in PLOT_METHODS):
+            return draw(*args, **options)
+        result, drawing = self._drawings.call(draw, name, args, options)
+        self._record_chart(location, drawing)
+        return result
 
 
 def display(*_: object, **__: object) -> None:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import pandas as pd
 
 from zkp_nb.methods.compilation import ShownSite
+from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.script import Location
 
 if TYPE_CHECKING:
@@ -22,7 +23,7 @@ class ShownRequest(NamedTuple):
 
     Attributes:
         last: the last top-level statement to run. Its file is the script's main one.
-        draws: whether to make the plotting calls whose results are not used. They take most of a notebook's time.
+        draws: whether to make all plotting calls, and read their charts. They take most of a notebook's time.
         is_repeat: the user has run it on the same data. It then has no network, and goes on after any error.
     """
 
@@ -32,10 +33,11 @@ class ShownRequest(NamedTuple):
 
 
 class RealShowing(NamedTuple):
-    """What one call has shown. Its text has `TABLE` in the place of each table."""
+    """What one call has shown. Its text has `TABLE` in the place of each table, or of its drawing."""
 
     text: str
     tables: Sequence[pd.DataFrame]
+    drawing: Drawing | None = None
 
     @staticmethod
     def of(pieces: Sequence[str | pd.DataFrame]) -> RealShowing:
@@ -54,3 +56,4 @@ class ShownRun:
 
     showings: dict[ShownSite, list[RealShowing]] = field(default_factory=dict)
     statements: dict[Location, Failure | None] = field(default_factory=dict)
+    has_drawings: bool = False

@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, KeysView, ValuesView
 from contextlib import ExitStack, contextmanager, suppress
 from functools import partial, wraps
-from typing import Final
+from typing import Final, TypeAlias
 from unittest.mock import patch
 
 import numpy as np
 import pandas as pd
 
-from zkp_nb.methods.shown.charts import Data
 from zkp_nb.methods.shown.containers import container_pieces
 from zkp_nb.methods.variables import model_table
+
+Data: TypeAlias = "pd.DataFrame | pd.Series[float]"
 
 _TEXT_METHODS: Final = ("__repr__", "to_string", "to_markdown", "to_html", "to_latex")
 _SEQUENCES: Final = (np.ndarray, pd.Index, pd.api.extensions.ExtensionArray)

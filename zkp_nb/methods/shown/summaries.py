@@ -6,9 +6,7 @@ from typing import Any
 
 
 def summary_table(owner: Any, method: str) -> object:
-    """What `info` of a frame, `print_summary` of a log-rank test, or `plot` shows."""
+    """What `info` of a frame, or `print_summary` of a log-rank test, shows."""
     if method == "info":
         return owner.count().to_frame("non-null count")
-    if method == "print_summary":
-        return [round(owner.test_statistic, 2), round(owner.p_value, 2)]
-    return owner.survival_function_ if type(owner).__name__ == "KaplanMeierFitter" else owner
+    return [round(owner.test_statistic, 2), round(owner.p_value, 2)]

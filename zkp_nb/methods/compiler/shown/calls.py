@@ -8,11 +8,12 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import PurePath
-from typing import Final, NamedTuple, cast
+from typing import Final, NamedTuple
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.symbolic import Symbolic, ignore
 from zkp_nb.methods.compiler import flow
+from zkp_nb.methods.compiler.charts.observing import observe_chart_call, observe_display
 from zkp_nb.methods.compiler.containers import entries_of
 from zkp_nb.methods.compiler.files import OpenFile, path_of
 from zkp_nb.methods.compiler.loops import visit
@@ -20,22 +21,19 @@ from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.shown.log import LOG, Piece
 from zkp_nb.methods.compiler.shown.pieces import attempt, field_pieces, format_pieces, is_model, pieces_of
 from zkp_nb.methods.compiler.shown.styles import Styled, table_text
-from zkp_nb.methods.compiler.shown.tables import DEFAULTS, WHOLE, as_table, tabulate
-from zkp_nb.methods.compiler.values import Choice, Foreign, is_constant, is_open
-from zkp_nb.methods.shown.charts import Data, Plot, chart_table, is_chart
+from zkp_nb.methods.compiler.shown.tables import DEFAULTS, WHOLE, tabulate
+from zkp_nb.methods.compiler.values import Choice, Foreign, is_open
 from zkp_nb.methods.shown.containers import joined
 from zkp_nb.methods.shown.summaries import summary_table
 
 _HIDING_MARKUP: Final = re.compile(r"<!--|<script|<style|<[^>]*(style=|hidden)", re.IGNORECASE)
-PLOT_METHODS: Final = ("plot", "hist", "boxplot", "plot_survival_function")
 
 
 class Member(NamedTuple):
-    """An attribute that the script has read, such as `frame.plot`, and may call next."""
+    """An attribute that the script has read, such as `frame.info`, and may call next."""
 
     owner: object
     name: str
-    is_plot: bool = False
 
 
 @dataclass(frozen=True)
@@ -60,11 +58,11 @@ def observe_call(
             member.owner.calls.append((member.name, args, options))
             LOG.get().remember(result, member.owner)
         else:
-            (_draw if member.is_plot else METHODS[member.name])(call)
+            METHODS[member.name](call)
         return
     name = _function_name(function)
-    handle = _draw if is_chart(name) else _FUNCTIONS.get(name)
-    if handle:
+    observe_chart_call(function, args, options, result)
+    if handle := _FUNCTIONS.get(name):
         handle(Call(name, None, args, options, result))
 
 
@@ -89,6 +87,7 @@ def note_text(text: object, compute: Callable[[], Iterable[Piece]]) -> None:
 def display_value(value: object) -> None:
     """`display(value)`, or the value of a cell."""
     log = LOG.get()
+    observe_display(value)
     is_explained = isinstance(log.meaning_of(value), list | Styled)
     if isinstance(value, Choice) and not is_explained:
         flow.for_option(value, display_value)
@@ -136,22 +135,6 @@ def _write_method(call: Call) -> None:
         return
     texts = entries_of(call.args[0]) if call.name == "writelines" else call.args[:1]
     visit(texts, lambda text: _write(file, pieces_of(text)))
-
-
-def _draw(call: Call) -> None:
-    if is_constant(
-        [call.owner, call.args, {key: value for key, value in call.options.items() if key != "ax"}]
-    ):
-        return
-
-    def compute() -> list[Piece]:
-        owner = summary_table(call.owner, "plot")
-        as_data = cast("Callable[[object], Data | None]", as_table)
-        table = chart_table(Plot(call.name, call.args, call.options, as_data, owner))
-        return [] if table is None else [tabulate(table, {**DEFAULTS, **WHOLE})]
-
-    if pieces := attempt(compute):
-        LOG.get().show("chart", pieces)
 
 
 def _summarize(call: Call) -> None:

@@ -22,6 +22,7 @@ from zkp_nb.frontends.pandas.table import Level
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compilation import CompiledResult, ShownSite
 from zkp_nb.methods.compiler import flow
+from zkp_nb.methods.compiler.charts.description import chart_pieces
 from zkp_nb.methods.compiler.guards import Guard, any_of, both, column_of, without_failures
 from zkp_nb.methods.compiler.layouts import Layout
 from zkp_nb.methods.compiler.library_calls import in_library
@@ -36,6 +37,7 @@ from zkp_nb.methods.compiler.records import (
 )
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.shown.log import LOG, Formatted, Shown, ShownFrame, Tabulated
+from zkp_nb.methods.compiler.shown.pieces import attempt
 from zkp_nb.methods.compiler.shown.tables import shown_rows
 from zkp_nb.methods.compiler.values import ABSENT, Gap, Loop, Many
 from zkp_nb.methods.shown.names import next_name
@@ -80,8 +82,22 @@ def finish_statement() -> None:
     session.shown.clear()
     log.uncounted.clear()
     placed.sort(key=lambda call: call.shown.number)
+    is_reached = without_failures(flow.current_guard())
     for call in placed:
-        log.results.append(_compile(call))
+        compile_call = partial(_compile, call, next_name(call.shown.site, log.names), is_reached)
+        if call.shown.layer:
+            log.charts[len(log.results)] = call.shown.layer, compile_call
+            call.shown.layer.is_changed = False
+        log.results.append(compile_call())
+
+
+def update_charts() -> None:
+    """Compiles the earlier charts again whose axes the running statement has changed, as by setting a title."""
+    log = LOG.get()
+    changed = {place: chart for place, chart in log.charts.items() if chart[0].is_changed}
+    for place, (layer, compile_call) in changed.items():
+        log.results[place] = replace(compile_call(), changed_at=log.statement)
+        layer.is_changed = False
 
 
 def _place(entries: Sequence[object], loops: tuple[_Iterations, ...]) -> Iterator[_Placed]:
@@ -122,15 +138,18 @@ def _shows_anything(entries: Sequence[object]) -> Guard:
     return any_of(guards)
 
 
-def _compile(call: _Placed) -> CompiledResult:
+def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
     session = current()
     shown = call.shown
-    is_reached = without_failures(flow.current_guard())
+    if shown.layer:
+        shown = replace(shown, pieces=attempt(partial(chart_pieces, shown.layer)))
+        call = call._replace(shown=shown)
     is_once = call.guard is True and is_reached is True and not call.loops
-    name = next_name(shown.site, LOG.get().names)
     file = shown.file.name if shown.file else ""
     result = ShownResult(name=name, kind=shown.site.kind, status="unconfirmed", file=file)
-    compiled = CompiledResult(result, shown.site, is_once, file=shown.file)
+    compiled = CompiledResult(
+        result, shown.site, is_once, file=shown.file, is_new_chart=bool(shown.layer and shown.layer.is_new)
+    )
     unknowns = [piece for piece in shown.pieces if isinstance(piece, Unknown)]
     try:
         if not unknowns:

@@ -10,19 +10,18 @@ from typing import NamedTuple
 
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.scalars import Scalar
-from zkp_nb.frontends.symbolic import Symbolic
 from zkp_nb.methods.compiler import flow, hooks
+from zkp_nb.methods.compiler.charts.observing import observe_assignment, observe_attribute, observe_operation
 from zkp_nb.methods.compiler.modules import Module
 from zkp_nb.methods.compiler.session import Stop, current
 from zkp_nb.methods.compiler.shown.calls import (
     METHODS,
-    PLOT_METHODS,
     Member,
     display_value,
     note_text,
     observe_call,
 )
-from zkp_nb.methods.compiler.shown.drafts import finish_statement
+from zkp_nb.methods.compiler.shown.drafts import finish_statement, update_charts
 from zkp_nb.methods.compiler.shown.log import LOG
 from zkp_nb.methods.compiler.shown.pieces import field_pieces, is_model, percent_pieces, pieces_of
 from zkp_nb.methods.compiler.shown.styles import Styled
@@ -62,6 +61,7 @@ def observing_builtins() -> dict[str, object]:
         "join_strings": _join_strings,
         "operate": partial(_operate, hooks.operate),
         "set_attribute": _set_attribute,
+        "set_item": _set_item,
         "within": _within,
     }
     return {
@@ -90,6 +90,8 @@ def _run_statement(line: int, body: Callable[[object], None]) -> None:
     session = current()
     log = LOG.get()
     text = session.texts[next(session.frames()).f_code.co_filename]
+    if text.location(line).cell != log.statement.cell:
+        log.canvas.end_cell(text.location(line).cell)
     log.statement = text.location(line)
     if any(magic <= line for magic in text.unknown_magics):
         raise Stop
@@ -103,6 +105,7 @@ def _run_statement(line: int, body: Callable[[object], None]) -> None:
                 finish_statement()
             raise
     finish_statement()
+    update_charts()
 
 
 def _call(function: object, /, *args: object, **options: object) -> object:
@@ -140,22 +143,22 @@ def _set_option(pattern: object, value: object) -> None:
 def _set_attribute(owner: object, name: str, value: object) -> None:
     if isinstance(owner, Foreign) and owner.name == "display":
         _set_option(name, value)
+    observe_assignment(owner, name)
     hooks.set_attribute(owner, name, value)
+
+
+def _set_item(owner: object, key: object, value: object) -> None:
+    observe_assignment(owner, key)
+    hooks.set_item(owner, key, value)
 
 
 def _attribute(owner: object, name: str) -> object:
     log = LOG.get()
     value = hooks.attribute(owner, name)
     meaning = log.meaning_of(owner)
-    is_data = (
-        isinstance(owner, Symbolic)
-        and not isinstance(owner, Module)
-        and not (isinstance(owner, Foreign) and owner.is_display)
-    )
+    observe_attribute(owner, name, value)
     if isinstance(meaning, Styled):
         log.remember(value, Member(meaning, name))
-    elif isinstance(meaning, Member) and meaning.is_plot:
-        log.remember(value, meaning._replace(name=name))
     elif isinstance(meaning, list) and name == "tables":
         log.remember(value, _SummaryTables(owner))
     elif name == "style" and isinstance(owner, DataFrame) and isinstance(value, Foreign):
@@ -164,8 +167,6 @@ def _attribute(owner: object, name: str) -> object:
         name == "summary" and is_model(owner) and hasattr(type(owner), "tstats")
     ):  # A property in linearmodels.
         note_text(value, partial(pieces_of, owner))
-    elif name in PLOT_METHODS and is_data and isinstance(value, Foreign):
-        log.remember(value, Member(owner, name, is_plot=True))
     elif name in METHODS and not is_instance(owner) and not isinstance(owner, Module):
         log.remember(value, Member(owner, name))
     return value
@@ -173,6 +174,7 @@ def _attribute(owner: object, name: str) -> object:
 
 def _item(owner: object, key: object) -> object:
     value = hooks.item(owner, key)
+    observe_attribute(owner, "item", value)
     tables = LOG.get().meaning_of(owner)
     if isinstance(tables, _SummaryTables) and isinstance(key, int) and key == 1:
         note_text(value, partial(pieces_of, tables.summary))
@@ -193,6 +195,7 @@ def _join_strings(*parts: object) -> object:
 
 def _operate(hook: Callable[..., object], name: str, *operands: object) -> object:
     result = hook(name, *operands)
+    observe_operation(name, operands, result)
     if name == "mod" and isinstance(operands[0], str):
         note_text(result, partial(percent_pieces, operands[0], operands[1]))
     elif name == "add" and all(map(_is_text, operands)):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from itertools import count
@@ -15,6 +15,7 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compilation import CompiledResult, ShownSite
+from zkp_nb.methods.compiler.charts.canvas import Canvas, Layer
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.script import Location
 
@@ -44,12 +45,14 @@ class Shown:
 
     Attributes:
         number: increases from call to call.
+        layer: that of a chart, whose pieces later calls can change.
     """
 
     number: int
     site: ShownSite
     pieces: Sequence[Piece]
     file: Path | None
+    layer: Layer | None = None
 
 
 class ShownFrame(NamedTuple):
@@ -75,6 +78,7 @@ class Log:
         settings: the display options of pandas that the script has set.
         meanings: by its id, a value with what showing it would mean, such as the pieces of an f-string.
         encodings: for each text file, that of each time it was opened; None for appending.
+        charts: for the place of a chart among the results, its layer and what compiles it again.
     """
 
     statement: Location = field(default_factory=lambda: Location("", 0))
@@ -86,6 +90,8 @@ class Log:
     encodings: dict[Path, dict[int, str | None]] = field(default_factory=dict)
     results: list[CompiledResult] = field(default_factory=list)
     frames: dict[Path, ShownFrame] = field(default_factory=dict)
+    canvas: Canvas = field(default_factory=Canvas)
+    charts: dict[int, tuple[Layer, Callable[[], CompiledResult]]] = field(default_factory=dict)
     names: Counter[str] = field(default_factory=Counter)
     numbers: Iterator[int] = field(default_factory=count)
     loop_numbers: Iterator[int] = field(default_factory=count)
@@ -98,7 +104,9 @@ class Log:
         """Keeps the value too, so that its id is not used again."""
         self.meanings[id(value)] = value, meaning
 
-    def show(self, kind: Kind, pieces: Sequence[Piece], file: Path | None = None) -> None:
+    def show(
+        self, kind: Kind, pieces: Sequence[Piece], file: Path | None = None, layer: Layer | None = None
+    ) -> None:
         """Notes that the running line shows these pieces."""
         session = current()
         if self.is_hidden and not file:
@@ -112,7 +120,7 @@ class Log:
             causes = [piece for piece in pieces if isinstance(piece, Unknown)] or [unknown]
             self.uncounted.setdefault(site, Shown(next(self.numbers), site, causes, file))
         else:
-            session.shown.append(Shown(next(self.numbers), site, pieces, file))
+            session.shown.append(Shown(next(self.numbers), site, pieces, file, layer))
 
 
 LOG: Final = ContextVar[Log]("shown results")

@@ -1,0 +1,167 @@
+"""What a reader gets for a plotting call."""
+
+from contextlib import closing
+
+import numpy as np
+import pytest
+
+from tests.methods.charts.search import compare_cells
+from tests.methods.shown.notebooks import make, published_for, staff
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.methods.running.runs import Worker
+from zkp_nb.verification.output_files.shown import showings_of
+from zkp_nb.verification.output_files.shown_charts import overlay
+
+IMPORTS = """import altair as alt, plotly.express as px, seaborn as sns
+from matplotlib import pyplot as plt
+counts = df.desk.value_counts()"""
+REAL = staff(211, seed=2)[::-1].reset_index(drop=True)
+MEANS = "t = df.groupby('team')[['pay', 'grade']].mean()\n"
+MAIN_KINDS = [
+    "pd.crosstab(df.team, df.sex).plot.barh(stacked=True, title='Teams')",
+    "df.groupby('day').pay.sum().plot.area()",
+    "sns.countplot(df, x='site', hue='union', stat='percent')\nplt.legend(['one', 'two'])",
+    "sns.histplot(df, x='pay', hue='sex', bins=5, kde=True)",
+    "sns.boxplot(df, x='bonus', y='sex')",
+    "sns.heatmap(pd.crosstab(df.team, df.sex), annot=True)",
+    "px.pie(df, names='site')",
+    "px.histogram(df, 'team', 'bonus', histfunc='count')",
+    "alt.Chart(df).mark_line().encode(x='year:O', y='mean(pay)', color='sex')",
+]
+OTHER_FORMS = [
+    MEANS + "plt.bar(t.index, t.pay)\nplt.bar(t.index, t.grade, bottom=t.pay)\nplt.legend(['Pay', 'Grade'])",
+    MEANS
+    + "x = np.arange(len(t))\nplt.bar(x - 0.2, t.pay, 0.4)\nplt.bar(x + 0.2, t.grade, 0.4)\nplt.xticks(x, t.index)",
+    MEANS + "import plotly.graph_objects as go\ngo.Figure([go.Bar(x=t.index, y=t.pay, name='Pay')])",
+    MEANS + "px.bar(t.reset_index(), x='team', y=['pay', 'grade'])",
+    MEANS + "plt.errorbar(t.index, t.pay, yerr=t.grade, fmt='o')",
+    "_, axes = plt.subplots()\naxes.bar(['all', 'high'], [len(df), (df.grade > 2).sum()])",
+    "plt.pie([(df.sex == 'F').sum(), (df.sex == 'M').sum()], labels=['Women', 'Men'])",
+    "for sex, rows in df.groupby('sex'):\n    rows.pay.hist(bins=3)\n    plt.title(f'Pay of {sex}')\n    plt.show()",
+    "for sex, rows in df.groupby('sex'):\n    plt.plot(rows.groupby('year').pay.mean(), label=sex)",
+    "for sex, rows in df.groupby('sex'):\n    plt.figure()\n    sns.countplot(rows, x='team')",
+    "ax = sns.countplot(df, x='sex')\nax.set_xticklabels(['one', 'two'])\n"
+    "for bar in ax.patches:\n    ax.text(0, 0, bar.get_height())",
+    "sns.countplot(df, x='team', order=df.team.value_counts().index[:2], palette='viridis')",
+    "sns.countplot(x=df.team.where(df.grade > 1), order=['c', 'a'], stat='percent')",
+    "sns.barplot(df, x='grade', y='promoted', estimator=np.mean)",
+    "sns.catplot(df, x='grade', y='pay', col='sex', kind='bar').set_axis_labels('Grade', 'Pay')",
+    "c = df[['pay', 'grade', 'hours']].corr()\nsns.heatmap(c, mask=np.triu(np.ones((3, 3), dtype=bool)))",
+    "sns.histplot(df.team)",
+    "sns.histplot(df, x='pay')",
+    "sns.histplot((df.pay // 10) ** 4)",
+    "sns.histplot((df.pay > 90) * 1)",
+    "(df.grade * 0).hist()",
+    "plt.hist(df.grade, bins=[1, 2, 3])",
+    "df[['pay', 'grade']].boxplot(by='grade')",
+    "df.pay.plot.box()",
+    "px.box(df, 'team', 'pay')",
+    "px.bar(df, x='team')",
+]
+REFUSED = {
+    "sns.lineplot(df, x='age', y='pay', size='sex')": "`size`",
+    "def mean(pay):\n    return pay.max()\nsns.barplot(df, x='desk', y='pay', estimator=mean)": "`estimator`",
+    "plt.xscale('log')\nsns.histplot(df, x='pay', bins=4)": "logarithms",
+    "sns.countplot(df, x='age', order=['30', '31'])": "another type",
+    "sns.barplot(df.sort_values('desk'), x='desk', y=df.pay * 2)": "different rows",
+    "plt.bar(counts.index, counts, bottom=counts)": "`bottom`",
+    "counts.plot.bar().patches[0].set_height(1)": "set_height",
+    "counts.plot.bar()\nif df.pay.mean() > 5:\n    plt.title('High')": "branch",
+    "px.bar(counts).update_layout(barnorm='percent')": "`barnorm`",
+    "alt.Chart(df).mark_bar().encode(x='desk', y='count()').transform_filter('datum.age > 30')": "transform_filter",
+    "alt.Chart(df).mark_bar().encode(x='desk', y='mean(pay)', tooltip='sex')": "`tooltip`",
+    "plt.rcParams['hist.bins'] = 3\nplt.hist(df.pay)": "`bins`",
+}
+
+
+def showings(folder, *cells, **options):
+    method = Method.from_bytes(make(folder, IMPORTS, *cells, **options).method.to_bytes(), "job.method")
+    return [*showings_of([*method.notebook.results()], method.files, published_for(method, REAL))]
+
+
+def charts(folder, *cells, **options):
+    return [showing.blocks[-1].chart for showing in showings(folder, *cells, **options)]
+
+
+@pytest.mark.slow("methods", cases=["other"])
+@pytest.mark.parametrize("cells", [MAIN_KINDS, OTHER_FORMS], ids=["main", "other"])
+def test_charts_are_what_their_libraries_draw(tmp_path, tmp_path_factory, cells):
+    with closing(Worker(tmp_path_factory.mktemp("scratch"))) as worker:
+        outcomes = dict(zip(cells, compare_cells(tmp_path, worker, cells), strict=True))
+    assert not {cell: outcome for cell, outcome in outcomes.items() if outcome != ("equal", "")}
+
+
+def test_unknown_arguments_and_settings_are_refused_by_name(tmp_path):
+    results = make(tmp_path, IMPORTS, *REFUSED, "len(df)").method.notebook.results()
+    for result, cause in zip((it for it in results if it.kind == "chart"), REFUSED.values(), strict=True):
+        assert result.status == "unconfirmed", cause
+        assert cause in result.reason
+
+
+def test_each_chart_gets_the_words_of_its_own_axes(tmp_path):
+    code = """figure, axes = plt.subplots(1, 2)
+counts.plot.barh(ax=axes[0])
+sns.countplot(df, x='desk', hue='sex')
+axes.flat[0].set(title='Left', xlabel='People', xscale='log')
+plt.title('Right')
+plt.legend(['Men', 'Women'], title='Sex')
+figure.suptitle('Desks')"""
+    left, right = charts(tmp_path, code, "plt.title('Another figure')")
+    assert (left.description.title, right.description.title) == ("Left", "Right")
+    assert left.description.figure_title == right.description.figure_title == "Desks"
+    assert (left.description.value.title, left.description.value.is_log) == ("People", True)
+    assert left.categories == [*REAL.desk.value_counts().index]
+    assert right.categories == [*REAL.desk.unique()]
+    assert right.description.series.title == "Sex"
+    assert right.series == ["Men (F)", "Women (M)"]  # The author's mistake stays visible.
+    assert overlay(left, right) is None
+
+
+def test_the_charts_of_a_loop_can_be_told_apart(tmp_path):
+    loop = "for sex, rows in df.groupby('sex'):\n    rows.age.hist(bins=3, label=sex)"
+    first, second, *layers = showings(
+        tmp_path, loop + "\n    plt.title(f'Age of {sex}')\n    plt.show()", loop
+    )
+    assert [showing.text.split("\n")[0] for showing in (first, second)] == ["Age of F", "Age of M"]
+    assert overlay(first.blocks[-1].chart, second.blocks[-1].chart) is None
+    assert overlay(*(showing.blocks[-1].chart for showing in layers)).series == ["F", "M"]
+
+
+def test_a_histogram_has_its_empty_bins(tmp_path):
+    edges = [0, 10, 30, 50, 90]
+    equal, listed = charts(tmp_path, "df.age.where(df.age < 30, 99).hist()", f"df.age.hist(bins={edges})")
+    expected = np.histogram(REAL.age.where(REAL.age < 30, 99)), np.histogram(REAL.age, edges)
+    for chart, (counts, edges) in zip((equal, listed), expected, strict=True):
+        assert 0 in counts
+        assert [point.values[0] for point in chart.points] == [*counts]
+        assert [point.position for point in chart.points] == pytest.approx(edges[:-1])
+
+
+def test_a_plot_publishes_only_the_columns_that_it_draws(tmp_path):
+    code = "table = df.groupby('desk', as_index=False)[['age', 'pay']].max()\ntable.plot.bar('desk', 'age')"
+    (template,) = make(tmp_path, code).method.outputs.values()
+    assert [column.name for column in template.plan.columns] == ["age", "desk"]
+
+
+def test_an_output_rule_applies_to_charts(tmp_path):
+    bars, means = charts(
+        tmp_path,
+        "sns.countplot(df, x='desk', hue='sex')",
+        "sns.barplot(df, x='desk', y='pay')",
+        rule="acro",
+        dummy=staff(300),
+    )
+    assert bars.categories == means.categories == ["city", "science", "sport"]
+
+
+def test_charts_of_rows_are_withheld(tmp_path):
+    cells = [
+        "sns.scatterplot(df, x='age', y='pay')",
+        "plt.bar(range(len(df)), df.pay)",
+        "sns.barplot(df.head(), x='name', y='pay')",
+        "px.bar(df.nlargest(3, 'pay'), x='name', y='pay')",
+        "alt.Chart(df).mark_point().encode(x='age', y='pay')",
+        "counts.plot.bar(title=f'Led by {df.name.iloc[0]}')",
+    ]
+    results = make(tmp_path, IMPORTS, *cells, "len(df)").method.notebook.results()
+    assert [result.status for result in results] == ["withheld"] * len(cells) + ["confirmed"]

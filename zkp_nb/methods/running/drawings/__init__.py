@@ -1,0 +1,1 @@
+"""Reads what a plotting library has really drawn, from its own artists, traces and specifications."""

@@ -1,0 +1,117 @@
+"""Makes the plotting calls of a real run, and reads each chart when it is drawn and again when it is finished."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from typing import Any, Final
+
+from zkp_nb.methods.running.drawings.records import Drawing, Unreadable
+from zkp_nb.methods.running.drawings.traces import read_traces
+from zkp_nb.methods.running.drawings.vega_lite import read_specification
+
+_BOOTSTRAPS: Final = ("barplot", "lineplot", "pointplot")
+
+
+class DrawingRecorder:
+    """The charts of one run that may still change, each with the figures and axes that it is on."""
+
+    def __init__(self) -> None:
+        self._open: list[tuple[Sequence[object], Callable[[], None]]] = []
+
+    def call(
+        self, function: Callable[..., Any], name: str, args: Sequence[object], options: Mapping[str, object]
+    ) -> tuple[object, Drawing]:
+        """The result of a call, and its drawing, which is complete after `finish`."""
+        library = function.__module__.partition(".")[0]
+        if library == "plotly":
+            figure = function(*args, **options)
+            return figure, self._record_plotly(figure)
+        # matplotlib is optional, and is needed only by a script that draws with it.
+        from zkp_nb.methods.running.drawings.artists import read_artists
+        from zkp_nb.methods.running.drawings.watching import Watch
+
+        if name in ("catplot", "relplot"):
+            name = f"{options.get('kind')}plot"
+        if library == "seaborn" and name in _BOOTSTRAPS:
+            options = {**options, "n_boot": 2}  # Error bars take most of the time, and are not compared.
+        if library == "seaborn" and name == "heatmap":
+            options = {"xticklabels": True, "yticklabels": True, **options}
+        watch = Watch([getattr(function, "__self__", None), options.get("ax")])
+        with watch.installed():
+            result = function(*args, **options)
+        read = partial(read_artists, watch, "survival" if library == "lifelines" else name)
+        drawing = _attempt(read)
+        holders = [*watch.added, *(axes.figure for axes in watch.added)]
+        self._open.append((holders, lambda: _add_final_state(drawing, _attempt(read))))
+        return result, drawing
+
+    def _record_plotly(self, figure: Any) -> Drawing:
+        if not hasattr(figure, "layout"):
+            return _attempt(partial(read_traces, [figure]))
+        drawing = Drawing()
+        traces = figure.data
+        self._open.append(
+            (
+                [figure],
+                lambda: vars(drawing).update(vars(_attempt(partial(read_traces, traces, figure.layout)))),
+            )
+        )
+        return drawing
+
+    def finish(self, holder: object = None) -> None:
+        """Reads the charts on a figure or on axes for the last time, or else all charts."""
+        charts = self._open
+        self._open = []
+        for holders, complete in charts:
+            if holder is None or any(holder is own for own in holders):
+                complete()
+            else:
+                self._open.append((holders, complete))
+
+    def close_figures(self) -> None:
+        """Does what `plt.show()` and the end of a cell do in Jupyter."""
+        if pyplot := sys.modules.get("matplotlib.pyplot"):
+            for number in pyplot.get_fignums():
+                self.finish(pyplot.figure(number))
+            pyplot.close("all")
+
+    def before_call(self, function: object, name: str) -> None:
+        """Finishes the charts that a call is about to show or to erase."""
+        is_pyplot = function.__module__ == "matplotlib.pyplot"
+        if is_pyplot and name == "show":
+            self.close_figures()
+        elif is_pyplot and name in ("cla", "clf"):
+            pyplot = sys.modules["matplotlib.pyplot"]
+            self.finish(pyplot.gca() if name == "cla" else pyplot.gcf())
+        elif name in ("cla", "clear", "clf") or (name == "show" and function.__module__.startswith("plotly")):
+            self.finish(getattr(function, "__self__", function))
+
+
+def altair_drawing(chart: object) -> Drawing:
+    """What a chart of Altair shows."""
+    return _attempt(partial(read_specification, chart))
+
+
+def _attempt(read: Callable[[], Drawing]) -> Drawing:
+    try:
+        return read()
+    except Unreadable as error:
+        return Drawing(problem=str(error))
+    except Exception as error:  # noqa: BLE001 - the script must go on, and its chart is then not confirmed.
+        return Drawing(problem=f"it has an unknown form ({type(error).__name__})")
+
+
+def _add_final_state(drawing: Drawing, final: Drawing) -> None:
+    def geometry_of(own: Drawing) -> str:
+        return repr([(point.place, point.values) for point in own.points])
+
+    if final.problem or geometry_of(drawing) != geometry_of(final):
+        drawing.problem = drawing.problem or final.problem or "it is changed after it is drawn"
+        return
+    drawing.titles = final.titles
+    drawing.points = [
+        point._replace(name=last.name, series_name=last.series_name)
+        for point, last in zip(drawing.points, final.points, strict=True)
+    ]

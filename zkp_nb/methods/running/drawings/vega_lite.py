@@ -1,0 +1,109 @@
+"""Reads the specification that Altair sends to the browser, and aggregates its rows as Vega-Lite does."""
+
+from __future__ import annotations
+
+import statistics
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, Final
+
+import pandas as pd
+
+from zkp_nb.methods.running.drawings.records import Drawing, DrawnPoint, Unreadable
+from zkp_nb.methods.running.drawings.summaries import box_values, present, stacks
+
+_MARKS: Final = {"arc": "pie", "boxplot": "box", "circle": "point", "rect": "heatmap", "square": "point"}
+_AGGREGATES: Final[Mapping[str, Callable[[Sequence[float]], float]]] = {
+    "average": statistics.fmean,
+    "max": max,
+    "mean": statistics.fmean,
+    "median": statistics.median,
+    "min": min,
+    "sum": sum,
+}
+
+
+def read_specification(chart: Any) -> Drawing:
+    """What a chart with one mark shows."""
+    spec = chart.to_dict(validate=False)
+    if "mark" not in spec or "transform" in spec:
+        raise Unreadable("it has layers or transforms")
+    mark = _MARKS.get(spec["mark"]["type"], spec["mark"]["type"])
+    encoding = spec["encoding"]
+    channels = [
+        part for entry in encoding.values() for part in (entry if isinstance(entry, list) else [entry])
+    ]
+    if any(it.keys() & {"bin", "timeUnit"} or it.get("stack") in ("normalize", "center") for it in channels):
+        raise Unreadable("the browser changes its numbers")
+    axis, measured, coloured = _roles(mark, encoding)
+    value = encoding[measured]
+    is_aggregate = any("aggregate" in channel for channel in channels)
+    splitting = channels if is_aggregate else [it for name, it in encoding.items() if name != "tooltip"]
+    fields = [it["field"] for it in splitting if "field" in it and "aggregate" not in it and it is not value]
+    groups: dict[tuple[object, ...], list[Any]] = {}
+    for row in spec["datasets"][spec["data"]["name"]]:
+        groups.setdefault(tuple(row[field] for field in fields), []).append(row)
+
+    def labels_of(row: Mapping[str, object], *names: str) -> tuple[object, ...]:
+        return tuple(row[encoding[name]["field"]] for name in names if "field" in encoding.get(name, {}))
+
+    points = [
+        DrawnPoint(
+            0,
+            labels_of(rows[0], axis),
+            numbers,
+            labels_of(rows[0], coloured, f"{axis}Offset")[:1] or None,
+            labels_of(rows[0], "row", "column") or None,
+        )
+        for rows in groups.values()
+        for numbers in _values(mark, value, [row.get(value.get("field")) for row in rows])
+    ]
+    if mark == "pie":
+        total = sum(point.values[0] for point in points) or 1
+        points = [point._replace(values=(point.values[0] / total,)) for point in points]
+    title = spec.get("title", "")
+    titles = [str(title["text"] if isinstance(title, dict) else title)]
+    placed = sorted(_placed(points, encoding[axis]), key=lambda point: point.place)
+    return Drawing(mark, placed, measured == "x", titles=titles)
+
+
+def _roles(mark: str, encoding: Mapping[str, Any]) -> tuple[str, str, str]:
+    """The channels of the labels, the numbers and the series."""
+    if mark in ("pie", "heatmap"):
+        return ("color", "theta", "") if mark == "pie" else ("y", "color", "x")
+    measured = max(
+        "yx", key=lambda name: ("aggregate" in encoding[name], encoding[name]["type"] == "quantitative")
+    )
+    return "y" if measured == "x" else "x", measured, "color"
+
+
+def _values(mark: str, channel: Mapping[str, Any], cells: Sequence[object]) -> list[tuple[float, ...]]:
+    if channel.get("aggregate") == "count":
+        return [(len(cells),)]
+    if not (numbers := present(cells)):
+        return [(float("nan"),)]
+    if "aggregate" in channel:
+        return [(_AGGREGATES[channel["aggregate"]](numbers),)]
+    if mark == "box":
+        return [box_values(numbers, "linear")]
+    is_stacked = mark in ("bar", "pie") and channel.get("stack", True)
+    return [(number,) for number in (stacks(numbers) if is_stacked else numbers)]
+
+
+def _placed(points: Sequence[Any], channel: Mapping[str, Any]) -> Iterator[DrawnPoint]:
+    """Yields the points with their places on the axis."""
+    sort = channel.get("sort", "ascending")
+    labels = [
+        *dict.fromkeys([*(sort if isinstance(sort, list) else ()), *(point.label[0] for point in points)])
+    ]
+    if sort in ("ascending", "descending"):
+        labels.sort(key=lambda label: (label is not None, label), reverse=sort == "descending")
+    for point in points:
+        (label,) = point.label
+        if sort in ("x", "y", "-x", "-y"):
+            total = round(sum(other.values[0] for other in points if other.label == point.label), 9)
+            yield point._replace(place=-total if sort[0] == "-" else total)
+        elif channel["type"] not in ("quantitative", "temporal"):
+            yield point._replace(place=labels.index(label))
+        elif label is not None:
+            typed = pd.Timestamp(label) if channel["type"] == "temporal" else label
+            yield point._replace(place=labels.index(label), label=typed)
