@@ -174,5 +174,6 @@ def test_a_shown_table_with_blanks_is_confirmed():
         audit = zkp.check_result(result, agreement)
     assert audit.status == "confirmed"
     assert "may be blank" in str(audit)
+    assert "are blank or NaN" in audit.summary
     cells = {cell for table in result.tables.values() for row in table.values for cell in row}
     assert cells == {"a", "b", "c", "40", "68", None}

@@ -89,4 +89,4 @@ def _has_same_result(template: Template, given: Tables, corrected: Tables) -> bo
         after = evaluate_plan(instantiate(template, corrected), corrected)
     except ZkpError:
         return False
-    return before.table.equals(after.table)
+    return bool(before.table.equals(after.table))

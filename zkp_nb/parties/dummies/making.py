@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 import pyarrow as pa
 
@@ -152,7 +152,7 @@ def _targets(files: Sequence[DataFile], folder: Path, force: bool) -> dict[Path,
 
 def _named_sheets(opened: Mapping[Path, OpenedFile], folder: Path) -> dict[str, Sheet]:
     stems = Counter(target.stem for target in opened)
-    sheets = {}
+    sheets: dict[str, Sheet] = {}
     for target, file in opened.items():
         stem = target.stem if stems[target.stem] == 1 else target.relative_to(folder).as_posix()
         filled = [sheet for sheet in file.sheets if sheet.n_rows]
@@ -167,7 +167,7 @@ def _named_sheets(opened: Mapping[Path, OpenedFile], folder: Path) -> dict[str, 
 def _as_table(sheet: Sheet) -> Table:
     """With just enough types to find the people."""
 
-    def typed(cells: Cells) -> object:
+    def typed(cells: Cells) -> pa.Array[Any]:
         texts = pa.array(
             [None if is_empty(cell) else str(cell).removesuffix(".0") for cell in cells], pa.string()
         )

@@ -318,7 +318,9 @@ class Audit:
         if self.status == "confirmed" and is_authors_draft(self.method):
             verdict = f"{verdict.replace('Confirmed', 'Draft', 1).rstrip()} {AUTHOR_MADE_SETUP}"
         own_data = AUTHOR_VOUCHES if author_vouches(self) else ""
-        return " ".join(filter(None, [verdict, self.coverage, correction, own_data]))
+        has_blanks = self.method and self.method.rule and self.method.rule.blank
+        blanks = "Figures that could reveal a small group are blank or NaN." if has_blanks else ""
+        return " ".join(filter(None, [verdict, self.coverage, blanks, correction, own_data]))
 
     def verdict_lines(self) -> Iterator[str]:
         """Yields the summary, then the next steps unless the audit failed."""
