@@ -17,7 +17,7 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import MANIFEST, write_bundle
 from zkp_nb.formats.handovers import LeftOut
 from zkp_nb.formats.methods.left_out import left_out_by, narrowed
-from zkp_nb.formats.output_rules.rule import OutputRuleError
+from zkp_nb.formats.methods.output_rules import guarded_output, method_overlaps
 from zkp_nb.formats.receipt import ReceiptFile
 
 CELLS = [
@@ -199,9 +199,10 @@ def test_the_remaining_results_prove_the_rule_together(job):
         job, "df.groupby('desk').age.sum()", total("df"), total("df[df.age > 30]"), rule="acro,blank"
     )
     assert len(agreement.method.outputs) == 3
+    remaining = narrowed(agreement.method, {"cell_2": "choice"})
+    assert guarded_output(agreement.method) == "cell_2"
+    assert method_overlaps(remaining, {name: {} for name in remaining.outputs})
     real = staff(140, seed=4)
-    with pytest.raises(OutputRuleError):
-        zkp.make_handover(real.assign(age=[20] + [40] * 139), agreement, leave_out="cell_2")
     checked = zkp.check_result(
         zkp.prove_result(zkp.make_handover(real, agreement, leave_out="cell_2")), agreement.id
     )
@@ -222,16 +223,13 @@ def test_a_text_file_marks_its_gap(job):
 def test_a_run_without_an_agreement_leaves_out_the_same(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     write_notebook(tmp_path, ["df.pay.max()", "df.pay.sum()"])
-
-    def command(*words):
-        subprocess.run([sys.executable, "-m", "zkp_nb", *words], check=True)
-
     with party("custodian"):
         key = zkp.create_key("payroll@example.org")
-        assert run(["method", "make", "job.ipynb", "--custodian", key, "--no-check"]) == 0
+        assert run(["method", "make", "--custodian", key, "--no-check", "job.ipynb"]) == 0
         assert run(["handover", "staff.csv", "--method", "job.method", "--leave-out", "cell_2"]) == 0
     with party("analyst"):
         assert run(["adopt", "staff.csv"]) == 0
-        command("run", "--method", "job.method", "--out", "proven")
+        command = ["run", "--method", "job.method", "--out", "proven"]
+        subprocess.run([sys.executable, "-m", "zkp_nb", *command], check=True)
     checked = zkp.audit("proven", {"allow": {"untrusted_setup": True}}, method="job.method")
     assert (checked.ok, checked.left_out) == (True, {"cell_2": "choice"})

@@ -102,8 +102,8 @@ class HandoverPrinter:
 def _review_advice(decision: Decision, *, is_signed: bool) -> Iterator[str]:
     options = []
     if decision.open_findings:
-        hidden = ", but the register's public pages do not show them" if decision.unaccepted else ""
-        yield f"Readers get the results that are marked with !{hidden}."
+        hidden = ", though not on the register's public pages" if decision.unaccepted else ""
+        yield f'Readers get the results with a "!"{hidden}. If you cannot allow that, send no handover.'
     if decision.open_findings and decision.unaccepted:
         kinds = dict.fromkeys(f"--accept {finding.kind}" for finding in decision.open_findings)
         options.append(f"{' '.join(kinds)} to show them there")
@@ -114,12 +114,8 @@ def _review_advice(decision: Decision, *, is_signed: bool) -> Iterator[str]:
     if listing := [name for name, reason in decision.left_out.items() if reason == "single-people"]:
         options.append(f"--accept single-people:{listing[0]} to publish one that is left out")
     if options or decision.open_findings:
-        options.append("--person COLUMN or --person none to count people otherwise")
-        start = (
-            "Before you send anything, you can sign again with --correction REASON and"
-            if is_signed
-            else "Add"
-        )
+        options.append("--person COLUMN or --person none if the assumption is wrong")
+        start = "To decide otherwise, sign again with --correction REASON, and add" if is_signed else "Add"
         yield f"{start} {listed(options, 'or')}."
 
 

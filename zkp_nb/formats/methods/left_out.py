@@ -97,7 +97,7 @@ def narrowed(method: Method, left_out: Mapping[str, Gap]) -> Method:
         "files": tuple(_narrowed_files(method, kept, left_out)),
         "notebook": method.notebook and _narrowed_notebook(method.notebook, left_out),
     }
-    return NarrowedMethod.model_construct(agreed=method, left_out=left_out, **fields)
+    return NarrowedMethod.model_construct(None, agreed=method, left_out=left_out, **fields)
 
 
 def unread_sources(method: Method) -> dict[str, str]:

@@ -15,7 +15,7 @@ from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.methods.notebook import MAX_LOOP_DEPTH, ROW_COUNT, iteration_column
 from zkp_nb.methods.evaluation import LoweredPlan, Result, live_rows
-from zkp_nb.methods.review.origins import CONSTANT, Origins, Role
+from zkp_nb.methods.review.origins import CONSTANT, FROM_EXTREME, Origins, Role, is_statistic
 from zkp_nb.methods.review.row_sets import EMPTY, RowSets
 from zkp_nb.methods.review.steps import Tracer
 from zkp_nb.methods.review.witness import TracedLowering, is_present
@@ -75,7 +75,7 @@ class Figures:
             return True
         is_counted = roles != Role.EXTREME if is_suspect else roles == Role.LABEL
         count = int(((self.row_people == 1) | (is_single & is_counted).any(axis=1)).sum())
-        return 2 * count > np.count_nonzero(self.row_people) and (is_suspect or count >= _MIN_LISTED)
+        return 2 * count > int(np.count_nonzero(self.row_people)) and (is_suspect or count >= _MIN_LISTED)
 
     def small_cells(self, threshold: int) -> Mask:
         """The figures of fewer people. A label counts unless its row has such a figure, or a suppressed one."""
@@ -90,6 +90,11 @@ class Figures:
         return np.asarray(
             (self.origins.roles == Role.EXTREME) & (self.people > 0) & (self.people < threshold)
         )
+
+    def edges(self, threshold: int) -> Mask:
+        """The labels that are calculated from a rare extreme."""
+        is_derived = (self.origins.topics & FROM_EXTREME != 0) & (self.people > 0)
+        return np.asarray(is_derived & ~is_statistic(self.origins) & ~self.extremes(threshold))
 
     def dominated_cells(self, threshold: int) -> Mask:
         """The sums and means of large groups that come almost wholly from two people."""

@@ -85,6 +85,8 @@ def figure_findings(result: str, tables: Sequence[Figures], threshold: int) -> I
     clauses = []
     if holders:
         clauses.append(f"a minimum or maximum that is the value of {_people_text(min(holders))}")
+    elif any(table.edges(threshold).any() for table in tables):
+        clauses.append("bins or labels from which someone's minimum or maximum follows")
     if dominated:
         clauses.append(f"{count_of(len(dominated), 'figure')} that one or two people dominate")
     if clauses:

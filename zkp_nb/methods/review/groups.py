@@ -15,9 +15,10 @@ from zkp_nb.circuits.plans.ordering import Order
 from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Expr
-from zkp_nb.methods.review.origins import COUNT, Origins, Role
+from zkp_nb.methods.review.origins import COUNT, FROM_EXTREME, Origins, Role
 from zkp_nb.methods.review.row_sets import EMPTY
 from zkp_nb.methods.review.witness import is_present, key_codes, magnitudes
+from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
 if TYPE_CHECKING:
     from zkp_nb.methods.review.steps import Step
@@ -122,7 +123,7 @@ class Groups:
 
     def _statistic(self, expr: Expr, mask: Mask) -> Origins:
         """A pivot takes the sum or the mean of one figure, which then keeps its role."""
-        united = self._unite(self._origins(expr), mask)
+        united = self._unite(self._origins(expr), mask).without_extremes()
         return united.with_role(Role.STATISTIC, (self._sizes(mask) > 1) | (united.roles >= Role.OWN))
 
     def _total(self, expr: Expr, has_value: Mask, *, is_mean: bool) -> Origins:
@@ -145,21 +146,25 @@ class Groups:
         is_candidate = np.isin(groups, groups[is_large])
         groups = groups[is_candidate]
         pairs = ranks([groups, people[is_candidate]], len(groups))
-        shares = np.bincount(pairs, shares[is_candidate])
+        by_person = np.bincount(pairs, shares[is_candidate])
         groups = groups[np.unique(pairs, return_index=True)[1]]
-        order = np.lexsort((-shares, groups))
+        order = np.lexsort((-by_person, groups))
         top_two = order[np.arange(len(groups)) - np.searchsorted(groups, groups) < 2]
-        largest = np.bincount(groups[top_two], shares[top_two], self.count)
+        largest = np.bincount(groups[top_two], by_person[top_two], self.count)
         return np.asarray((totals > 0) & (largest >= DOMINANCE * totals))
 
     def _extreme(self, expr: Expr, has_value: Mask, *, is_greatest: bool) -> Origins:
-        origins = self._origins(expr)
-        if self._sizes(has_value).max() <= 1:
-            return self.label(expr, has_value)
-        holds = self._is_at_end([op.SortKey(expr=expr)], has_value, is_last=is_greatest)
-        united = self._unite(origins, holds)
-        is_personal = (united.roles == Role.OWN) | (self._sets.count_people(united.sets) == 1)
-        return united.with_role(Role.EXTREME, is_personal & (united.roles <= Role.OWN))
+        has_choice = self._sizes(has_value) > 1
+        holds = has_value
+        if has_choice.any():
+            holds = self._is_at_end([op.SortKey(expr=expr)], has_value, is_last=is_greatest)
+        united = self._unite(self._origins(expr), holds)
+        people = self._sets.count_people(united.sets)
+        is_extreme = (united.roles == Role.OWN) | ((united.roles < Role.OWN) & has_choice & (people == 1))
+        is_rare = is_extreme & (people > 0) & (people < FEW_ROWS)
+        return replace(united, topics=united.topics | is_rare * FROM_EXTREME).with_role(
+            Role.EXTREME, is_extreme
+        )
 
     def _quantile(self, expr: Expr, has_value: Mask, fraction: float) -> Origins:
         """A far quantile of a short column is interpolated from its extreme."""

@@ -33,6 +33,10 @@ class Role(IntEnum):
 COUNT: Final = 0
 """The topic of a count."""
 
+COLUMN_BITS: Final = 62
+FROM_EXTREME: Final = 1 << COLUMN_BITS
+"""A further bit of a topic: the value is calculated from a rare extreme, as the edge of a histogram's bin is."""
+
 
 @dataclass(frozen=True, eq=False)
 class Origins:
@@ -82,6 +86,12 @@ class Origins:
             select(self.sets, otherwise.sets),
             select(self.roles, otherwise.roles),
             select(self.topics, otherwise.topics),
+        )
+
+    def without_extremes(self) -> Origins:
+        """The same for a value from which no extreme can be calculated back."""
+        return (
+            replace(self, topics=self.topics & ~FROM_EXTREME) if (self.topics & FROM_EXTREME).any() else self
         )
 
     def with_role(self, role: Role, mask: Mask) -> Origins:

@@ -40,7 +40,7 @@ class RowSets:
 
     def count_people(self, sets: Places) -> Places:
         """The number of people in each set."""
-        counts = (sets != EMPTY).astype(np.int64)
+        counts: Places = (sets != EMPTY).astype(np.int64)
         is_stored = sets >= self._row_count
         if is_stored.any():
             counts[is_stored] = np.array(self._people)[sets[is_stored] - self._row_count]

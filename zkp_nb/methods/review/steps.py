@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cache, cached_property, partial, reduce
 from itertools import accumulate, product
+from typing import Final
 
 import numpy as np
 
@@ -21,10 +22,21 @@ from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Unsupported, columns_of, substitute
 from zkp_nb.methods.review.groups import Groups
-from zkp_nb.methods.review.origins import CONSTANT, Origins, Role, add, concatenate, narrowest, subtract
+from zkp_nb.methods.review.origins import (
+    COLUMN_BITS,
+    CONSTANT,
+    Origins,
+    Role,
+    add,
+    concatenate,
+    narrowest,
+    subtract,
+)
 from zkp_nb.methods.review.people import People
 from zkp_nb.methods.review.row_sets import EMPTY, RowSets
 from zkp_nb.methods.review.witness import TracedLowering, is_present, is_true, key_codes, magnitudes
+
+_BINNING: Final = ("floor", "ceil", "floor_div", "sign")
 
 
 class Tracer:
@@ -46,7 +58,7 @@ class Tracer:
             Role.NAME if name in people.names else Role.NAME_PART if name in people.name_parts else Role.OWN
         )
         # Columns that share a bit cause at most a needless comparison of two figures.
-        topic = self._topics.setdefault(name, 1 << len(self._topics) % 63)
+        topic = self._topics.setdefault(name, 1 << len(self._topics) % COLUMN_BITS)
         return rows if rows is CONSTANT else Origins.of(rows.sets, role, topic)
 
     def _source_rows(self, table: str, count: int) -> Origins:
@@ -122,6 +134,8 @@ class Step:
     def _formula(self, expr: Call) -> Origins:
         combine = {"+": add, "-": subtract}.get(expr.function, narrowest)
         origins = reduce(partial(combine, self.sets), map(self.origins, expr.args), CONSTANT)
+        if expr.definition.result == "bool" or expr.function in _BINNING:
+            origins = origins.without_extremes()
         if (is_name := origins.roles >= Role.NAME_PART).any():
             is_text = self.relation.value(expr).kind == "text"
             return origins.with_role(Role.NAME_PART if is_text else Role.OWN, is_name)

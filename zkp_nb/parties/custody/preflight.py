@@ -12,7 +12,7 @@ from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError, SetupError, StatementError, ZkpError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.left_out import narrowed
+from zkp_nb.formats.methods.left_out import narrowed, outputs_by_result
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.rule import OutputRuleError
 from zkp_nb.formats.plan import operators as op
@@ -53,6 +53,7 @@ class Trial:
     review: Review = field(default_factory=Review, init=False)
     violations: list[Violation] = field(default_factory=list, init=False)
     _tables: Tables = field(default_factory=dict, init=False)
+    _oversized: dict[str, SetupError] = field(default_factory=dict, init=False)
 
     @sharing_work()
     def run(self, frames: Mapping[str, object]) -> list[str]:
@@ -69,6 +70,7 @@ class Trial:
         outputs = [name for name, template in method.outputs.items() if frames.keys() & template.sources]
         reviewer = Reviewer(method, outputs, tables, people_in(method, plain, self.person))
 
+        required = narrowed(method, dict.fromkeys(self.optional, "condition")).outputs
         notes: list[str] = []
         failures: dict[str, ZkpError] = {}
         for name in outputs:
@@ -76,7 +78,10 @@ class Trial:
                 notes += self._check_output(name, reviewer, tables)
             except (MethodError, StatementError, OutputRuleError) as error:
                 failures[name] = error
-        required = narrowed(method, dict.fromkeys(self.optional, "condition")).outputs
+            except SetupError as error:
+                if name in required:
+                    raise
+                self._oversized[name] = error
         for name, failure in failures.items():
             # An `assert` is a condition of every result.
             if name in required or len(failures) == len(outputs):
@@ -91,7 +96,10 @@ class Trial:
         return [*dict.fromkeys(notes)]
 
     def check_published(self, published: Method) -> None:
-        """Raises `OutputRuleError` unless the results that are not left out meet the output rule together."""
+        """Raises `ZkpError` unless the results that are not left out fit the setup, and meet the rule together."""
+        for result, outputs in outputs_by_result(published).items():
+            if error := next(filter(None, map(self._oversized.get, outputs)), None):
+                raise SetupError(error.what, why=error.why, todo=f"{error.todo} Or add --leave-out {result}.")
         if self.optional and published.rule and published.sources.keys() <= self._tables.keys():
             check_together(published, self._tables)
 
