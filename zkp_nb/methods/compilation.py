@@ -14,6 +14,9 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Location
 
+OMITTED_LINE = "(a line that is not confirmed)"
+"""Stands in a printed text for a line with a value that cannot be compiled."""
+
 ADD_DUMMY_DATA = "Put dummy data with the same columns there."
 """The advice for a source file that does not exist."""
 
@@ -41,6 +44,7 @@ class SourceFile:
         has_fixed_header: the script may give other results if the real table has other columns, or another order.
         reserved_names: it may do so if the real table has a further column with one of these names.
         is_read_by_rows: it takes whole rows of the table.
+        is_edited: `frame` has other keys than the file; see `checking.dummy_keys`.
     """
 
     path: Path
@@ -50,6 +54,7 @@ class SourceFile:
     has_fixed_header: bool = False
     reserved_names: frozenset[str] = frozenset()
     is_read_by_rows: bool = False
+    is_edited: bool = False
 
     def reading_of(self, columns: Container[str]) -> SourceReading | None:
         """The reading for a method that reads these columns."""
@@ -92,6 +97,7 @@ class CompiledResult:
         is_once: it is shown exactly once on any data.
         outputs: their paths in `Compilation.outputs`, where each may have problems of its own.
         file: the text file that it is written to. That has an `encoding` if the script writes it in one go.
+        omitted: the problems of the lines of its text that are left out. The other lines are confirmed.
         changed_at: the last later statement that changes its chart.
         is_new_chart: a method of version 3 may have no result for it.
     """
@@ -103,6 +109,7 @@ class CompiledResult:
     problems: tuple[Problem, ...] = ()
     file: Path | None = None
     encoding: str | None = None
+    omitted: tuple[Problem, ...] = ()
     changed_at: Location | None = None
     is_new_chart: bool = False
 

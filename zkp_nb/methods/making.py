@@ -16,6 +16,7 @@ from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule
 from zkp_nb.methods.assembling import MadeMethod, assemble_method, method_notes, reporting_invalid_names
 from zkp_nb.methods.assembling import ScriptRefused as ScriptRefused
 from zkp_nb.methods.checking import check_method
+from zkp_nb.methods.checking.dummy_keys import with_matching_keys
 from zkp_nb.methods.checking.rehearsal import dummy_tables, rehearse
 from zkp_nb.methods.checking.report import CheckReport
 from zkp_nb.methods.choosing import Selection, variable_advice
@@ -34,7 +35,6 @@ from zkp_nb.verification.standard.binding import bind_method
 from zkp_nb.verification.standard.catalogue import STANDARDS
 from zkp_nb.verification.standard.settings import choose_edition, parse_settings
 
-_ANY_REWRITE: Final = "Write it with filters, arithmetic, `groupby` and `merge`, or leave that column out."
 _WRITES_TABLE: Final = re.compile(r"\b(to|write|sink)_(csv|parquet|feather|ipc|excel)\(")
 
 
@@ -74,6 +74,7 @@ def make_method(
             script = showing
             compilation = trial
     _require_dummy_files(script, compilation)
+    compilation = with_matching_keys(compilation)
     if script.shown.is_on:
         results = ShownSelection(script, compilation, publish)
         maker = ShownMaker(script, compilation, results, title, renames or {}, signers, output_rule)
@@ -189,4 +190,4 @@ def problem_lines(
         if problems:
             yield f"✗ {listed(names)}"
         for problem in dict.fromkeys(problems):
-            yield f"    {problem.location}: {problem.cause} {problem.rewrite or _ANY_REWRITE}"
+            yield f"    {problem}"

@@ -127,3 +127,12 @@ def test_the_advice_names_every_file_that_decides_the_reading(job):
         job.make(code)
     job.public = tuple(names)
     job.assert_same(code)
+
+
+@pytest.mark.parametrize(("count", "version"), [(32, 3), (33, 4)])
+def test_many_public_files_need_version_4(job, count, version):
+    job.public = tuple(f"{number}.txt" for number in range(count))
+    for name in job.public:
+        Path(name).write_text("1")
+    method = job.make(f"out = len(df) + sum(int(open(name).read()) for name in {job.public})").method
+    assert Method.from_bytes(method.to_bytes(), "job.method").version == version

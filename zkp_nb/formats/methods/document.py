@@ -35,7 +35,7 @@ from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.ids import AGREED, reference_of, with_check_digits
 from zkp_nb.formats.methods.ledger import MethodLedger
 from zkp_nb.formats.methods.notebook import Notebook
-from zkp_nb.formats.methods.public_files import PublicFile, PublicFiles
+from zkp_nb.formats.methods.public_files import MAX_PUBLIC_FILES_IN_VERSION_3, PublicFile, PublicFiles
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.setup import MethodSetup
 from zkp_nb.formats.methods.steps import check_notes, condition_sentences, step_sentences
@@ -72,6 +72,9 @@ _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 def least_version(fields: Mapping[str, object]) -> int:
     """The earliest version from 2 on that has these fields of a method."""
     if isinstance(rule := fields.get("rule"), OutputRule) and rule.blank:
+        return 4
+    public_files = fields.get("public_files")
+    if isinstance(public_files, Sequence) and len(public_files) > MAX_PUBLIC_FILES_IN_VERSION_3:
         return 4
     notebook = fields.get("notebook")
     if any(map(fields.get, _VERSION_4_FIELDS)) or (isinstance(notebook, Notebook) and notebook.has_charts):

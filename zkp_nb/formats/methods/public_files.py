@@ -13,7 +13,8 @@ from zkp_nb.formats.documents import Frozen, is_printable
 MAX_PUBLIC_BYTES: Final = 128 * 1024
 """The size of all public files of one method together."""
 
-MAX_PUBLIC_FILES: Final = 32
+MAX_PUBLIC_FILES: Final = 1_000
+MAX_PUBLIC_FILES_IN_VERSION_3: Final = 32
 
 
 class PublicFile(Frozen):
@@ -33,7 +34,7 @@ def check_public_files(files: Sequence[PublicFile]) -> Sequence[PublicFile]:
     size = sum(len(file.text.encode(errors="replace")) for file in files)
     if size > MAX_PUBLIC_BYTES or len(files) > MAX_PUBLIC_FILES:
         raise MethodError(
-            f"A method holds at most {MAX_PUBLIC_FILES} public files, of {MAX_PUBLIC_BYTES // 1024} KiB together.",
+            f"A method holds at most {MAX_PUBLIC_FILES:,} public files, of {MAX_PUBLIC_BYTES // 1024} KiB together.",
             todo="Leave out --public for a large table, and have it handed over as a source.",
         )
     paths = {file.path for file in files}

@@ -12,6 +12,7 @@ import pandas as pd
 
 from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart
 from zkp_nb.methods.checking.cells import Cell
+from zkp_nb.methods.compilation import OMITTED_LINE
 from zkp_nb.methods.running.shown_records import TABLE, RealShowing
 from zkp_nb.methods.shown.decimals import column_decimals
 from zkp_nb.table.index import name_text
@@ -46,7 +47,8 @@ def read_parts(result: ShownResult, expected: Mapping[str, Cell], real: RealShow
         elif isinstance(part, TablePart):
             patterns.append(r"[\[{].*?[\]}]" if part.style in ("list", "dict") else TABLE)
         else:
-            patterns.append(re.escape(_NUMPY_SCALAR.sub(r"\1", part)))
+            texts = _NUMPY_SCALAR.sub(r"\1", part).split(OMITTED_LINE)
+            patterns.append(".*?".join(map(re.escape, texts)))
     text = _NUMPY_SCALAR.sub(r"\1", real.text)
     match = re.fullmatch("".join(f"({pattern})" for pattern in patterns), text, re.DOTALL)
     if not match:

@@ -78,7 +78,24 @@ class Trials:
         read = self.dummy_run.frames.read
         confidential = {call: frame for call, frame in read.items() if not script.is_public(call.path)}
         self.dummy_run.frames.read = merge_patterns(confidential, method)
+        self._frames_in_files = self.dummy_run.frames.read
+        self._use_edited_dummies()
         self._time_limit = max(MIN_TIME_LIMIT, 3 * (time.monotonic() - start))
+
+    def _use_edited_dummies(self) -> None:
+        read = self.dummy_run.frames.read
+        edited = {
+            call: file.frame
+            for file in self._compilation.sources.values()
+            for call, frame in read.items()
+            if file.is_edited
+            and file.frame is not None
+            and os.path.realpath(call.path) == os.path.realpath(file.path)
+            and column_names(frame) == column_names(file.frame)
+        }
+        if edited:
+            self.dummy_run = self._run(read | edited)
+            self.dummy_run.frames.read = read | edited
 
     @property
     def seconds(self) -> float:
@@ -141,7 +158,7 @@ class Trials:
 
     def _run(self, replacements: Mapping[ReadCall, Frame]) -> Run:
         if self._script.is_query:
-            return _run_queries(self._script, replacements)
+            return _run_queries(self._script, replacements, self._method.outputs)
         run = self._worker.run(
             Request(self._script, replacements, self.unreached, self._method.files, self._shown_request),
             self._time_limit,
@@ -175,7 +192,7 @@ class Trials:
                 why=f"It needs the columns {listed(map(quoted, wanted))}." if wanted else "",
                 todo=f"Read it from a file that is called {name}.",
             )
-        rehearse_reading(self._method.sources[source], calls[0].path, read[calls[0]])
+        rehearse_reading(self._method.sources[source], calls[0].path, self._frames_in_files[calls[0]])
         return calls[0]
 
     def _paths_of(self, output: str, run: Run) -> list[Path]:
@@ -247,7 +264,7 @@ class Trials:
         return any(map(method_run.fails_condition, self._method.outputs))
 
 
-def _run_queries(script: Script, replacements: Mapping[ReadCall, Frame]) -> Run:
+def _run_queries(script: Script, replacements: Mapping[ReadCall, Frame], outputs: Collection[str]) -> Run:
     """Queries have no side effects, so they need no worker."""
     from zkp_nb.methods.queries import Queries  # The SQL parser is slow to import.
 
@@ -257,7 +274,7 @@ def _run_queries(script: Script, replacements: Mapping[ReadCall, Frame]) -> Run:
         for table, file in queries.files.items()
     }
     try:
-        written = queries.run({str(call.path): frame for call, frame in read.items()})
+        written = queries.run({str(call.path): frame for call, frame in read.items()}, outputs)
     except StatementError as error:
         return Run(Captured(read), Failure(f"fails ({error.what})", "accident"))
     return Run(Captured(read, written={**written}), code=tuple(map(repr, queries.text.splitlines())))

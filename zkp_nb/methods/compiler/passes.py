@@ -87,9 +87,15 @@ class _Run:
     @property
     def all_problems(self) -> list[Problem]:
         """The problems that refuse the script, and the problems of its shown results."""
-        shown = [problem for compiled in self.shown for problem in compiled.problems]
+        shown = [problem for compiled in self.shown for problem in (*compiled.problems, *compiled.omitted)]
         drafts = [self.drafts[path] for compiled in self.shown for path in compiled.outputs]
         return [*self.problems, *shown, *(problem for draft in drafts for problem in draft.problems)]
+
+    @property
+    def whole_outputs(self) -> set[Path]:
+        """Those that compile, without texts that lack a line."""
+        partial_texts = {path for compiled in self.shown if compiled.omitted for path in compiled.outputs}
+        return {*filter(self.plan_of, self.drafts)} - partial_texts
 
     def plan_of(self, path: Path) -> op.Project | None:
         is_valid = self.shown or not self.session.problems
@@ -118,7 +124,12 @@ class _Passes:
         if shown and self._first.spreads:
             shown = [*without_dummy_texts(shown, self._general.shown)]
         outputs = tuple(replace(output, problems=self._explained(output.problems)) for output in outputs)
-        shown = [replace(result, problems=self._explained(result.problems)) for result in shown]
+        shown = [
+            replace(
+                result, problems=self._explained(result.problems), omitted=self._explained(result.omitted)
+            )
+            for result in shown
+        ]
         code = "\n".join([*(text.code for text in session.texts.values()), *self._script.arguments])
         sources = {
             name: session.headers.describe(name, file, code) for name, file in self._files.files.items()
@@ -160,7 +171,7 @@ class _Passes:
         while more := libraries_to_compile(trial.session, trial.all_problems):
             self._libraries |= more
             trial = least_restricted(self._run)
-            if {*filter(trial.plan_of, trial.drafts)} > {*filter(best.plan_of, best.drafts)}:
+            if trial.whole_outputs > best.whole_outputs:
                 best = trial
         own = {*best.all_problems}
         self._library_problems = [problem for problem in trial.all_problems if problem not in own]
@@ -334,6 +345,9 @@ class _Passes:
     def _assumptions(self) -> Iterator[str]:
         session, sources = self._first.session, {file.path for file in self._files.files.values()}
         yield from session.assumptions
+        for compiled in self._first.shown:
+            for problem in self._explained(compiled.omitted):
+                yield f"A line of {compiled.result.name} is not confirmed. {problem}"
         for library in sorted(self._libraries):
             yield f"The method holds the steps of the library `{library}`, as it is installed here."
         for path, location in session.tested_files.items():

@@ -220,7 +220,8 @@ class _Marker:
 
     def marks(self) -> list[Mark]:
         marks = [*self._problems, *map(self._mark_result, self._selection.all_results)]
-        for problem in self._compilation.problems:
+        omitted = (problem for compiled in self._selection.all_results for problem in compiled.omitted)
+        for problem in (*self._compilation.problems, *omitted):
             if problem not in self._selection.problems.values():
                 _, line, cell = problem.location
                 marks.append(_with_problem(Mark("", cell or 1, line, "value", "unconfirmed"), problem))

@@ -16,6 +16,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.formats.methods.files import FileTable
 from zkp_nb.formats.methods.notebook import TablePart
+from zkp_nb.methods.compilation import OMITTED_LINE
 from zkp_nb.methods.marks.document import Output
 from zkp_nb.methods.marks.output_text import output_lines
 from zkp_nb.methods.marks.rerun import Tie
@@ -118,7 +119,7 @@ class SavedOutputs:
 
 
 def _text_lines(text: str) -> Iterator[_Expected]:
-    for line in text.splitlines():
+    for line in text.replace(OMITTED_LINE, "").splitlines():
         yield _Expected(line, is_container=line.startswith("(") or "[" in line or "{" in line)
 
 

@@ -20,13 +20,14 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.table import Level
 from zkp_nb.frontends.symbolic import Unknown
-from zkp_nb.methods.compilation import CompiledResult, ShownSite
+from zkp_nb.methods.compilation import CompiledResult, Problem, ShownSite
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.charts.description import chart_pieces
 from zkp_nb.methods.compiler.guards import Guard, any_of, both, column_of, without_failures
 from zkp_nb.methods.compiler.layouts import Layout
 from zkp_nb.methods.compiler.library_calls import in_library
 from zkp_nb.methods.compiler.merging import merge
+from zkp_nb.methods.compiler.outputs import draft_table
 from zkp_nb.methods.compiler.records import (
     add_parameter,
     bind,
@@ -36,6 +37,7 @@ from zkp_nb.methods.compiler.records import (
     tables_of_list,
 )
 from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.shown.lines import without_unknown_lines
 from zkp_nb.methods.compiler.shown.log import LOG, Formatted, Shown, ShownFrame, Tabulated
 from zkp_nb.methods.compiler.shown.pieces import attempt
 from zkp_nb.methods.compiler.shown.tables import shown_rows
@@ -150,6 +152,11 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
     compiled = CompiledResult(
         result, shown.site, is_once, file=shown.file, is_new_chart=bool(shown.layer and shown.layer.is_new)
     )
+    if shown.site.kind in ("text", "value"):
+        pieces, omitted = without_unknown_lines(shown.pieces, partial(_problems_of, call))
+        shown = replace(shown, pieces=pieces)
+        call = call._replace(shown=shown)
+        compiled = replace(compiled, omitted=omitted)
     unknowns = [piece for piece in shown.pieces if isinstance(piece, Unknown)]
     try:
         if not unknowns:
@@ -159,6 +166,11 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
             session.unknown("Its text is too long, or its loops are nested too deeply.", "Show a table.")
         ]
     return replace(compiled, problems=session.causes[session.joint_reason(unknowns)])
+
+
+def _problems_of(call: _Placed, fields: Sequence[Formatted]) -> Sequence[Problem]:
+    frame = in_library("Showing this value", lambda: _values_frame(call, fields)[0], is_text=True)
+    return draft_table([(True, frame)], call.shown.site.location, ()).problems
 
 
 def _with_outputs(compiled: CompiledResult, call: _Placed, is_reached: Guard) -> CompiledResult:

@@ -24,6 +24,7 @@ from zkp_nb.methods.compiler.shown.calls import (
 from zkp_nb.methods.compiler.shown.drafts import finish_statement, update_charts
 from zkp_nb.methods.compiler.shown.log import LOG
 from zkp_nb.methods.compiler.shown.pieces import field_pieces, is_model, percent_pieces, pieces_of
+from zkp_nb.methods.compiler.shown.skipping import run_or_skip
 from zkp_nb.methods.compiler.shown.styles import Styled
 from zkp_nb.methods.compiler.shown.tables import DEFAULTS
 from zkp_nb.methods.compiler.values import HOOKS, Foreign, Items, is_instance
@@ -99,7 +100,7 @@ def _run_statement(line: int, body: Callable[[object], None]) -> None:
     # A path that exits finishes the statement too, or what it has shown would be lost.
     with flow.entered(flow.Join("finally", cleanup=finish_statement)):
         try:
-            body(None)
+            run_or_skip(text, line, body)
         except SystemExit as error:
             if not error.code:
                 finish_statement()
