@@ -28,6 +28,7 @@ export class Marker {
   private _lastSent = '';
   private _answer: IAnswer = {};
   private readonly _lists = new Map<CodeCell, Widget>();
+  private readonly _markedSources = new WeakMap<CodeCell, string>();
   private readonly _summary = new Widget();
 
   constructor(
@@ -129,6 +130,13 @@ export class Marker {
     }
     cells.forEach((cell, index) => {
       const own = marks.filter(mark => mark.cell === index + 1);
+      const source = cell.model.sharedModel.getSource();
+      // While the comparison runs, an unchanged cell keeps its last marks, which are dimmed.
+      const isUnchanged = this._lists.has(cell) && this._markedSources.get(cell) === source;
+      if (!isFinal && isUnchanged && own.some(mark => mark.state === 'pending')) {
+        return;
+      }
+      this._markedSources.set(cell, source);
       drawMarks(
         this._listOf(cell).node,
         own.map(mark => this._place(mark, cells))

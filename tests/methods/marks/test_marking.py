@@ -141,6 +141,21 @@ def test_a_file_that_is_no_notebook_is_refused(tmp_path, content):
 
 
 @pytest.mark.slow("methods")
+def test_charts_are_compared_on_every_run_of_one_worker(tmp_path, editing):
+    charts = [
+        "means = staff.groupby('sex', as_index=False).pay.mean()\nmeans.plot.barh(x='sex', figsize=(5, 2));",
+        "import seaborn as sns\nsns.countplot(staff, x='desk')",
+        "import plotly.express as px\npx.bar(means, x='sex', y='pay').show()",
+    ]
+    path = run_notebook(tmp_path, [READ, "", "", ""])
+    edit_cells(path, dict(enumerate(charts, 2)))
+    marked = mark_notebook(path, editing=editing)
+    assert [*states(marked).values()] == ["confirmable"] * 3, marked.marks
+    marked = mark_notebook(path, editing=editing._replace(edited=[3]))
+    assert [*states(marked).values()] == ["confirmable", "pending", "pending"]
+
+
+@pytest.mark.slow("methods")
 def test_every_layout_matches_until_the_data_change(tmp_path, editing):
     path = run_notebook(tmp_path, [READ, *LAYOUTS])
     marks = mark_notebook(path, editing=editing).marks

@@ -75,7 +75,7 @@ def compare_results(
             return Outcome("different", f"{saved[name]} {_RUN_AGAIN}")
         if comparison.failure and name not in saved:
             return Outcome(
-                "unconfirmed", f"It cannot be compared: when run from the top, {comparison.failure}."
+                "unconfirmed", f"It cannot be compared with a run from the top, because {comparison.failure}."
             )
         if name not in saved and any(saved.values()):
             return Outcome("confirmable", _MAY_BE_STALE)

@@ -12,7 +12,7 @@ from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.methods.checking.comparison import Mismatch, find_mismatches, with_text_like
 from zkp_nb.methods.checking.method_run import MethodRun
 from zkp_nb.methods.checking.shown import ShownFrames, ShownResults
-from zkp_nb.methods.checking.shown_frames import ShownDifferently
+from zkp_nb.methods.checking.shown_frames import NotComparable, ShownDifferently
 from zkp_nb.methods.compilation import Compilation
 from zkp_nb.methods.running.runs import Request, Run, Worker
 from zkp_nb.methods.running.shown_records import ShownRequest
@@ -32,7 +32,7 @@ class Tie(NamedTuple):
 
 
 class Comparison(NamedTuple):
-    """The outcome for one output. `failure` says why the run did not give it."""
+    """The outcome for one output. `failure` says why it was not compared."""
 
     difference: str = ""
     ties: tuple[Tie, ...] = ()
@@ -74,6 +74,8 @@ def compare_run(
                 comparisons[output] = _compare_frames(output, frames, method_run)
             else:
                 comparisons[output] = Comparison(failure=str(failure or "the script does not give it"))
+        except NotComparable as error:
+            comparisons[output] = Comparison(failure=str(error).rstrip("."))
         except (ShownDifferently, ZkpError) as error:
             comparisons[output] = Comparison(
                 f"The method differs from plain Python: {str(error).rstrip('.')}."

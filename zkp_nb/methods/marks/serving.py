@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from queue import SimpleQueue
-from typing import TextIO
+from typing import Final, TextIO
 
 import psutil
 from pydantic import BaseModel
@@ -27,6 +27,9 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
 from zkp_nb.methods.running.runs import Worker
+
+_PATIENCE: Final = 4
+"""Seconds that a newer request waits for the next stage. Then the process ends, and its parent starts another."""
 
 
 class _Request(BaseModel):
@@ -39,10 +42,6 @@ class _Request(BaseModel):
 
 class _Superseded(Exception):
     """A newer request waits."""
-
-
-_PATIENCE = 4
-"""Seconds that a newer request waits for the next stage. Then the process ends, and its parent starts another."""
 
 
 class _Server:
