@@ -41,7 +41,7 @@ _REAL_OPERATIONS: Final[dict[str, Callable[..., Value]]] = {
 _CHANGING_HOOKS: Final = ("set_item", "set_attribute", "delete_item")
 
 
-def with_shadows(hooks: SimpleNamespace) -> SimpleNamespace:
+def with_shadows(hooks: object) -> SimpleNamespace:
     """The same hooks, which also compute with shadows."""
     names = (*_REAL_OPERATIONS, *_ITERATING_HOOKS, *_CHANGING_HOOKS)
     return SimpleNamespace(**vars(hooks) | {name: _shadowing(name, getattr(hooks, name)) for name in names})
