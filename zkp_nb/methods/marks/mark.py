@@ -58,6 +58,6 @@ class Mark(NamedTuple):
 
 def tally(marks: Iterable[Mark]) -> str:
     """Such as "3 can be confirmed, 1 withheld"."""
-    counts = Counter(mark.state for mark in marks if mark.state != "constant")
+    counts = Counter[State](mark.state for mark in marks if mark.state != "constant")
     parts = [f"{counts[state]:,} {words}" for state, (_, words) in _WORDS.items() if counts[state]]
     return ", ".join(parts) or "no result is computed from a data file or a committed frame"
