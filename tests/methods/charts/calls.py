@@ -220,7 +220,7 @@ def draw_call(seed):
     if draw.random() > 0.25 or code.startswith("alt"):
         return code
     if code.startswith("fig"):
-        return f"{code}\nfig.{draw.choice(_AFTER_PLOTLY)}"
+        return f"{code}.{draw.choice(_AFTER_PLOTLY)}"
     if draw.random() < 0.3:
         return f"{draw.choice(_BEFORE)}\n{code}"
     return f"{code}\n{draw.choice(_AFTER)}"

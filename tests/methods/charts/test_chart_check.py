@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.methods.shown.notebooks import make, write_notebook
+from tests.methods.shown.notebooks import make, statuses, write_notebook
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checking import check_method
 from zkp_nb.methods.compiler import compile_script
@@ -61,6 +61,14 @@ def test_the_wrong_charts_of_a_released_method_are_found(tmp_path):
     assert {result.status for result in method.notebook.results()} == {"confirmed"}
     differing = differing_cells(method, tmp_path, [*RELEASED_CELLS])
     assert {*differing} == {cell for cell, is_right in RELEASED_CELLS.items() if not is_right}, differing
+
+
+@pytest.mark.slow("methods")
+def test_a_plot_that_fails_on_the_dummy_data_takes_no_other_result_with_it(tmp_path):
+    empty = "counts = df.desk.value_counts()\ncounts[counts > 500].plot.barh();"
+    invalid = "for colour in ['no colour']:\n    counts.plot.bar(color=colour)"
+    method = make(tmp_path, empty, invalid, "len(df)", check=True).method
+    assert [*statuses(method).values()] == ["confirmed", "unconfirmed", "confirmed"]
 
 
 @pytest.mark.slow("methods")

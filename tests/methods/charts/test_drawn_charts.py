@@ -55,10 +55,24 @@ OTHER_FORMS = [
     "plt.hist(df.grade, bins=[1, 2, 3])",
     "df[['pay', 'grade']].boxplot(by='grade')",
     "df.pay.plot.box()",
+    "plt.hist(df.grade / 10, bins=np.arange(0, 0.65, 0.1))",
+    "plt.bar([1, 2], [len(df), df.grade.sum()])\nplt.xticks([1, 2], ['one', 'two'])",
+    MEANS + "plt.stackplot(t.index, t.pay, t.grade, labels=['Pay', 'Grade'])",
     "px.box(df, 'team', 'pay')",
     "px.bar(df, x='team')",
 ]
+UNUSUAL_LABELS = [
+    "s = df.promoted.value_counts()\nplt.barh(s.index, s.values, align='edge')",
+    "s = df.promoted.value_counts()\nplt.plot(s.index, s.values)",
+    "sns.barplot(df, x='promoted', y='bonus', hue='sex')",
+    "sns.lineplot(df, x='day', y='pay')",
+    "px.bar(df.sort_values('site', na_position='first'), 'site', 'bonus', color='team')",
+    "px.histogram(df, 'team', color='sex', facet_col='sex')",
+    "px.box(df, y='pay', color='sex')",
+    "plt.imshow(pd.crosstab(df.team, df.sex))",
+]
 REFUSED = {
+    "df.pay.plot.box(orientation='horizontal')": "`orientation`",
     "sns.lineplot(df, x='age', y='pay', size='sex')": "`size`",
     "def mean(pay):\n    return pay.max()\nsns.barplot(df, x='desk', y='pay', estimator=mean)": "`estimator`",
     "plt.xscale('log')\nsns.histplot(df, x='pay', bins=4)": "logarithms",
@@ -83,8 +97,8 @@ def charts(folder, *cells, **options):
     return [showing.blocks[-1].chart for showing in showings(folder, *cells, **options)]
 
 
-@pytest.mark.slow("methods", cases=["other"])
-@pytest.mark.parametrize("cells", [MAIN_KINDS, OTHER_FORMS], ids=["main", "other"])
+@pytest.mark.slow("methods", cases=["other", "labels"])
+@pytest.mark.parametrize("cells", [MAIN_KINDS, OTHER_FORMS, UNUSUAL_LABELS], ids=["main", "other", "labels"])
 def test_charts_are_what_their_libraries_draw(tmp_path, tmp_path_factory, cells):
     with closing(Worker(tmp_path_factory.mktemp("scratch"))) as worker:
         outcomes = dict(zip(cells, compare_cells(tmp_path, worker, cells), strict=True))

@@ -16,7 +16,7 @@ import pandas as pd
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart, iteration_column
 from zkp_nb.methods.checking.cells import Cell
-from zkp_nb.methods.checking.charts.comparison import ChartTable, drawn_rows
+from zkp_nb.methods.checking.charts.comparison import ChartTable, DrawingFailed, drawn_rows
 from zkp_nb.methods.checking.charts.undescribed import check_table
 from zkp_nb.methods.checking.method_run import MethodRun
 from zkp_nb.methods.checking.shown_frames import (
@@ -90,6 +90,7 @@ class ShownFrames:
         self._shown = shown
         self._run = run
         self._method_run = method_run
+        self._failed_drawings: dict[str, Failure] = {}
 
     def frames_of(self, output: str) -> list[pd.DataFrame]:
         """One for each result that has this output, if its statement has run to its end.
@@ -105,13 +106,18 @@ class ShownFrames:
             if self._run.statements.get(self._shown.sites[result.name].statement, True) is None:
                 pairs = self._pairs_of(result)
                 is_values = output == result.values
-                frames.append(
-                    self._values_frame(result, pairs) if is_values else self._table(result, output, pairs)
-                )
+                try:
+                    frames.append(
+                        self._values_frame(result, pairs) if is_values else self._table(result, output, pairs)
+                    )
+                except DrawingFailed as error:
+                    self._failed_drawings[output] = Failure(f"draws no chart, as {error}", "accident")
         return frames
 
     def failure_of(self, output: str) -> Failure | None:
         """Why the line that shows it has failed, if it has."""
+        if output in self._failed_drawings:
+            return self._failed_drawings[output]
         site = self._shown.sites[self._shown.by_output[output][0].name]
         failure = self._run.statements.get(site.statement)
         is_alone = len(self._shown.at_site[site]) == 1
@@ -156,6 +162,8 @@ class ShownFrames:
         for values, real in pairs:
             row = {**values}
             if real.drawing and result.parts[1:]:  # Its title has figures.
+                if real.drawing.has_failed:
+                    raise DrawingFailed(real.drawing.problem)
                 title = next(filter(None, real.drawing.titles or ()), "")
                 real = real._replace(text=f"{title}\n{TABLE}")
             for part, text in zip(result.parts, read_parts(result, values, real), strict=True):

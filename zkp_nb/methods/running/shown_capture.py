@@ -257,10 +257,19 @@ class ShownCapture:
             return None if is_discarded else draw(*args, **options)
         self._drawings.before_call(draw, name)
         is_pandas = isinstance(owner, pd.plotting.PlotAccessor | pd.DataFrame | pd.Series)
-        if not (is_pandas or name in CHART_FUNCTIONS or name in PLOT_METHODS):
-            return draw(*args, **options)
-        result, drawing = self._drawings.call(draw, name, args, options)
-        self._record_chart(location, drawing)
+        is_chart = is_pandas or name in CHART_FUNCTIONS or name in PLOT_METHODS
+        try:
+            if not is_chart:
+                return draw(*args, **options)
+            result, drawing = self._drawings.call(draw, name, args, options)
+        except Exception as error:
+            # A plot that fails on test data must not keep the later results from being compared.
+            if self._request.is_repeat or not is_discarded:
+                raise
+            result = None
+            drawing = Drawing(problem=f"drawing it raises {type(error).__name__}", has_failed=True)
+        if is_chart:
+            self._record_chart(location, drawing)
         return result
 
 

@@ -17,7 +17,7 @@ from zkp_nb.verification.output_files.grid import Cell, Time, is_number
 MAX_POINTS: Final = 20_000
 NULL_LABEL: Final = "NaN"
 ROW_NUMBER: Final = "#"
-"""Starts the label of a bar or slice that the script gives only a place, such as `#2`."""
+"""Starts the label of a bar or slice that the script gives only a place, such as `#0` for the first."""
 
 _WHOLE_FLOAT: Final = re.compile(r"(-?[0-9]+)\.0+")
 
@@ -83,7 +83,7 @@ def shown_chart(chart: Chart, headings: Sequence[str], rows: Sequence[Sequence[C
     categories, places = _arrange(positions, chart.position, chart.skips_null)
     series, series_places = _arrange(labels_of("series"), chart.series, chart.skips_null)
     panels, panel_places = _arrange(labels_of("panel"), chart.panel, chart.skips_null)
-    points = []
+    points: list[Point] = []
     for number, row in enumerate(rows):
         position = places[number] if kind == "category" else _coordinate(positions[number][0])
         if position is None or (chart.skips_null and None in row[:width]):
@@ -98,6 +98,8 @@ def shown_chart(chart: Chart, headings: Sequence[str], rows: Sequence[Sequence[C
             )
         else:
             points.append(point)
+    if chart.mark == "pie" and any((point.values[0] or 0) < 0 for point in points):
+        raise TableError("A slice of a pie is negative.")
     if chart.skips_null and chart.mark in ("line", "area"):
         # The order of such rows is that of their labels' first appearance, and not that of the line.
         points = [point for point in points if None not in point.values]
@@ -194,7 +196,7 @@ def _sort_key(label: _Label) -> list[tuple[int, float | Decimal, str]]:
 def _arrange(labels: Sequence[_Label], scale: Scale, skips_null: bool) -> tuple[list[str], list[int]]:
     """The texts of a scale in their order, and the place of each row among them."""
     if scale.order == "rows":
-        texts = [_label_text(label) if label else f"{ROW_NUMBER}{row}" for row, label in enumerate(labels, 1)]
+        texts = [_label_text(label) if label else f"{ROW_NUMBER}{row}" for row, label in enumerate(labels)]
         return texts, [*range(len(labels))]
     distinct = [label for label in dict.fromkeys(labels) if not (skips_null and None in label)]
     if scale.order == "ascending":
@@ -218,7 +220,7 @@ def _with_names(labels: Sequence[str], scale: Scale) -> list[str]:
         return [*labels]
     return [
         name if label in ("", name, f"{ROW_NUMBER}{place}") else f"{name} ({label})" if name else label
-        for place, (name, label) in enumerate(zip(scale.names, labels, strict=True), 1)
+        for place, (name, label) in enumerate(zip(scale.names, labels, strict=True))
     ]
 
 

@@ -24,6 +24,10 @@ from zkp_nb.verification.output_files import grid
 from zkp_nb.verification.output_files.shown_charts import ShownChart, shown_chart
 
 
+class DrawingFailed(Exception):
+    """The library cannot draw a chart from this table."""
+
+
 class ChartTable(NamedTuple):
     """The table of one chart. Its rows have their values first, and their labels last.
 
@@ -47,6 +51,10 @@ def drawn_rows(
     Raises:
         ShownDifferently: the charts differ in more than their numbers.
     """
+    if drawing.has_failed:
+        if table.rows:
+            raise DrawingFailed(drawing.problem)
+        return []
     if drawing.problem:
         raise ShownDifferently(f"the library's chart cannot be compared, as {drawing.problem}")
     chart = _with_proven_labels(description, table)
@@ -144,11 +152,14 @@ def _has_same_order(chart: ShownChart, drawing: Drawing, pairs: Sequence[Pair]) 
     visible = {own.series for own, _ in pairs}
     places = (find_label(chart.series, label) for label in drawing.series_order)
     series = [place for place in places if place is not None and place in visible]
+    if chart.description.skips_null and {"False", "True"} in ({*chart.categories}, {*chart.series}):
+        return True  # seaborn sorts flags, but a missing value between them upsets that.
     if series != sorted(series):
         return False
     if chart.description.mark in ("line", "area"):
-        path = [(own.panel, own.series, chart.points.index(own)) for own, _ in pairs]
-        if len({*path}) == len(path) and sorted(path) != sorted(path, key=lambda step: step[:2]):
+        numbers = {point: number for number, point in enumerate(chart.points)}
+        path = [(own.panel, own.series, numbers[own]) for own, _ in pairs]
+        if sorted(path) != sorted(path, key=lambda step: step[:2]):
             return False
     ranked = sorted((own.panel, own.position, drawn.place) for own, drawn in pairs if chart.categories)
     return all(first[0] != second[0] or first[2] <= second[2] for first, second in pairwise(ranked))

@@ -38,7 +38,7 @@ def is_label(text: str, drawn: object) -> bool:
     if has_words(text, text_of(drawn)) or tokens_of(text) == tokens_of(text_of(drawn)):
         return True
     with suppress(ValueError):
-        return isinstance(drawn, pd.Period) and pd.Period(text, drawn.freq) == drawn
+        return isinstance(drawn, pd.Period) and pd.Period(text, drawn.freqstr) == drawn
     return False
 
 

@@ -54,7 +54,10 @@ def pair_points(chart: ShownChart, drawing: Drawing) -> Iterator[Pair]:
         rows[group] += 1
         if is_blank(drawn.values, description.mark) or math.isnan(drawn.place):
             continue
-        candidates = _at_position(chart, free.get(group, []), drawn, row)
+        points = free.get(group, [])
+        # The next point usually is the partner, which saves searching a long line.
+        following = [point for point in points[:1] if is_close(point.values[0], drawn.values[0])]
+        candidates = _at_position(chart, following, drawn, row) or _at_position(chart, points, drawn, row)
         if not candidates:
             labels = (
                 text_of(label) for label in (drawn.panel, drawn.series, drawn.label) if label is not None

@@ -14,6 +14,8 @@ from zkp_nb.methods.running.drawings.records import Drawing, DrawnPoint
 
 def check_table(table: ChartTable, drawing: Drawing) -> None:
     """Raises `ShownDifferently` unless each drawn number has a cell in a row with its labels, and each row is drawn."""
+    if drawing.has_failed and not table.rows:
+        return
     if drawing.problem or (table.rows and not drawing.mark):
         raise NotComparable("the library's chart cannot be read")
     cells = {
@@ -63,7 +65,9 @@ def _has_labels(
     texts = [*map(str, row), *joined, *table.headings, *([] if labels else [str(number)])]
     # Ticks that the script names itself stand at the numbers of the rows.
     is_numbered = "x" in table.headings and row[table.headings.index("x")] == round(point.place)
-    wanted = [point.label] if isinstance(point.label, str) and table.rows[1:] and not is_numbered else []
+    wanted: list[object] = (
+        [point.label] if isinstance(point.label, str) and table.rows[1:] and not is_numbered else []
+    )
     if has_series and point.series is not None:
         wanted.append(point.series)
     return all(any(is_label(text, label) for text in texts) for label in wanted if label != "")

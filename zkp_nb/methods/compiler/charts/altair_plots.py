@@ -88,7 +88,7 @@ def _properties(value: object, first: str) -> Arguments:
 
 def _channel(value: object, table: Table) -> _Channel:
     given = _properties(value, "shorthand")
-    shorthand = given.take("shorthand", given.take("field", ""))
+    shorthand = given.take("shorthand" if given.has("shorthand") else "field", "")
     parts = _SHORTHAND.fullmatch(shorthand) if isinstance(shorthand, str) else None
     if not parts:
         refuse_option("encode")
@@ -207,6 +207,10 @@ def _plot(mark: Mark, table: Table, channels: dict[str, _Channel]) -> Plot:
     for name, channel in channels.items():
         if name not in roles or channel.aggregate or (channel.type in "QT" and name != axis):
             refuse_option(name)
+    if is_continuous and mark in ("pie", "heatmap"):
+        raise Unsupported(
+            "The labels of this chart are on a continuous scale.", todo="Give them the type `O`."
+        )
     if value.type != "Q" or value.sort != "ascending" or (mark == "box" and value.aggregate):
         refuse_option(measured)
     keys = [_key(role, channels[name], table) for name, role in roles.items() if name in channels]

@@ -6,7 +6,7 @@ import re
 from typing import Final
 
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.methods.compiler.charts.arguments import Arguments, constant_list
+from zkp_nb.methods.compiler.charts.arguments import Arguments
 from zkp_nb.methods.compiler.charts.canvas import Axes
 from zkp_nb.methods.compiler.charts.matplotlib_plots import are_places
 from zkp_nb.methods.compiler.charts.words import text_pieces, tick_labels
@@ -80,9 +80,7 @@ def _change_axis(axes: Axes, axis: str, name: str, arguments: Arguments) -> None
         if arguments.flag("minor"):
             return
         if arguments.has("ticks"):
-            ticks = arguments.take("ticks")
-            first = (constant_list(ticks) or [0])[0]
-            axes.change(axis, "first tick", first if are_places(ticks) else None)
+            axes.change(axis, "is_aligned", are_places(arguments.take("ticks")))
         if arguments.has("labels"):
             axes.change(axis, "labels", tick_labels(arguments.take("labels")))
 

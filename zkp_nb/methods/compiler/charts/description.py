@@ -37,10 +37,12 @@ def chart_pieces(layer: Layer) -> list[Piece]:
     title = cast("list[Piece]", latest.pop(("chart", "title"), []))
     for (scale, name), value in latest.items():
         if name == "labels":
-            plot = _with_tick_labels(plot, scale, value, latest.get((scale, "first tick"), "default"))
+            plot = _with_tick_labels(
+                plot, scale, value, is_aligned=bool(latest.get((scale, "is_aligned"), True))
+            )
         elif name == "legend":
             plot = _with_legend(plot, layer, value)
-        elif name != "first tick" and (name != "stacking" or plot.chart.mark == "bar"):
+        elif name != "is_aligned" and (name != "stacking" or plot.chart.mark == "bar"):
             fields = {name: without_figures(value) if isinstance(value, list) else value}
             plot = plot.with_fields(**fields) if scale == "chart" else plot.with_scale(scale, **fields)
     figures = [piece for piece in title if not isinstance(piece, str)]
@@ -73,13 +75,10 @@ def _scale_on(target: str, chart: Chart) -> str:
     return "position" if (target == "y") == chart.is_horizontal else "value"
 
 
-def _with_tick_labels(plot: Plot, scale: str, labels: object, first_tick: object) -> Plot:
+def _with_tick_labels(plot: Plot, scale: str, labels: object, *, is_aligned: bool) -> Plot:
     """Where the author's labels cannot be placed with certainty, the chart keeps its proven ones."""
     chart = plot.chart
     has_places = scale == "position" and chart.position.order == "rows" and "position" not in chart.roles
-    is_aligned = first_tick in ("default", 0) or (
-        first_tick is not None and (has_places or chart.mark != "bar")
-    )
     if scale == "value" or chart.is_continuous or chart.mark in ("line", "area", "pie"):
         return plot.omitting("tick formats")
     if labels is None or not is_aligned:

@@ -69,8 +69,7 @@ def histogram(variables: Variables, bins: object, limits: object = None) -> Hist
     numbers = [edge for edge in edges if isinstance(edge, int | float) and np.isfinite(edge)]
     if len(numbers) < len(edges) or not 2 <= len(edges) <= MAX_LISTED:
         refuse_option("bins")
-    # An edge such as 0.30000000000000004 would need far wider numbers in the proof.
-    return _listed_bins(variables, values, [float(f"{edge:.14g}") for edge in numbers])
+    return _listed_bins(variables, values, numbers)
 
 
 def _equal_bins(variables: Variables, values: Series, bins: object) -> Histogram:
@@ -97,8 +96,8 @@ def _equal_bins(variables: Variables, values: Series, bins: object) -> Histogram
 
 
 def _listed_bins(variables: Variables, values: Series, edges: list[float]) -> Histogram:
-    variables = variables.filter(values.between(edges[0], edges[-1]).col)
-    cases = [((values < edge).col, c.constant(number)) for number, edge in enumerate(edges[1:-1])]
+    variables = variables.filter((~_is_below(values, edges[0]) & ~_is_below(-values, -edges[-1])).col)
+    cases = [(_is_below(values, edge).col, c.constant(number)) for number, edge in enumerate(edges[1:-1])]
     last = c.constant(len(cases))
     counts, numbers = _count_bins(variables, variables.series(c.case(cases, last) if cases else last))
     rounded = tuple(round(edge, _DECIMALS) for edge in edges)
@@ -106,6 +105,13 @@ def _listed_bins(variables: Variables, values: Series, edges: list[float]) -> Hi
     ends = numbers.map(dict(enumerate(rounded[1:])))
     widths = numbers.map({number: float(f"{width:.12g}") for number, width in enumerate(np.diff(edges))})
     return Histogram(_with_edges(counts, starts, ends), widths, rounded)
+
+
+def _is_below(values: Series, edge: float) -> Series:
+    """Compares with 0.3 in the place of 0.30000000000000004, which would need far wider numbers in the proof."""
+    short = float(f"{edge:.14g}")
+    is_below: Series = values <= short if short < edge else values < short
+    return is_below
 
 
 def _count_bins(variables: Variables, numbers: Series) -> tuple[Variables, Series]:

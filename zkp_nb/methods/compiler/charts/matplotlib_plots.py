@@ -131,6 +131,11 @@ def heat_map(table: Table, *, has_labels: bool) -> Plot:
     return plot.with_scale("position", order="rows").with_scale("series", title=title)
 
 
+def _position(level: Level) -> Key:
+    """matplotlib puts flags at 0 and 1."""
+    return Key("position", name_of(level), c.number(level.col) if level.col.kind == "bool" else level.col)
+
+
 def _value(level: Level) -> Level:
     return Level(name_of(level) or "value", level.col)
 
@@ -143,19 +148,21 @@ def _bar(arguments: Arguments, axes: Axes, *, is_horizontal: bool = False) -> Pl
     data = arguments.take("data")
     labels = arguments.take("tick_label")
     has_places = are_places(positions)
+    # Unlabelled bars are numbered from 0, so those from 1 keep their own numbers.
+    is_unlabelled = has_places and (labels is not None or (constant_list(positions) or [0])[0] != 1)
     if isinstance(lengths, Scalar):
         positions = [positions]
         lengths = [lengths]
-    table, levels = resolve(data, {"height": lengths, "x": None if has_places else positions})
+    table, levels = resolve(data, {"height": lengths, "x": None if is_unlabelled else positions})
     if labels is not None:
         axes.change("y" if is_horizontal else "x", "labels", tick_labels(labels) if has_places else None)
-    keys = [] if has_places else [key_of("position", levels["x"])]
+    keys = [] if is_unlabelled else [_position(levels["x"])]
     variables = with_label(Variables(table, keys, [_value(levels["height"])]), arguments)
     if bases is not None:
         _require_stack(variables, table_of(bases, names.split()[-1]), axes)
     if arguments.flag("log"):
         axes.change("x" if is_horizontal else "y", "is_log", True)
-    has_categories = has_places or levels["x"].col.kind in (*c.TEXT, "bool", "bins")
+    has_categories = has_places or levels["x"].col.kind in (*c.TEXT, "bins")
     plot = variables.plot(
         "bar",
         is_horizontal=is_horizontal,
@@ -185,10 +192,10 @@ def _points(arguments: Arguments) -> Variables:
         table = table_of(arguments.take("x"), "x")
         if table.levels[1:]:
             refuse_option("x")
-        variables = Variables(table, [key_of("position", table.levels[0])], [*map(_value, columns_of(table))])
+        variables = Variables(table, [_position(table.levels[0])], [*map(_value, columns_of(table))])
     else:
         table, levels = resolve(data, {"y": arguments.take("y"), "x": arguments.take("x")})
-        variables = Variables(table, [key_of("position", levels["x"])], [_value(levels["y"])])
+        variables = Variables(table, [_position(levels["x"])], [_value(levels["y"])])
     arguments.ignore(ARTIST_STYLES)
     return with_label(variables, arguments)
 
@@ -229,6 +236,21 @@ def _scatter(arguments: Arguments, _: Axes) -> Plot:
 
 def _fill_between(arguments: Arguments, _: Axes) -> Plot:
     return _points(arguments).plot("area", is_continuous=True, stacking="layered", position=Scale())
+
+
+def _stackplot(arguments: Arguments, _: Axes) -> Plot:
+    arguments.bind("x")
+    arguments.ignore(ARTIST_STYLES)
+    arguments.require(baseline="zero")
+    vectors = {f"area {number}": vector for number, vector in enumerate(arguments.args, 1)}
+    arguments.args = []
+    table, levels = resolve(arguments.take("data"), {**vectors, "x": arguments.take("x")})
+    names = constant_list(arguments.take("labels", [*vectors]))
+    if not names or len({*names}) != len(vectors):
+        refuse_option("labels")
+    values = [Level(name, levels[key].col) for name, key in zip(names, vectors, strict=True)]
+    variables = Variables(table, [_position(levels["x"])], values)
+    return variables.plot("area", is_wide=True, is_continuous=True, stacking="stacked", position=Scale())
 
 
 def _pie(arguments: Arguments, _: Axes) -> Plot:
@@ -287,7 +309,7 @@ def _boxplot(arguments: Arguments, _: Axes) -> Plot:
     samples = replace(samples, keys=[key._replace(role="position") for key in samples.keys])
     values = samples.series(samples.values[0].col)
     if values.col.nullable:  # matplotlib draws no box for a sample with a missing value.
-        is_whole = transform(samples, c.number(c.is_null(values.col)), "sum") == 0
+        is_whole = transform(samples, c.number(c.is_null(values.col)), "sum") < 1
         samples = with_values(samples, "value", values.where(is_whole))
     return boxes_plot(samples, arguments)
 
@@ -311,5 +333,6 @@ PLOTS: Final[Mapping[str, Callable[[Arguments, Axes], Plot]]] = {
     "pie": _pie,
     "plot": _line,
     "scatter": _scatter,
+    "stackplot": _stackplot,
     "step": _step,
 }

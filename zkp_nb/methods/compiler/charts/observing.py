@@ -28,7 +28,12 @@ from zkp_nb.methods.compiler.shown.log import LOG, Piece
 from zkp_nb.methods.compiler.shown.pieces import attempt
 from zkp_nb.methods.compiler.subplots import AxesArray, Subplot, figure_and_axes
 from zkp_nb.methods.compiler.values import Foreign, is_constant, parts_of
-from zkp_nb.methods.shown.chart_calls import ALTAIR_OUTPUTS, CHART_FUNCTIONS, PLOT_METHODS
+from zkp_nb.methods.shown.chart_calls import (
+    ALTAIR_OUTPUTS,
+    CHART_FUNCTIONS,
+    NEW_CHART_FUNCTIONS,
+    PLOT_METHODS,
+)
 
 _LIBRARIES: Final = ("matplotlib", "pylab", "seaborn", "plotly", "altair", "plotnine")
 _GRIDS: Final = (
@@ -95,7 +100,7 @@ def observe_attribute(owner: object, name: str, value: object) -> None:
         case Handle(target, path):
             log.remember(value, Handle(target, (*path, name)))
         case _ if isinstance(owner, Foreign) and owner.is_display:
-            if name in CHART_FUNCTIONS or name == "set_title":
+            if name in matplotlib_plots.PLOTS or name == "set_title":
                 log.remember(value, Handle(_axes_of(owner), (name,)))
         case _ if name in PLOT_METHODS and isinstance(owner, Symbolic):
             log.remember(value, Handle(owner, (name,)))
@@ -185,11 +190,10 @@ def _call_library(library: str, path: tuple[str, ...], arguments: Arguments) -> 
     if library == "matplotlib":
         is_on_figure = path[:-1] == ("pyplot",) and not _PYPLOT_GLOBALS.fullmatch(name)
         return _call_pyplot(name, arguments) if is_on_figure else None
-    if name not in (*CHART_FUNCTIONS, *_GRIDS):
+    if name not in CHART_FUNCTIONS:
         return None
-    axes = _target_axes(arguments, is_new=name in _GRIDS)
-    if name in CHART_FUNCTIONS:
-        _draw(seaborn_plots.PLOTS.get(name), arguments, axes)
+    axes = _target_axes(arguments, has_own_figure=name in _GRIDS)
+    _draw(seaborn_plots.PLOTS.get(name), arguments, axes, is_new=name in NEW_CHART_FUNCTIONS)
     return axes
 
 
@@ -198,17 +202,17 @@ def _note_defaults(keys: object) -> None:
     LOG.get().canvas.has_other_defaults |= any(map(_OTHER_DEFAULTS.fullmatch, texts))
 
 
-def _target_axes(arguments: Arguments, *, is_new: bool) -> Axes:
+def _target_axes(arguments: Arguments, *, has_own_figure: bool) -> Axes:
     canvas = LOG.get().canvas
     if arguments.has("ax"):
         return _axes_of(arguments.take("ax"))
-    return canvas.new_axes(canvas.new_figure()) if is_new else canvas.current_axes()
+    return canvas.new_axes(canvas.new_figure()) if has_own_figure else canvas.current_axes()
 
 
 def _call_pandas(owner: object, path: tuple[str, ...], arguments: Arguments) -> object:
     is_frame = isinstance(owner, Table) and owner.ndim == 2
     is_grouped = arguments.has("by") or bool(arguments.args[1:])
-    axes = _target_axes(arguments, is_new=is_frame and (path != ("boxplot",) or is_grouped))
+    axes = _target_axes(arguments, has_own_figure=is_frame and (path != ("boxplot",) or is_grouped))
     _draw(partial(pandas_plot, owner, path), arguments, axes, has_data=True)
     return None if is_frame and path == ("hist",) else axes
 
@@ -254,7 +258,7 @@ def _change(
 def _call_axes(axes: Axes, path: tuple[str, ...], arguments: Arguments) -> object:
     method = ".".join(path)
     if path[-1] in CHART_FUNCTIONS:
-        _draw(matplotlib_plots.PLOTS.get(method), arguments, axes, is_new=method == "fill_between")
+        _draw(matplotlib_plots.PLOTS.get(method), arguments, axes, is_new=path[-1] in NEW_CHART_FUNCTIONS)
     elif method in ("twinx", "twiny"):
         return LOG.get().canvas.new_axes(axes.figure)
     elif method == "get_figure":
@@ -350,7 +354,7 @@ def _call_plotly(name: str, arguments: Arguments) -> _PlotlyFigure | None:
             Arguments([arguments.take("layout")], {}),
         )
     else:
-        _draw(plotly_plots.PLOTS.get(name), arguments, figure.axes)
+        _draw(plotly_plots.PLOTS.get(name), arguments, figure.axes, is_new=name in NEW_CHART_FUNCTIONS)
     return figure
 
 

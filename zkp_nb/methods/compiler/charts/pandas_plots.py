@@ -216,6 +216,7 @@ def _histograms(table: Table, arguments: Arguments, axes: Axes) -> Plot:
 
 def _box(table: Table, arguments: Arguments, _: Axes) -> Plot:
     arguments.ignore("color")
+    arguments.require(orientation="vertical")  # With another, pandas labels the wrong axis.
     groups = _chosen(table, arguments, "by")
     chosen = _chosen(table, arguments, "column") or _chosen(table, arguments, "y")
     columns = _numeric(chosen or columns_of(table), groups)

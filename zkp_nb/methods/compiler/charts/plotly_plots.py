@@ -25,6 +25,7 @@ from zkp_nb.methods.compiler.charts.statistics import (
     count_rows,
     estimate,
     has_rule,
+    hide_unlabelled,
     stack_heights,
     transform,
 )
@@ -110,7 +111,7 @@ class _Call:
         return axis
 
     def variables(self, axis: str, *, has_color_scale: bool = False) -> Variables:
-        """The rows that have all their labels."""
+        """The rows of its traces. One without a position still counts for the order of these."""
         levels = {**self.levels}
         measured = levels.get("y" if axis == "x" else "x")
         if color := levels.get("color"):
@@ -125,7 +126,8 @@ class _Call:
         roles: dict[str, Role] = {axis: "position", **_GROUPS}
         keys = [self.key(role, levels[name]) for name, role in roles.items() if name in levels]
         values = self.wide or ([measured] if measured else [])
-        return Variables(self.table, keys, values).without_nulls(*(key.col for key in keys))
+        required = keys[1:] if axis in levels and keys[1:] and not has_rule() else keys
+        return Variables(self.table, keys, values).without_nulls(*(key.col for key in required))
 
     def key(self, role: Role, level: Level) -> Key:
         """A column of labels, in the order that the call gives it."""
@@ -139,6 +141,7 @@ class _Call:
             "value" if self.wide else name_of(measured) if measured else "count"
         )
         plot = plot.with_fields(is_horizontal=axis == "y", value=Scale(title=title))
+        plot = plot.with_fields(skips_null=plot.chart.mark in ("bar", "box"))
         is_upward = axis == "y" and not (plot.chart.is_continuous or plot.chart.position.listed)
         plot = plot.with_scale("position", is_reversed=is_upward)
         return (
@@ -167,7 +170,7 @@ def _by_trace(variables: Variables) -> Variables:
                 places = {label: place for place, label in enumerate(key.listed)}
                 ranks.append(variables.series(key.col).astype(str).map(places).col)
             ranks.append(transform(replace(variables, keys=[key]), variables.table.places(), "min").col)
-    return variables.sort(*ranks) if ranks else variables
+    return hide_unlabelled(variables.sort(*ranks)) if ranks else variables
 
 
 def _has_numbers(variables: Variables) -> bool:
@@ -209,6 +212,7 @@ def _points(mark: Mark, arguments: Arguments, axes: Axes) -> Plot:
     rows = call.variables(axis, has_color_scale=mark == "point")
     if not rows.values:
         raise Unsupported("This chart has a point for each row.", todo="Give it `x` and `y`.")
+    rows = rows.without_nulls(rows.keys[0].col)
     steps = {"linear": "", "hv": "post", "vh": "pre", "hvh": "mid"}
     plot = (rows if _has_numbers(rows) else _by_trace(rows)).plot(
         mark,
@@ -246,8 +250,6 @@ def _pie(arguments: Arguments, axes: Axes) -> Plot:
     values = [call.levels["values"]] if "values" in call.levels else []
     rows = Variables(call.table, [call.key("position", call.levels["names"])], values)
     slices = estimate(rows.without_nulls(values[0].col), "sum") if values else count_rows(rows)
-    if values:
-        slices = slices.filter((slices.series(slices.values[0].col) >= 0).col)
     return slices.sort(slices.values[0].col, ascending=False).plot("pie", has_value_labels=True)
 
 

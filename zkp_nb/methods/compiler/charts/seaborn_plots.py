@@ -31,6 +31,7 @@ from zkp_nb.methods.compiler.charts.statistics import (
     estimate,
     has_distinct_labels,
     has_rule,
+    hide_unlabelled,
     whisker_reach,
     with_values,
 )
@@ -162,9 +163,7 @@ class _Grouping:
             variables if keeps_nulls else variables.without_nulls(*(key.col for key in self._keys))
         )
         if keeps_nulls:
-            is_hidden = result.series(c.logic("or", [c.is_null(key.col) for key in result.keys]))
-            hidden = [Level(name, result.series(col).mask(is_hidden).col) for name, col in result.values]
-            result = replace(result, values=hidden)
+            result = hide_unlabelled(result)
         if not result.keys or result.keys[0].role != "position":
             return result
         position, *others = result.keys

@@ -139,6 +139,13 @@ def with_values(variables: Variables, name: str, values: Series) -> Variables:
     return replace(variables, values=[Level(name, values.col)])
 
 
+def hide_unlabelled(groups: Variables) -> Variables:
+    """Removes the values of groups that lack a label. They are not drawn, and count only for the order."""
+    is_hidden = groups.series(c.logic("or", [c.is_null(key.col) for key in groups.keys]))
+    hidden = [Level(name, groups.series(col).mask(is_hidden).col) for name, col in groups.values]
+    return replace(groups, values=hidden)
+
+
 def stack_heights(variables: Variables) -> Variables:
     """The sums of rows that are drawn on top of each other. Negative values have a stack of their own."""
     if has_distinct_labels(variables):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 from typing import Any, Final, TypeVar
 
 import numpy as np
@@ -51,7 +52,9 @@ class _Ticks:
             return self.text(place, reach)
         if self._frequency:
             return pd.Period(ordinal=round(place), freq=self._frequency)
-        return pd.Timestamp(dates.num2date(place)).tz_localize(None).round("ms") if self._has_dates else place
+        if self._has_dates:
+            return (pd.Timestamp(dates.get_epoch()) + pd.Timedelta(days=place)).round("ms")  # type: ignore[no-untyped-call]
+        return place
 
 
 def read_artists(watch: Watch, function: str) -> Drawing:
@@ -99,9 +102,13 @@ class _Reader:
             ("bar", self._all(BarContainer), self._bars),
             ("bar", self._all(Polygon), self._outlines),
             ("pie", self._all(Wedge), self._slices),
-            ("heatmap", self._all(QuadMesh) or self._all(AxesImage), self._cells),
+            ("heatmap", self._meshes(), self._cells),
             ("point", self._all(PathCollection), self._dots),
-            ("area", self._all(PolyCollection) and not is_seaborn and function != "survival", self._areas),
+            (
+                "area",
+                self._all(PolyCollection) and not is_seaborn and function != "survival",
+                partial(self._areas, is_downward=function == "fill_between"),
+            ),
             ("line", self._all(Line2D), self._lines),
         )
         for mark, is_there, read in readers:
@@ -112,6 +119,9 @@ class _Reader:
 
     def _all(self, kind: type[_T]) -> list[_T]:
         return [artist for artist in self._artists if isinstance(artist, kind)]
+
+    def _meshes(self) -> list[QuadMesh | AxesImage]:
+        return [artist for artist in self._artists if isinstance(artist, QuadMesh | AxesImage)]
 
     def _point(self, artist: Any, place: float, *values: float, reach: float = 0.5) -> DrawnPoint:
         if not artist.get_visible() or artist.axes is None:
@@ -190,14 +200,21 @@ class _Reader:
             )
 
     def _cells(self) -> Iterator[DrawnPoint]:
-        (mesh,) = self._all(QuadMesh) or self._all(AxesImage)
+        (mesh,) = self._meshes()
         middle = 0.5 if isinstance(mesh, QuadMesh) else 0
         across, down = self._ticks
-        for (row, column), value in np.ndenumerate(np.ma.array(mesh.get_array(), float).filled(np.nan)):
+        cells = np.ma.array(mesh.get_array(), float).filled(np.nan)
+        for row, column in np.ndindex(cells.shape):
             label = down.text(row + middle)
             series = across.text(column + middle)
             yield DrawnPoint(
-                row, label, (float(value),), series, number=column, name=label, series_name=series
+                row,
+                label,
+                (float(cells[row, column]),),
+                series,
+                number=column,
+                name=label,
+                series_name=series,
             )
 
     def _dots(self) -> Iterator[DrawnPoint]:
@@ -215,15 +232,14 @@ class _Reader:
                 elif (colour := to_hex(colours[number])) in hues:
                     yield point._replace(series=hues[colour])
 
-    def _areas(self) -> Iterator[DrawnPoint]:
+    def _areas(self, *, is_downward: bool) -> Iterator[DrawnPoint]:
         """An outline runs along one edge of its area, and back along the other."""
         for number, area in enumerate(self._all(PolyCollection)):
             for path in area.get_paths():
                 corners = np.asarray(path.vertices)
                 count = (len(corners) - 3) // 2
                 for (place, first), (_, second) in zip(corners[1 : count + 1], corners[-2::-1], strict=False):
-                    # pandas draws a line on each area, and starts at the lower edge.
-                    base, top = (first, second) if self._all(Line2D) else (second, first)
+                    base, top = (second, first) if is_downward else (first, second)
                     yield self._point(area, place, top - base, reach=0)._replace(base=base, number=number)
 
     def _lines(self) -> Iterator[DrawnPoint]:

@@ -47,6 +47,7 @@ class Drawing:
         titles: those of its axes and its figure. None for a trace, whose figure is not known.
         has_tie: a value lies on the edge of a bin, so rounding errors decide on its side.
         problem: why it was not read.
+        has_failed: the library has raised an error, as pandas does for an empty table.
     """
 
     mark: str = ""
@@ -56,3 +57,4 @@ class Drawing:
     titles: Sequence[str] | None = None
     has_tie: bool = False
     problem: str = ""
+    has_failed: bool = False

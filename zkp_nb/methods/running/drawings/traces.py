@@ -71,12 +71,12 @@ def _is_horizontal(trace: Any) -> bool:
 
 
 def _panel_of(trace: Any) -> tuple[str, ...] | None:
-    """The constant fields of its hover text, other than its colour."""
+    """The constant fields of its hover text, other than its colour unless that is the only one."""
     fields = (
         field.partition("=")[2] for field in (trace.hovertemplate or "").split("<extra>")[0].split("<br>")
     )
     constants = [field for field in fields if field and "%{" not in field]
-    if trace.name in constants:
+    if trace.name in constants and constants[1:]:
         constants.remove(trace.name)
     return tuple(constants) or None
 
@@ -116,7 +116,7 @@ def _slices(trace: Any) -> Iterator[DrawnPoint]:
     ):
         if value is not None:
             sums[label] = sums.get(label, 0) + value
-    total = sum(value for value in sums.values() if value > 0)
+    total = sum(sums.values()) or 1
     for label, value in sums.items():
         if value > 0:
             yield DrawnPoint(-round(value, 9), "null" if label is None else label, (value / total,))
