@@ -277,12 +277,9 @@ services:
     healthcheck:
       test:
       - CMD
-      - python
-      - -S
-      - -c
-      - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem'); t.load_cert_chain('/opt/zkp-ledger/certs/server.crt',
-        '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost', 8008, timeout=4, context=t); c.request('GET',
-        '/readiness'); assert c.getresponse().status == 200
+      - pg_isready
+      - --host=localhost
+      - --username=postgres
       interval: 10s
       timeout: 5s
       retries: 3
@@ -331,12 +328,9 @@ services:
     healthcheck:
       test:
       - CMD
-      - python
-      - -S
-      - -c
-      - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem'); t.load_cert_chain('/opt/zkp-ledger/certs/server.crt',
-        '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost', 8008, timeout=4, context=t); c.request('GET',
-        '/readiness'); assert c.getresponse().status == 200
+      - pg_isready
+      - --host=localhost
+      - --username=postgres
       interval: 10s
       timeout: 5s
       retries: 3
@@ -385,12 +379,9 @@ services:
     healthcheck:
       test:
       - CMD
-      - python
-      - -S
-      - -c
-      - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem'); t.load_cert_chain('/opt/zkp-ledger/certs/server.crt',
-        '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost', 8008, timeout=4, context=t); c.request('GET',
-        '/readiness'); assert c.getresponse().status == 200
+      - pg_isready
+      - --host=localhost
+      - --username=postgres
       interval: 10s
       timeout: 5s
       retries: 3

@@ -76,6 +76,8 @@ spec:
         env:
         - name: ZKP_PLATFORM
           value: kubernetes
+        - name: PATRONI_RESTAPI_VERIFY_CLIENT
+          value: optional
         - name: ZKP_MEMBER
           valueFrom:
             fieldRef:
@@ -150,37 +152,25 @@ spec:
         - name: backups
           mountPath: /opt/zkp-ledger/backups
         startupProbe:
-          exec:
-            command:
-            - python
-            - -S
-            - -c
-            - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem');
-              t.load_cert_chain('/opt/zkp-ledger/certs/server.crt', '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost',
-              8008, timeout=4, context=t); c.request('GET', '/liveness'); assert c.getresponse().status == 200
+          httpGet:
+            path: /liveness
+            port: 8008
+            scheme: HTTPS
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 60
         readinessProbe:
-          exec:
-            command:
-            - python
-            - -S
-            - -c
-            - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem');
-              t.load_cert_chain('/opt/zkp-ledger/certs/server.crt', '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost',
-              8008, timeout=4, context=t); c.request('GET', '/readiness'); assert c.getresponse().status == 200
+          httpGet:
+            path: /readiness
+            port: 8008
+            scheme: HTTPS
           periodSeconds: 5
           timeoutSeconds: 5
         livenessProbe:
-          exec:
-            command:
-            - python
-            - -S
-            - -c
-            - import ssl, http.client as h; t = ssl.create_default_context(cafile='/opt/zkp-ledger/certs/authority.pem');
-              t.load_cert_chain('/opt/zkp-ledger/certs/server.crt', '/opt/zkp-ledger/certs/server.key'); c = h.HTTPSConnection('localhost',
-              8008, timeout=4, context=t); c.request('GET', '/liveness'); assert c.getresponse().status == 200
+          httpGet:
+            path: /liveness
+            port: 8008
+            scheme: HTTPS
           periodSeconds: 5
           timeoutSeconds: 5
           failureThreshold: 6

@@ -48,6 +48,8 @@ spec:
         env:
         - name: ZKP_PLATFORM
           value: kubernetes
+        - name: PATRONI_RESTAPI_VERIFY_CLIENT
+          value: optional
         - name: ZKP_MEMBER
           value: postgres-0
         - name: DATABASE_URL

@@ -49,8 +49,8 @@ check_after_rollback() { # The newer nodes took entries until the last of them w
     esac
 }
 
-print_errors() { # of a log on standard input, in which requests would hide them; without any, its end
+print_errors() { # of a log on standard input, in which requests or an absent Jaeger would hide them; without any, its end
     local lines
-    lines=$(grep -v '"msg":"request"' || true)
+    lines=$(grep -Ev '"msg":"request"|spans batch' || true)
     { grep -E '"level":"(error|fatal|warning)"|Error|ERROR|FATAL|PANIC|\[emerg\]' <<<"$lines" || echo "$lines"; } | tail -n 20
 }

@@ -182,6 +182,8 @@ def _mounts(service: Service, name: str) -> list[str]:
 
 
 def _check(service: Service, probe: Probe) -> list[str]:
+    if probe.command:
+        return list(probe.command)
     url = f"http://127.0.0.1:{probe.port}{probe.path}"
     if probe.path and not service.is_ours:
         return ["wget", "-q", "-O", "/dev/null", url]
@@ -199,4 +201,4 @@ def _check(service: Service, probe: Probe) -> list[str]:
             f"import os, urllib.request as r; r.build_opener(r.ProxyHandler({{}})).open('{url}', timeout=4)"
         )
         return ["python", "-S", "-c", fetch]
-    return list(probe.command) or ["bash", "-c", f": </dev/tcp/127.0.0.1/{probe.port}"]
+    return ["bash", "-c", f": </dev/tcp/127.0.0.1/{probe.port}"]

@@ -382,6 +382,9 @@ def _environment(service: Service) -> list[Manifest]:
     found: list[Manifest] = []
     if service.is_ours:
         values["ZKP_PLATFORM"] = "kubernetes"
+    if service is layout.POSTGRES:
+        # The kubelet's probes show no certificate. Requests that change anything still need one.
+        values["PATRONI_RESTAPI_VERIFY_CLIENT"] = "optional"
     if service.is_node:
         values["ZKP_LEDGER_BIND_ADDRESS"] = f"0.0.0.0:{service.port}"
         setting = {"name": _DASK_MAP, "key": layout.DASK_SETTING, "optional": True}

@@ -73,7 +73,8 @@ S3_OPTIONS: Final = ("S3_ENDPOINT", "S3_BUCKET", "S3_REGION", "S3_ACCESS_KEY", "
 
 @dataclass(frozen=True)
 class Probe:
-    """A health check: an HTTP request if it has a path, else a command if it has one, else a TCP connection."""
+    """A health check: an HTTP request, a command, or else a TCP connection. Of the first two, Compose prefers the
+    command, and Kubernetes the request."""
 
     port: int
     path: str = ""
@@ -205,27 +206,18 @@ ETCD: Final = Service(
     calls={"etcd": ("peer",)},
 )
 
-
-def _ask_patroni(path: str) -> Probe:
-    """A command, because Patroni requires a client certificate, which the kubelet's own requests lack."""
-    steps = (
-        "import ssl, http.client as h",
-        f"t = ssl.create_default_context(cafile='{CERTS}/authority.pem')",
-        f"t.load_cert_chain('{CERTS}/server.crt', '{CERTS}/server.key')",
-        f"c = h.HTTPSConnection('localhost', {PORTS['patroni']}, timeout=4, context=t)",
-        f"c.request('GET', '{path}')",
-        "assert c.getresponse().status == 200",
-    )
-    return Probe(PORTS["patroni"], command=("python", "-S", "-c", "; ".join(steps)))
-
-
 # Three servers: a commit needs two, so with only one standby a failover would stop all writes.
 POSTGRES: Final = Service(
     "postgres",
     ("postgres",),
     {"sql": PORTS["postgres"], "patroni": PORTS["patroni"], "backup": BACKUP_METRICS},
-    ready=_ask_patroni(PROBES["patroni"]),
-    live=_ask_patroni("/liveness"),
+    ready=Probe(
+        PORTS["patroni"],
+        PROBES["patroni"],
+        ("pg_isready", "--host=localhost", "--username=postgres"),
+        tls=True,
+    ),
+    live=Probe(PORTS["patroni"], "/liveness", tls=True),
     members=("postgres-primary", "postgres-standby", "postgres-standby-2"),
     distinct_ports=True,
     certs="postgres",
