@@ -8,6 +8,8 @@ import pytest
 
 import zkp_nb as zkp
 from tests.parties.conftest import party
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.cli.step_output import agreed_method_lines
 from zkp_nb.methods.evaluation import bind_frames, evaluate_plan, instantiate
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.script import Script, ShownOptions
@@ -102,6 +104,37 @@ def test_the_agreed_rows_can_be_handed_over_and_proven(script):
         assert any("costly step" in note for note in agreement.notes)
         result = zkp.prove_result(zkp.make_handover(staff(500), agreement))
     assert zkp.check_result(result, agreement.id).ok
+
+
+def test_the_steps_of_a_condition_count_towards_the_setup(script):
+    made = make_method(
+        script(f"assert pd.concat([staff] * 3).pay.median() > 0\n{JOBS['groups']}"), check=False
+    )
+    assert setup_size(made.method, made.dummies, 20_000).rows >= 60_000
+
+
+def test_a_long_method_is_printed_only_with_details(script):
+    code = "for n in range(25):\n    out = staff[staff.pay > n].groupby('team').pay.sum()\n    out.to_csv(f'{n}.csv')"
+    method = make_method(script(code), check=False).method
+    short, whole = (
+        "\n".join(agreed_method_lines(method, details=not shortens, names_left_out=True, shortens=shortens))
+        for shortens in (True, False)
+    )
+    assert (short.count("\nOutput "), whole.count("\nOutput ")) == (0, 26)
+    assert "Source staff" in short
+    assert "The steps of its 26 outputs" in short
+
+
+@pytest.mark.slow("methods")
+def test_joins_of_repeated_keys_are_checked_on_fewer_rows(script, monkeypatch):
+    code = "out = staff" + ".merge(staff[['pay']], on='pay')" * 4 + ".groupby('team').size()"
+    sizes = []
+    monkeypatch.setattr(
+        Circuit, "pair_space", lambda circuit, rows: sizes.append(rows) or circuit.space(rows)
+    )
+    made = make_method(script(code))
+    assert "24 generated tables" in made.report[0]
+    assert max(sizes) <= 8192
 
 
 @pytest.mark.parametrize(("job", "fits"), [("groups", True), ("stacked rows", False)])

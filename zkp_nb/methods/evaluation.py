@@ -126,11 +126,15 @@ def instantiate(template: Template, tables: Tables, columns: Sequence[str] = ())
 
 
 def instantiate_outputs(
-    templates: Mapping[str, Template], tables: Tables, columns: Mapping[str, Sequence[str]] | None = None
+    templates: Mapping[str, Template],
+    tables: Tables,
+    columns: Mapping[str, Sequence[str]] | None = None,
+    *,
+    lowering: type[Evaluator] = Evaluator,
 ) -> dict[str, op.Project | ZkpError]:
     """What `instantiate` returns or raises for each template."""
     rules = {rule.rows: rule.rows for template in templates.values() for rule in template.categories}
-    values = read_plans(rules, tables, _read_categories)
+    values = read_plans(rules, tables, _read_categories, lowering=lowering)
     plans: dict[str, op.Project | ZkpError] = {}
     for name, template in templates.items():
         try:
@@ -144,11 +148,13 @@ def instantiate_outputs(
     return plans
 
 
-def evaluate_outputs(templates: Mapping[str, Template], tables: Tables) -> dict[str, Result | ZkpError]:
+def evaluate_outputs(
+    templates: Mapping[str, Template], tables: Tables, *, lowering: type[Evaluator] = Evaluator
+) -> dict[str, Result | ZkpError]:
     """The result of each template, or the error that `evaluate` raises for it."""
-    instances = instantiate_outputs(templates, tables)
+    instances = instantiate_outputs(templates, tables, lowering=lowering)
     plans = {name: plan for name, plan in instances.items() if not isinstance(plan, ZkpError)}
-    results = evaluate_plans(plans, tables)
+    results = evaluate_plans(plans, tables, lowering=lowering)
     return {name: plan if isinstance(plan, ZkpError) else results[name] for name, plan in instances.items()}
 
 

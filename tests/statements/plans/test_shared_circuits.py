@@ -63,9 +63,9 @@ BY_KEY = [total(T, X, K), total(T, P, K)]
 
 
 class SharedForger(Forger):
-    def __init__(self, plans, outputs, lies=()):
+    def __init__(self, plans, outputs, lies=(), tables=TABLES):
         outputs = [committed(output, f"result {at}") for at, output in enumerate(outputs)]
-        data = {bound.dataset_id: bound.table for bound in (*TABLES.values(), *outputs)}
+        data = {bound.dataset_id: bound.table for bound in (*tables.values(), *outputs)}
         Circuit.__init__(self, 64, (), data, LATEST)
         self.proving = False
         self.is_strict = True
@@ -73,7 +73,7 @@ class SharedForger(Forger):
         self._allocated = Counter()
         self.columns_by_name = {}
         claims = [Claim(plan, output.source, 0) for plan, output in zip(plans, outputs, strict=True)]
-        sources = {name: TABLES[name].source for plan in plans for name in op.tables_of(plan)}
+        sources = {name: tables[name].source for plan in plans for name in op.tables_of(plan)}
         self.proven = SharedLowering(self, claims, sources).run_all()
         assert not self._lies, self._allocated
 
@@ -110,6 +110,19 @@ def test_a_group_cannot_be_left_out_of_one_output():
     whole = table(k=[1, 2], m=[30, 30])
     assert SharedForger(BY_KEY, [whole, table(k=[1, 2], m=[1, 2])]).violated() == []
     assert SharedForger(BY_KEY, [whole, table(k=[1], m=[1])]).violated() == [Balance]
+
+
+@pytest.mark.parametrize("counts", [(2, 2), (1, 2), (2, 1), (1, 1), (3, 2), (2, 3)])
+def test_outputs_of_one_aggregate_cannot_differ_in_their_row_counts(counts):
+    """With this many rows, the groups lie in a space of the size of the last output."""
+    tables = {"t": committed(table(k=[1, 2] * 150, x=[1] * 300), "t")}
+    outputs = [
+        table(k=[1, 2, 1][:count], m=totals[:count])
+        for count, totals in zip(counts, ([150, 150, 0], [150, 300, 0]), strict=True)
+    ]
+    circuit = SharedForger([total(T, X, K), total(T, K, K)], outputs, tables=tables)
+    assert circuit.columns_by_name["total 0"].rows == counts[1]
+    assert (Balance in circuit.violated()) == (counts != (2, 2))
 
 
 @pytest.mark.parametrize("limits", [(30, 31), (31, 30)])
@@ -220,6 +233,7 @@ def test_no_field_of_a_plan_escapes_the_verifier(stated):
         (1, {"strict": False}),
         (1, {"width": 192}),
         (1, {"withholds_choices": True}),
+        (1, {"tight_windows": True}),
         (1, {"scans": "none"}),
         (1, {"renamed": ("other",)}),
         (1, {"has_rowid": True}),

@@ -207,6 +207,10 @@ class Circuit:
         """The columns with that many rows."""
         return self._spaces.setdefault(rows, Space(self, rows))
 
+    def pair_space(self, rows: int) -> Space:
+        """The space in which a join lists its pairs."""
+        return self.space(rows)
+
     @contextmanager
     def column_scope(self, column: str) -> Iterator[None]:
         """Attributes choices to this column of the plan or of the output."""

@@ -185,7 +185,7 @@ class Equijoin:
             lambda: _pair_space_log2(int(matched.values(count).sum())),
             _pairs_leak,
         )
-        space = circuit.space(1 << bits)
+        space = circuit.pair_space(1 << bits)
 
         @cache
         def places() -> tuple[Places, Places]:

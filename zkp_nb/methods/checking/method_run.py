@@ -13,6 +13,7 @@ from zkp_nb.methods.checking.float32 import tolerance_for
 from zkp_nb.methods.checking.variants import Variant, column_names, select_columns
 from zkp_nb.methods.evaluation import (
     ConditionFailed,
+    Evaluator,
     Result,
     Tables,
     bind_frames,
@@ -42,12 +43,12 @@ class MethodRun:
         """A method on generated tables."""
         return cls(method, {source: variant.frame() for source, variant in variants.items()})
 
-    def evaluate(self, outputs: Collection[str]) -> None:
+    def evaluate(self, outputs: Collection[str], lowering: type[Evaluator] = Evaluator) -> None:
         """Evaluates only these outputs, for a caller that may not ask for others."""
         if any(output not in self._results for output in outputs):
             templates = {name: template for name, template in self._method.outputs.items() if name in outputs}
             with suppress(ZkpError):  # `result_of` raises it.
-                self._results |= evaluate_outputs(templates, self._tables)
+                self._results |= evaluate_outputs(templates, self._tables, lowering=lowering)
 
     def result_of(self, output: str) -> Result:
         """What the method gives. Raises as `evaluate`."""

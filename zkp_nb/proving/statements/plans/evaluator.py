@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import NamedTuple, TypeVar
+from typing import ClassVar, NamedTuple, TypeVar
 
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, TooNarrow
 from zkp_nb.circuits.plans.conditions import UnmetCondition
@@ -28,11 +28,13 @@ Reading = TypeVar("Reading")
 class Evaluator(SharedSteps):
     """The witness of some plans. One that fails does not stop the others."""
 
+    witness_class: ClassVar[type[Witness]] = Witness
+
     def __init__(
         self, plans: Sequence[op.Project], tables: Mapping[str, BoundTable], width: int, hides_groups: bool
     ) -> None:
         data = {table.dataset_id: table.table for table in tables.values()}
-        circuit = Witness(width, tables=data, version=LATEST)
+        circuit = self.witness_class(width, tables=data, version=LATEST)
         circuit.is_strict = True
         circuit.hides_groups = hides_groups
         sources = {name: tables[name].source for plan in plans for name in op.tables_of(plan)}
