@@ -10,10 +10,12 @@ import zkp_nb as zkp
 from tests.parties.conftest import party
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.cli.step_output import agreed_method_lines
+from zkp_nb.formats.plan.operators import Scan
 from zkp_nb.methods.evaluation import bind_frames, evaluate_plan, instantiate
 from zkp_nb.methods.making import make_method
 from zkp_nb.methods.script import Script, ShownOptions
 from zkp_nb.methods.sizing.estimate import OutputSize
+from zkp_nb.methods.sizing.growth import grown_tables
 from zkp_nb.methods.sizing.setup import (
     MAX_DEFAULT_SETUP,
     fits_narrow_setup,
@@ -21,6 +23,7 @@ from zkp_nb.methods.sizing.setup import (
     setup_size,
     source_capacity,
 )
+from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.util.shared_work import sharing_work
 
 CLEANING = """for old in "abcdefghi":
@@ -104,6 +107,11 @@ def test_the_agreed_rows_can_be_handed_over_and_proven(script):
         assert any("costly step" in note for note in agreement.notes)
         result = zkp.prove_result(zkp.make_handover(staff(500), agreement))
     assert zkp.check_result(result, agreement.id).ok
+
+
+def test_identifiers_stay_distinct_however_many_dummy_rows_there_are():
+    grown = grown_tables([Scan(table="staff")], bind_frames({"staff": staff(200)}), 1000)["staff"].table
+    assert [len({*cell_texts(grown.column(name))}) for name in ("name", "team")] == [1000, 3]
 
 
 def test_the_steps_of_a_condition_count_towards_the_setup(script):

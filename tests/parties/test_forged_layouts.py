@@ -10,6 +10,7 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import members_of, party, repack
 from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.methods import committed_outputs
 from zkp_nb.parties import result as analyst
 from zkp_nb.proving.project.outputs import OutputStep
 from zkp_nb.verification.shown_text import CONFIRMED, notebook_lines
@@ -63,13 +64,13 @@ def prove_again():
 
 
 def test_columns_cannot_change_places(honest, monkeypatch):
-    agreed_plan = OutputStep.agreed_plan
+    instantiate = committed_outputs.instantiate_outputs
 
-    def swapped_plan(step, columns):
-        names = [column.name for column in agreed_plan(step, columns)[0].columns]
-        return agreed_plan(step, names[1::-1] + names[2:] if step._name == "line_3" else names)
+    def swapped_plans(templates, tables, columns):
+        names = [column.name for column in instantiate(templates, tables, columns)["line_3"].columns]
+        return instantiate(templates, tables, columns | {"line_3": names[1::-1] + names[2:]})
 
-    monkeypatch.setattr(OutputStep, "agreed_plan", swapped_plan)
+    monkeypatch.setattr(committed_outputs, "instantiate_outputs", swapped_plans)
     checked = prove_again()
     assert checked.status == "failed"
     assert "`line_3` does not have the method's headings" in checked.failures[0].detail

@@ -58,8 +58,8 @@ def commit_outputs(
 ) -> dict[str, CommittedOutput]:
     """Each output once, in the order of the files. They must be proven in the caller's `step_scope`."""
     labels: dict[str, int] = {}
-    for table in (table for file in files_of(method) for table in file.tables):
-        labels.setdefault(table.output, len(table.index))
+    for layout in (table for file in files_of(method) for table in file.tables):
+        labels.setdefault(layout.output, len(layout.index))
     steps = {name: OutputStep(workspace, None, name, sources, method, progress) for name in labels}
     tables = {name: table for step in steps.values() for name, table in step.agreed_sources().items()}
     # With one name too many, they spell the categories but do not order the columns.

@@ -12,10 +12,10 @@ from zkp_nb.methods.evaluation import Result
 from zkp_nb.proving.statements.plans.shared import MAX_CELLS
 from zkp_nb.util.memory import available_memory
 
-# Fitted to the notebooks of docs/benchmarks.md. The engine's work on cells uses all cores, and that on columns one.
-_SECONDS_PER_CELL: Final = 6e-6
+# Rough figures for the machine of docs/benchmarks.md. The work on cells uses all cores, and that on columns one.
+_SECONDS_PER_CELL: Final = 3e-6
 _SECONDS_PER_COLUMN: Final = 6e-3
-_BYTES_PER_CELL: Final = 150
+_BYTES_PER_CELL: Final = 110
 _BASE_BYTES: Final = 400_000_000
 
 _NOTICEABLE_SECONDS: Final = 5

@@ -16,6 +16,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.lineage import lineage_of
 from zkp_nb.methods.evaluation import Tables, bind_frames
 from zkp_nb.table import Table, from_frame
+from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.util.shared_work import shared_by
 
 SAMPLE_ROWS: Final = 250
@@ -89,7 +90,7 @@ def _grown_column(sample: Column, rows: int, is_key: bool) -> Column:
 def _texts_or_integers(column: Column) -> list[str | int | None]:
     """The values of a column of strings or of 64-bit integers with room to grow; none for any other."""
     if column.type.kind == "text":
-        return [*(column.row_texts_if_known() or ())]
+        return [*cell_texts(column)]
     numbers = to_ints(column.data[0]) if column.type.kind == "int" else []
     if any(abs(number) >= 2**62 for number in numbers):
         return []

@@ -18,12 +18,12 @@ from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Unsupported, substitute
 
-Definition = TypeVar("Definition", op.Named, op.Measure, op.Estimate)
+_Column: TypeAlias = op.Named | op.Measure | op.Estimate
 
 _COLUMN_FIELDS: Final = {
     "project": "columns",
@@ -53,7 +53,7 @@ class _Step:
     inputs: Sequence[_Step]
     passed: frozenset[_Step]
     names: dict[Hashable, str] = field(default_factory=dict)
-    definitions: dict[str, op.Named | op.Measure | op.Estimate] = field(default_factory=dict)
+    definitions: dict[str, _Column] = field(default_factory=dict)
     stacked: dict[str, Sequence[str]] = field(default_factory=dict)
 
     @property
@@ -136,7 +136,7 @@ class Merged:
     def _add_unary(self, operator: op.Plan, source: _View) -> _View:
         operator = _reading(operator, source.names)
         blanks: dict[str, object] = {"input": _NO_INPUT}
-        definitions = ()
+        definitions: Sequence[_Column] = ()
         if column_field := _COLUMN_FIELDS.get(operator.op):
             definitions = getattr(operator, column_field)
             blanks[column_field] = ()
@@ -158,7 +158,7 @@ class Merged:
             self._steps[key] = _Step(operator, sources, passed)
         return self._steps[key]
 
-    def _define(self, step: _Step, definition: Definition) -> str:
+    def _define(self, step: _Step, definition: _Column) -> str:
         name = self._name(step, _named(definition, ""), definition.name)
         if name not in step.definitions:
             step.definitions[name] = _named(definition, name)
@@ -208,7 +208,7 @@ def _reading(operator: op.AnyPlan, names: Mapping[str, str]) -> op.AnyPlan:
     return renamed
 
 
-def _named(definition: Definition, name: str) -> Definition:
+def _named(definition: _Column, name: str) -> _Column:
     return definition.model_copy(update={"name": name})
 
 
