@@ -25,6 +25,8 @@ def html_of(source):
         ("[example.org](https://example.net)", "example.org</a><small> (example.net)"),
         ("[a](https://\u0435xample.org)", "(xn--xample-2of.org)"),
         ("```\na\n  b\n```", "a\n  b"),
+        ("<sub><sup><sub>a", "<p><sub>a</sub></p>"),
+        (r"$\!\!a\!\!b$", "<code>"),
         ("10\u202f000", "10 000"),
     ],
 )

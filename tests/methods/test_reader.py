@@ -61,7 +61,9 @@ def test_values_come_first_then_the_signer_and_the_method(analyst):
         receipt = analyst.publish(AGREED, method, staff)
 
     report = zkp.report("sent", policy=LENIENT, method=method)
-    assert_in_order(first_page(report), values, "audit passed", "its custodian payroll", key, method.id)
+    assert_in_order(
+        first_page(report), values, "Confirmed by the report", "its custodian payroll", key, method.id
+    )
     assert not {"Data", "Method"} & open_risks(report)
     assert_in_order(
         report.path.read_text("utf-8"),

@@ -96,7 +96,7 @@ def written(audit):
 def test_each_cell_has_its_results_with_their_marks(written):
     nbformat.validate(written)
     assert [cell.cell_type for cell in written.cells] == ["markdown", "markdown", "code", "code"]
-    assert (written.cells[-1].id, written.cells[-1].source) == ("result-2", "")
+    assert (written.cells[-1].id, written.cells[-1].source) == ("result-2", "\n")
     outputs = written.cells[-1].outputs
     assert [(out.metadata.zkp.name, out.metadata.zkp.status, out.metadata.zkp.kind) for out in outputs] == [
         ("cell_2", "withheld", "value"),

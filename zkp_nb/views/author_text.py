@@ -27,6 +27,7 @@ _KEPT: Final = frozenset({
 })  # fmt: skip
 _KNOWN: Final = _KEPT | {"a", "img", "div", "span", "center", "font", "small", "big"}
 _VOID: Final = ("br", "hr", "img")
+_SMALLER: Final = ("sub", "sup", "code")
 _MAX_DEPTH: Final = 30
 _MAX_PATH: Final = 32
 
@@ -99,6 +100,9 @@ class _Rebuilder(HTMLParser):
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         if len(self._open) > _MAX_DEPTH:
             raise RecursionError
+        # Nested, they would shrink the address of a link out of sight.
+        if tag in _SMALLER and any(map(self._is_inside, _SMALLER)):
+            return
         if tag in ("a", "p") or tag == self._open[-1].name == "li":
             self.handle_endtag(tag)
         self._open.append(_OpenTag(tag, {name: value or "" for name, value in attrs}, []))

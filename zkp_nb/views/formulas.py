@@ -32,6 +32,8 @@ _COMMANDS: Final = re.compile(
 
 _FORBIDDEN: Final = re.compile(
     r"\\\\\s*\*?\s*\["  # a line break that moves the next line
+    r"|(\\!.*?){4}"  # so many negative spaces could cover the address of a link
+    r"|\\neg(thin|med|thick)"
     r"|\\begin(?!\{(align|aligned|array|cases|split|[pbBvV]?matrix)\*?\})"
 )
 _WRAPPER: Final = re.compile(r"\\(begin|end)\{equation\*?\}|\\label\{[^{}]*\}")

@@ -83,6 +83,8 @@ def write_confirmed_notebook(audit: Audit, path: str | os.PathLike[str] = "confi
         )
     view = NotebookView(audit.method, audit._mark, is_own_data=author_vouches(audit))
     cells = [_markdown_cell(_header(for_others(audit), view)), *_cells(shown, view, [*audit.method.outputs])]
+    # MyST drops the last cell if its source is empty, with its outputs.
+    cells[-1]["source"] = cells[-1]["source"] or "\n"
     notebook = {
         "cells": [{"id": f"part-{number}"} | cell for number, cell in enumerate(cells)],
         "metadata": {
