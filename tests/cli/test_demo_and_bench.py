@@ -34,7 +34,7 @@ def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     statuses = [output["metadata"]["zkp"]["status"] for cell in cells for output in cell.get("outputs", ())]
     assert statuses == ["withheld", "confirmed", "confirmed", "confirmed"]
     receipts = sorted(tmp_path.glob("[!.]*.zkp"))
-    assert len(receipts) == 3
+    assert sum(len(verify(each).published_tables) for each in receipts) == 3
     assert run(["verify", *map(str, receipts)]) == 0
     assert [verify(each).assumptions for each in receipts] == [()] * len(receipts)
 
