@@ -56,6 +56,9 @@ def test_a_backup_that_lacks_signed_entries_needs_the_operators_word(folder, mon
             with pytest.raises(ZkpError, match=r"has 1 entries, but 2 were signed.*--accept-loss"):
                 step(container, [stale])
         assert not list(volume.rglob("PG_VERSION"))
+        history = {"key": "/service/zkp-ledger/history", "value": '[[1, 100, ""], [2, 200, ""]]'}
+        assert recovery._ask_etcd(container, recovery.configure(container), "put", **history)
         recovery.restore(container, [stale, "--accept-loss"])
         assert "never signs again" in capsys.readouterr().err
-        assert (volume / "patroni/data/PG_VERSION").exists()
+        # Timelines 2 and 3 may be in other volumes.
+        assert [path.name for path in volume.glob("patroni/data/pg_wal/*.history")] == ["00000004.history"]

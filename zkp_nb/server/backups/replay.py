@@ -34,12 +34,14 @@ class Target:
         more_wal: the `pg_wal` of a lost server, for files that it had not archived.
         timeline: the one to follow; None for the one with the longest logs.
         backup: the label of the one to begin with; None for the newest that is whole.
+        first_free_timeline: lower numbers may be in use in other locations, so the copy takes none of them.
     """
 
     time: datetime | None = None
     more_wal: Path | None = None
     timeline: int | None = None
     backup: str | None = None
+    first_free_timeline: int = 0
 
 
 class TargetNotReached(BackupError):
@@ -67,9 +69,8 @@ def replayed(
     (folder / "standby.signal").unlink(missing_ok=True)
     (folder / "recovery.signal").touch()
     # PostgreSQL takes the first number without a history file for the new timeline, and the archive may have gaps.
-    taken = [
-        folder / f"pg_wal/{number:08X}.history" for number in range(branch.timeline + 1, branch.next_timeline)
-    ]
+    next_timeline = max(branch.next_timeline, target.first_free_timeline)
+    taken = [folder / f"pg_wal/{number:08X}.history" for number in range(branch.timeline + 1, next_timeline)]
     for history in taken:
         history.touch()
     # A timeline that began before archiving did has no history file, and cannot be named by its number.

@@ -15,7 +15,7 @@ import sys
 import time
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, Final
@@ -154,6 +154,8 @@ def restore(container: Container, options: Sequence[str]) -> None:
     prefix = f"/service/{scope}/"
     _wait_until_stopped(container, configuration, f"{prefix}leader")
     data.parent.mkdir(parents=True, exist_ok=True)
+    first_free = _current_timeline(container, configuration, f"{prefix}history") + 1
+    request = replace(request, target=replace(request.target, first_free_timeline=first_free))
     restored = _restore_into(container, data, request, _signed_checkpoints(container))
     if restored.previous is not None:
         click.echo(f"The former data is in {restored.previous}")
@@ -223,6 +225,13 @@ def _signed_checkpoints(container: Container) -> list[bytes]:
             )
         time.sleep(2)
     return [base64.b64decode(mark["value"]) for mark in answer.get("kvs", ())]
+
+
+def _current_timeline(container: Container, configuration: Configuration, history_key: str) -> int:
+    """Patroni lists the timelines that have ended. A former primary's volume does not know the later ones."""
+    answer = _ask_etcd(container, configuration, "range", key=history_key) or {}
+    histories = [json.loads(base64.b64decode(pair["value"])) for pair in answer.get("kvs", ())]
+    return 1 + max((int(row[0]) for history in histories for row in history), default=0)
 
 
 def _check_folder(folder: Path) -> None:
