@@ -9,8 +9,10 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.containers.engine import CLIENT, Engine
+from tests.server.services import program
 from zkp_nb.server.deploy.containers import manifests
 
 ROOT = Path(__file__).parents[2]
@@ -239,6 +241,22 @@ def test_listing_the_backups_stops_nothing(server):
         "s3://x",
     ]
     assert server.called("^scale") == []
+
+
+@pytest.mark.parametrize("registry_secret", ["", "Secret"])
+def test_a_small_manifest_keeps_the_operators_choices(registry_secret):
+    script = (
+        f"source scripts/deploy/kubernetes.sh; size=small revision=7 has_registry_secret={registry_secret}"
+    )
+    script += "; render k8s/30-postgres.yaml 0"
+    variables = {"PATH": f"{Path(program('kubectl')).parent}:/usr/bin:/bin", "ZKP_TAG": "2"}
+    rendered = yaml.safe_load_all(subprocess.check_output(["bash", "-ec", script], cwd=ROOT, env=variables))
+    (spec,) = (manifest["spec"] for manifest in rendered if manifest["kind"] == "StatefulSet")
+    pod = spec["template"]["spec"]
+    assert (spec["replicas"], pod["containers"][0]["image"]) == (0, "zkp-dataset-ledger-services:2")
+    assert spec["template"]["metadata"]["annotations"] == {"zkp-ledger/revision": "7"}
+    assert pod["containers"][0]["resources"]["requests"]["cpu"] == "100m"
+    assert ("imagePullSecrets" in pod) == bool(registry_secret)
 
 
 def test_an_image_that_cannot_compare_a_backup_restores_nothing(server):

@@ -1,0 +1,173 @@
+"""The ledger on real pods. The tests build on each other; `.ci/jobs/kubernetes` runs them."""
+
+import os
+import re
+import shutil
+from pathlib import Path
+
+import httpx
+import pytest
+
+import zkp_nb as zkp
+from tests.containers.real_pods.operating import (
+    PUBLIC_ADDRESS,
+    Checkout,
+    Client,
+    image_tags,
+    items,
+    kubectl,
+    restarts,
+    service_pods,
+    settled_primary,
+    wait_until_ready,
+)
+from tests.parties.conftest import DUMMY, PAYROLL, SCRIPT
+
+ROOT = Path(__file__).parents[3]
+PREVIOUS = Path(os.environ.get("ZKP_NB_PREVIOUS_CHECKOUT") or ROOT)
+RESTORE = "scripts/disaster-recovery.sh --kubernetes"
+
+NAMESPACE_AND_CERTIFICATE = f"""
+kubectl create namespace zkp-ledger
+openssl req -x509 -newkey rsa:2048 -nodes -keyout server.key -out server.crt -subj /CN=ledger \\
+    -addext subjectAltName=IP:{PUBLIC_ADDRESS} 2>/dev/null
+kubectl -n zkp-ledger create secret tls zkp-ledger-tls --cert=server.crt --key=server.key
+"""
+
+pytestmark = pytest.mark.timeout(1800)
+
+
+@pytest.fixture
+def checkout(tmp_path):
+    return Checkout(ROOT, tmp_path / "checkout")
+
+
+def test_a_short_secret_is_refused_once_and_the_printed_fix_starts_the_ledger(checkout):
+    checkout.edit("k8s/30-*.yaml", r"(requests:\n.*\n +cpu:) \d+m", r"\1 100m")  # for two cores
+    checkout.shell(NAMESPACE_AND_CERTIFICATE)
+    checkout.shell(
+        "kubectl -n zkp-ledger create secret generic zkp-ledger-secrets --from-literal=jwt-secret=your-jwt-secret"
+        " --from-literal=database-url=postgresql://user:pass@postgres:5432/db; kubectl apply -f k8s/"
+    )
+    kubectl("wait", "job/setup", "--for=condition=Failed", "--timeout=180s")
+    assert len(items("pods", "--selector=job-name=setup")) == 1
+    assert {pod["status"]["phase"] for pod in service_pods()} == {"Pending"}
+    for command in re.findall("`(kubectl -n .*?)`", kubectl("logs", "job/setup")):
+        checkout.shell(command)
+    checkout.shell("kubectl apply -f k8s/")
+    wait_until_ready()
+    with Client().writing():
+        assert set(restarts().values()) == {0}
+    assert "production.toml as shipped" in kubectl("logs", "deployment/zkp-ledger-primary")
+
+
+def test_probes_leave_no_tracebacks():
+    # While etcd starts, Patroni logs tracebacks of its own.
+    assert "Exception happened during processing of request" not in kubectl("logs", "postgres-0")
+
+
+def test_a_redirect_keeps_the_port():
+    client = Client()
+    headers = {"Host": "ledger.example.org:8443"}
+    answer = httpx.get(
+        f"{client.url}/namespaces/default", headers=headers, verify=client.tls, trust_env=False
+    )
+    assert answer.headers["location"] == "https://ledger.example.org:8443/namespaces/default/"
+
+
+def test_a_node_reaches_the_database_and_nginx_does_not():
+    address = kubectl("get", "pod/postgres-0", "--output=jsonpath={.status.podIP}")
+    connect = f"timeout 3 bash -c ': </dev/tcp/{address}/5432' && echo open || echo closed"
+    for caller, outcome in (("zkp-ledger-primary", "open"), ("nginx", "closed")):
+        assert kubectl("exec", f"deployment/{caller}", "--", "sh", "-c", connect).strip() == outcome
+
+
+def test_after_two_failovers_a_stale_volume_is_refused(checkout):
+    with Client().writing():
+        primary = settled_primary()
+        for _ in range(2):
+            former = primary
+            kubectl("delete", "pod", former)
+            wait_until_ready()
+            primary = settled_primary()
+            assert primary != former
+        before = restarts()
+        printed = checkout.shell(f"{RESTORE} --restore-from=pvc://backups-{former}", code=1)
+    assert re.search(r"has \d+ entries, but \d+ were signed", printed)
+    assert restarts() == before
+
+
+def test_a_restore_that_names_no_volume_returns_every_acknowledged_entry(checkout):
+    """By now, the volumes hold different parts of the history."""
+    with Client().writing(patience=900):  # The ledger is down for a part of the restore.
+        primary = settled_primary()
+        printed = checkout.shell(RESTORE)
+    assert f"Restoring from pvc://backups-{primary}." in printed
+    assert "The ledger runs at" in printed
+
+
+def test_the_previous_release_starts_in_the_small_size(tmp_path):
+    kubectl("delete", "namespace", "zkp-ledger", "--ignore-not-found")
+    previous = Checkout(PREVIOUS, tmp_path)
+    previous.edit("k8s/*.yaml", ":latest", ":previous")
+    shutil.copytree(ROOT / "k8s/small", tmp_path / "small")
+    resources = ", ".join(f"k8s/{path.name}" for path in tmp_path.glob("k8s/*.yaml"))
+    (tmp_path / "kustomization.yaml").write_text(f"resources: [{resources}]\ncomponents: [small]")
+    previous.shell(
+        f"{NAMESPACE_AND_CERTIFICATE}"
+        "kubectl -n zkp-ledger create configmap zkp-ledger-config --from-file config/production.toml\n"
+        "kubectl apply -k ."
+    )
+    wait_until_ready()
+    assert image_tags() == {"previous"}
+
+
+def test_refused_settings_change_nothing(checkout):
+    def state():
+        return restarts(), [stored["data"] for stored in items("secrets,configmaps")]
+
+    before = state()
+    checkout.edit("config/production.toml", "rate_limit_requests_", "rate_limit_request_")
+    printed = checkout.shell("ZKP_TAG=latest ZKP_LEDGER_CLUSTER_ID=other ./deploy.sh kubernetes", code=1)
+    assert "Did you mean rate_limit_requests_per_minute" in printed
+    assert state() == before
+
+
+def test_an_upgrade_gives_no_client_an_error(checkout):
+    with Client().writing():
+        checkout.shell("ZKP_TAG=latest ./deploy.sh kubernetes")
+    assert image_tags() == {"latest"}
+
+
+def test_a_rollback_gives_no_client_an_error(checkout):
+    with Client().writing():
+        assert "can read the stored data" in checkout.shell("./deploy.sh kubernetes rollback")
+    assert image_tags() == {"previous"}
+
+
+def test_after_a_job_in_the_register_a_rollback_works_or_replaces_nothing(checkout, tmp_path, monkeypatch):
+    checkout.shell("ZKP_TAG=latest ./deploy.sh kubernetes")
+    client = Client()
+    monkeypatch.chdir(tmp_path)
+    for name, text in {"total.py": SCRIPT, "payroll.csv": DUMMY, "ledger.crt": client.certificate}.items():
+        Path(name).write_text(text)
+    monkeypatch.setenv("SSL_CERT_FILE", "ledger.crt")
+    monkeypatch.setenv("ZKP_NB_SERVER", client.url)
+    monkeypatch.setenv("ZKP_NB_TOKEN", client.token)
+    terms = {"organisation": "Acme", "period": "2026", "ledger": client.url}
+    key = zkp.create_key("payroll")
+    method = zkp.make_method("total.py", custodians=key, check=False)
+    method = method._with_fields(author_vouches=True)  # A field of the newest format.
+    agreement = zkp.agree(method, by="Union", custodians=key, **terms)
+    result = zkp.prove_result(zkp.make_handover(PAYROLL, agreement))
+
+    before = restarts()
+    with client.writing():
+        printed = checkout.shell("./deploy.sh kubernetes rollback || echo REFUSED")
+    if "REFUSED" in printed:
+        assert PREVIOUS != ROOT
+        assert "The earlier release cannot read" in printed
+        assert restarts() == before
+    else:
+        assert image_tags() == {"previous"}
+    assert zkp.check_result(result, agreement.id, online=True)
