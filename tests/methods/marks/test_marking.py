@@ -89,6 +89,14 @@ def test_a_result_that_differs_from_its_cell_is_left_out(tmp_path, editing):
     assert states(mark_notebook(path, editing=editing._replace(edited=[2, 3])))[2] == "pending"
 
 
+def test_a_matching_output_is_not_enough_if_the_plain_run_ends_early(tmp_path, editing):
+    path = run_notebook(tmp_path, [READ, "pass", "len(staff)"])
+    edit_cells(path, {2: "import _thread\n_thread.exit();"})
+    marked = mark_notebook(path, editing=editing)
+    assert states(marked) == {3: "unconfirmed"}
+    assert "cannot be compared" in marked.marks[0].detail
+
+
 def test_a_last_digit_at_an_exact_tie_is_explained_and_published(tmp_path, editing):
     # The mean is 2.675, whose nearest float is a little less.
     pd.DataFrame({"days": [3] * 27 + [2] * 13}).to_csv(tmp_path / "staff.csv", index=False)

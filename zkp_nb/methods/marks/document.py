@@ -39,6 +39,7 @@ class Cell(BaseModel):
     cell_type: str
     source: _Text
     metadata: dict[str, object] = {}
+    execution_count: int | None = None
     outputs: list[Output] = Field([], exclude=True)
 
 
@@ -51,6 +52,12 @@ class Document(BaseModel):
     def code_cells(self) -> dict[int, Cell]:
         """By their numbers, from 1."""
         return dict(enumerate((cell for cell in self.cells if cell.cell_type == "code"), 1))
+
+    @property
+    def has_run_in_order(self) -> bool:
+        """Whether the cells that have run did so from top to bottom."""
+        counts = [cell.execution_count for cell in self.cells if cell.execution_count]
+        return counts == sorted(counts)
 
     def write(self, path: Path) -> None:
         """Writes the cells without their outputs."""

@@ -27,9 +27,7 @@ _RUN_AGAIN: Final = "It is not published. Run all cells from the top."
 _NO_PEOPLE: Final = (
     "If the rows are not about people, add a cell with `%load_ext zkp_nb` and `%zkp_marks --person none`."
 )
-_MAY_BE_STALE: Final = (
-    "Other outputs are out of date, so this one may be too. What a run from the top gives is published."
-)
+_MAY_BE_STALE: Final = "This output may be out of date. Run all cells from the top to see what is published."
 
 
 class Outcome(NamedTuple):
@@ -67,17 +65,17 @@ def compare_results(
         comparison = comparisons[name]
         if comparison.difference:
             return Outcome("different", f"{comparison.difference} It is not published.")
-        if cell >= first_edited and saved.get(name) != "":
+        if cell >= first_edited:
             return Outcome(
                 "pending", "Run this cell." if cell == first_edited else "Run the cells up to here."
             )
         if saved.get(name):
             return Outcome("different", f"{saved[name]} {_RUN_AGAIN}")
-        if comparison.failure and name not in saved:
+        if comparison.failure:
             return Outcome(
                 "unconfirmed", f"It cannot be compared with a run from the top, because {comparison.failure}."
             )
-        if name not in saved and any(saved.values()):
+        if name not in saved and (any(saved.values()) or not document.has_run_in_order):
             return Outcome("confirmable", _MAY_BE_STALE)
         return Outcome("confirmable", tie_sentence(comparison.ties))
 
