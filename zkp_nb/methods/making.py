@@ -22,7 +22,6 @@ from zkp_nb.methods.checking.report import CheckReport
 from zkp_nb.methods.choosing import Selection, variable_advice
 from zkp_nb.methods.compilation import ADD_DUMMY_DATA, Compilation, CompiledOutput, Problem
 from zkp_nb.methods.compiler import compile_script
-from zkp_nb.methods.named_columns import named_columns
 from zkp_nb.methods.output_rules import with_rule
 from zkp_nb.methods.public_files import public_file_advice, read_public_files, require_public_files_read
 from zkp_nb.methods.script import Script, read_source
@@ -137,6 +136,8 @@ def _require_dummy_files(script: Script, compilation: Compilation) -> None:
         f"✗ {problem}" for problem in dict.fromkeys(problems) if problem.rewrite == ADD_DUMMY_DATA
     ]:
         code = "" if script.is_module else read_source(script.folder / script.path, script.folder).code
+        from zkp_nb.methods.named_columns import named_columns  # It loads polars.
+
         if columns := named_columns(code):
             missing.append(f"From its code, it seems to need these columns: {listed(map(fence, columns))}.")
         raise ScriptRefused(
