@@ -118,4 +118,4 @@ def test_only_a_few_foreign_receipts_are_verified(honest):
     repack("staff.result", {f"files/copy{number}.csv.zkp": receipt + b" " * number for number in range(60)})
     checked = zkp.check_result("staff.result", "staff.agreement")
     assert "does not write" in checked.failures[-1].detail
-    assert len(checked.trace.receipts) < 20
+    assert len(checked.trace.receipts) <= len(honest.trace.receipts) + 16 + len(honest.method.sources)
