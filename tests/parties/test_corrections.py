@@ -112,7 +112,7 @@ def test_accepting_a_finding_in_a_table_of_an_earlier_release_is_no_correction(j
     sign = HandoverStatement.sign
     # Such a release stated no findings, and kept its statements only in the project.
     with monkeypatch.context() as patch:
-        patch.setattr(HandoverStatement, "sign", lambda *arguments: sign(*arguments[:-1]))
+        patch.setattr(HandoverStatement, "sign", lambda *arguments: sign(*arguments[:-3]))
         (earlier,) = zkp.make_handover("payroll.csv", job.agreement, **options).statements
     shutil.rmtree("custodian/handovers")
     (statement,) = zkp.make_handover("payroll.csv", job.agreement, **options).statements
