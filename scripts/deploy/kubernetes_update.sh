@@ -156,7 +156,11 @@ update_cluster() {
 restore_object() { # from the array `saved`
     local path=/data empty='{}'
     ! is_among "$1" "${workloads[@]}" || path=/spec/template
-    echo "[{\"op\": \"add\", \"path\": \"$path\", \"value\": ${saved[$1]:-$empty}}]" | kube patch "$1" --type json --patch-file /dev/stdin
+    echo "[{\"op\": \"add\", \"path\": \"$path\", \"value\": ${saved[$1]:-$empty}}]" | kube patch "$1" --type json --patch-file /dev/stdin || return
+    [ "$path" != /data ] || return 0
+    # Or the next update would keep what only the earlier template has, such as a probe of another kind.
+    printf '{"apiVersion": "apps/v1", "kind": "%s", "metadata": {"name": "%s"}, "spec": {"template": %s}}' \
+        "$(field "$1" .kind)" "${1#*/}" "${saved[$1]}" | kube apply set-last-applied --create-annotation -f -
 }
 
 saved_secret() { sed -n "s/.*\"$2\":\"\([^\"]*\)\".*/\1/p" <<<"${saved[secret/zkp-ledger-$1]:-}" | base64 -d; }

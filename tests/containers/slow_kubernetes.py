@@ -121,6 +121,22 @@ def deploy_sh(folder, *arguments, root=ROOT, fails=lambda _: False, code=0, **va
     return done.stdout + done.stderr, [pod for pod, _ in reporter.seen]
 
 
+def test_an_update_can_follow_a_rollback_to_another_kind_of_probe(folder):
+    def template():
+        return json.loads(kubectl(folder, "get", "statefulset/postgres", "-o", "jsonpath={.spec.template}"))
+
+    manifest = ROOT / "k8s/30-postgres.yaml"
+    kubectl(folder, "apply", "-f", ROOT / "k8s/00-namespace.yaml", "-f", manifest)
+    updated = template()
+    earlier = template()
+    earlier["spec"]["containers"][0]["livenessProbe"] = {"tcpSocket": {"port": 8008}}
+    script = 'for part in scripts/deploy/*.sh; do source "$part"; done; declare -A saved=([$0]=$1); restore_object "$0"'
+    run("bash", "-ec", script, "statefulset/postgres", json.dumps(earlier), cwd=ROOT, env=environment(folder))
+    assert template() != updated
+    kubectl(folder, "apply", "-f", manifest)
+    assert template() == updated
+
+
 def test_all_pods_are_admitted_at_the_restricted_level(folder):
     kubectl(folder, "apply", "--validate=strict", "--warnings-as-errors", "-f", ROOT / "k8s")
     until(lambda: len(items(folder, "pods")) == 17, "some pods are not created")
