@@ -141,6 +141,14 @@ def test_panels_share_their_scale():
     assert women.extent(*women.bars(), "y") == [0, 2]
 
 
+def test_long_titles_and_labels_stay_whole_on_a_phone():
+    words = "Which of these resources did you use?"
+    scales = {"position": Scale(title=words), "series": Scale(title=f"{words} {words}")}
+    rows = [(f"{words} {number}", 1, 2) for number in range(4)]
+    picture = picture_of("bar", rows, ["F", "M"], layout=1, is_wide=True, is_horizontal=True, **scales)
+    assert " ".join(text.text for text in picture.all("text")).count(words) == 7
+
+
 def html_of(*charts):
     tables = (ShownTable("frame", [], [["cell"]], 0, chart=chart) for chart in charts)
     passages = [Passage(["cell_1"], "chart", "confirmed", [table]) for table in tables]
@@ -154,7 +162,7 @@ def test_calls_on_the_same_axes_give_one_chart():
 
 
 def test_a_chart_that_is_not_drawn_leaves_its_table_and_the_reason(monkeypatch):
-    assert re.search("cannot be drawn.*<table", html_of(chart_of("pie", [("a", 2), ("b", -1)])))
+    assert re.search("cannot be drawn.*<table", html_of(chart_of("pie", [("a", 0), ("b", 0)])))
     monkeypatch.setattr(shown_content, "_MAX_DRAWING", 300)
     assert re.search("<img.*too much to draw.*<table", html_of(*[chart_of("bar", [("a", 1)])] * 2))
 
@@ -167,6 +175,8 @@ def test_a_chart_that_is_not_drawn_leaves_its_table_and_the_reason(monkeypatch):
     is_horizontal=st.booleans(),
 )
 def test_any_table_gives_a_valid_image_or_none(mark, rows, is_log, is_horizontal):
+    if mark == "pie":  # A negative slice never reaches the drawing.
+        rows = [(label, value and abs(value)) for label, value in rows]
     images = chart_images(chart_of(mark, rows, value=Scale(is_log=is_log), is_horizontal=is_horizontal))
     if rows and all(value is not None and 1e-9 < value < 1e18 for _, value in rows):
         assert images

@@ -13,7 +13,6 @@ from zkp_nb.views.markup import Content, Element
 
 _TOP: Final = 14
 _GAP: Final = 8
-_TITLE_ROOM: Final = 20
 _SLANTED_WIDTH: Final = 150
 _SLANT: Final = math.sqrt(0.5)
 
@@ -48,7 +47,8 @@ class Frame:
         self._label_width = min(
             max((text_width(tick.label) for tick in self._y.ticks), default=0), width * 0.36
         )
-        self._left = self._label_width + _GAP + (_TITLE_ROOM if self._y.title else 2)
+        self._y_title = wrapped(self._y.title, height + 2 * _TOP, 3)
+        self._left = len(self._y_title) * LINE_HEIGHT + self._label_width + _GAP + 6
         self._is_slanted = self._x.is_category and not self._fits_upright()
         if self._is_slanted:
             spacing = self._x_spacing()
@@ -118,10 +118,8 @@ class Frame:
             yield from (
                 text(line, self._left - _GAP, top + row * 12, "end") for row, line in enumerate(lines)
             )
-        if self._y.title:
-            yield text(
-                shortened(self._y.title, self._height + 2 * _TOP), _GAP, _TOP + self._height / 2, angle=-90
-            )
+        for row, line in enumerate(self._y_title):
+            yield text(line, _GAP + row * LINE_HEIGHT, _TOP + self._height / 2, angle=-90)
 
     def _x_labels(self) -> Drawing:
         spacing = self._x_spacing()

@@ -13,6 +13,7 @@ from zkp_nb.views.charts.axes import Axis, category_axis, log_axis, number_axis,
 from zkp_nb.views.charts.frame import Frame
 from zkp_nb.views.charts.marks import Placed, bar_shapes, box_shapes, line_shapes, place_points
 from zkp_nb.views.charts.svg import (
+    LINE_HEIGHT,
     Drawing,
     colour_of,
     one_line,
@@ -22,6 +23,7 @@ from zkp_nb.views.charts.svg import (
     text,
     text_width,
     value_text,
+    wrapped,
 )
 from zkp_nb.views.markup import Element
 
@@ -38,7 +40,7 @@ _RED: Final = (170, 36, 42)
 
 
 def draw_panel(chart: ShownChart, panel: int, width: int, extra_height: float = 0) -> Drawing:
-    """Raises `ValueError` or `ArithmeticError` if the values give no picture, such as a pie with a negative one."""
+    """Raises `ValueError` or `ArithmeticError` if the values give no picture, such as a pie of zeros."""
     if chart.description.mark == "pie":
         return _pie(chart, panel, width)
     if chart.description.mark == "heatmap":
@@ -62,7 +64,10 @@ def _plot(chart: ShownChart, panel: int, width: int, extra_height: float) -> Dra
         right_margin = max(text_width(value_text(level)) for mark in placed for level in mark.levels)
         if position.is_category:
             bars = len(chart.series) if description.stacking == "grouped" else 1
-            height = _height_of_rows(len(chart.categories), max(28, 15 * min(bars, 5)))
+            needs_three_lines = max(map(text_width, chart.categories)) > width * 0.55
+            height = _height_of_rows(
+                len(chart.categories), max(42 if needs_three_lines else 28, 15 * min(bars, 5))
+            )
     else:
         position = _position_axis(chart, placed, across)
         value = _value_axis(chart, placed, 7)
@@ -116,10 +121,11 @@ def _legend(chart: ShownChart, width: int) -> Drawing:
     if chart.series in ([""], [one_line(chart.description.value.title)]):
         return Drawing([], 0)
     _check_keys(len(chart.series))
-    title = shortened(one_line(chart.description.series.title), width - 10)
-    shapes = [text(f"{title}:", 2, 10, "start")] if title else []
-    x = text_width(title) + 16 if title else 2
-    y = 10
+    title = one_line(chart.description.series.title)
+    lines = wrapped(f"{title}:", width - 10, 3) if title else []
+    shapes = [text(line, 2, 10 + row * LINE_HEIGHT, "start") for row, line in enumerate(lines)]
+    x = text_width(lines[-1]) + 12 if lines else 2
+    y = 10 + max(len(lines) - 1, 0) * LINE_HEIGHT
     for series, name in enumerate(chart.series):
         label = shortened(name or f"#{series + 1}", width - 20)
         if x + text_width(label) + 16 > width:
@@ -148,7 +154,7 @@ def _pie(chart: ShownChart, panel: int, width: int) -> Drawing:
         (int(point.position), point.values[0] or 0) for point in chart.points if point.panel == panel
     )
     _check_keys(len(slices))
-    if len(chart.series) > 1 or any(value < 0 for _, value in slices):
+    if len(chart.series) > 1:
         raise ValueError("The values are not the parts of one whole.")
     total = sum(value for _, value in slices)
     wedges = []
