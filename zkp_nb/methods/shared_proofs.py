@@ -100,7 +100,7 @@ class Batches:
             plan, tables, output = self._waiting[name].claim
             with settings.sharing_proofs():
                 statements[name] = self._waiting[name].step.statement_of(
-                    Planned(plan, tables, evaluation), output.record
+                    Planned(plan, tables, evaluation=evaluation), output.record
                 )
         return self._prove(statements, shares_circuit=True)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 
 from zkp_nb.circuits.plans.statement import PlanStatement
@@ -21,7 +21,7 @@ class Planned:
 
     plan: Plan
     tables: Mapping[str, BoundTable]
-    evaluation: Evaluation | None = None
+    evaluation: Evaluation | None = field(default=None, kw_only=True)
 
     @cached_property
     def expressions(self) -> list[Expr]:
