@@ -64,7 +64,8 @@ def test_the_notebook_has_every_kind_of_shown_result():
     parts = [part for result in results for part in result.parts if not isinstance(part, str)]
     assert {part.style for part in parts if isinstance(part, TablePart)} == {*get_args(TableStyle)}
     used_fields = {field for part in parts for field in part.model_dump(exclude_defaults=True)}
-    assert used_fields == {*TablePart.model_fields, *ValuePart.model_fields}
+    since_version_4 = {"chart"}
+    assert used_fields == {*TablePart.model_fields, *ValuePart.model_fields} - since_version_4
 
 
 @pytest.mark.parametrize("file", PINS["untidy"])
