@@ -87,6 +87,19 @@ def test_data_that_changed_after_the_review_are_refused(publication):
         shutil.copy("kept.csv", file)
 
 
+def test_a_name_in_a_filter_is_a_warning(tmp_path):
+    notebook = run_notebook(tmp_path, [READ, "print(staff[staff.name != 'Person 7'].pay.sum())"])
+    assert (
+        "The public steps name 'Person 7', from the column `name` of `staff`." in prepare(notebook).warnings
+    )
+
+
+def test_data_that_change_during_the_review_are_refused(tmp_path):
+    notebook = run_notebook(tmp_path, CELLS[:3])
+    with pytest.raises(TableError, match="was changed while"):
+        prepare(notebook, progress=lambda *_: Path("staff.csv").touch())
+
+
 def test_a_missing_public_setup_is_not_replaced_by_a_draft(publication):
     with pytest.raises(SetupError, match="or publish a draft"):
         publish(publication, setup="public", out=Path("pay"))

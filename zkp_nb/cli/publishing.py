@@ -51,7 +51,7 @@ OPTIONS: Final[Sequence[click.Parameter]] = (
     _value("--public", "FILE", "a small file, such as a code list, that is published whole.", multiple=True),
     _value("--person", "COLUMN", "the column that identifies a person, as in zkp handover.", multiple=True),
     _value("--without", "NAME", "leave out this result, such as cell_4.", multiple=True),
-    _value("--with-rows", "NAME", "publish this result, although it holds rows.", multiple=True),
+    _value("--with-rows", "NAME", "publish this result, if its rows are not people.", multiple=True),
     _flag("--with-code", "publish its code too."),
     _flag("--propose", "write a proposal for a reader and a custodian instead."),
     _flag("--yes", "accept the warnings, and ask nothing."),

@@ -38,7 +38,10 @@ def publish_after_asking(
     for line in publication.lines():
         say(line)
     ask = None if is_confirmed else confirm
-    if ask and not ask(f"Publish it as {by or publication.author}, who vouches for the data?"):
+    say(
+        f"Readers are told that {by or publication.author} vouches for the data. --by NAME changes that name."
+    )
+    if ask and not ask("Publish it?"):
         say("Nothing was published.")
         return None
     if publication.warnings and not (ask or is_confirmed):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property, partial
@@ -17,8 +18,8 @@ from zkp_nb.methods.review import Review
 from zkp_nb.methods.script import ShownOptions
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.author import default_author
-from zkp_nb.parties.publication.disclosure import disclosed_sentences
-from zkp_nb.parties.publication.sources import digest_of, inspect_files
+from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings
+from zkp_nb.parties.publication.sources import digest_of, inspect_files, refuse_written_since
 from zkp_nb.progress import Progress
 from zkp_nb.proving.public_setup import bytes_to_download
 from zkp_nb.srs import MAX_SMALL_ROWS
@@ -58,14 +59,15 @@ class Publication:
         """What becomes public."""
         return [*disclosed_sentences(self.method, self.marked.tables)]
 
-    @property
+    @cached_property
     def warnings(self) -> list[str]:
         """What the author accepts by publishing."""
         sentences = [finding.summary() for finding in self.file_findings]
         sentences += map(str, self.review.findings)
+        sentences += naming_warnings(self.method, self.marked.tables, self.marked.person)
         if self.server:
             sentences.append(
-                f"It is filed at {self.server}. You can withdraw it, but its entry stays in the log."
+                f"It is filed at {self.server}. You can withdraw its figures, but its text and steps stay there."
             )
         if self.server and self.connection.prover == "remote":
             sentences.append("That server makes the proofs, so it sees the rows.")
@@ -128,15 +130,19 @@ def prepare(
         shown=shown,
         person=person,
     )
+    started = time.time()
     marked = mark(progress=progress)
     method = required_method(notebook, marked)
     assert marked.review
+    digests = {name: digest_of(path) for name, path in marked.sources.items()}
+    for path in marked.sources.values():
+        refuse_written_since(path, started)
     return Publication(
         notebook=notebook,
         marked=marked,
         method=method,
         review=marked.review,
-        digests={name: digest_of(path) for name, path in marked.sources.items()},
+        digests=digests,
         file_findings=inspect_files(method, marked.sources),
         setup_rows=_setup_rows(method, marked.tables),
         connection=connection or current_connection(),

@@ -57,7 +57,7 @@ class Published:
             yield "It is a draft, because you made its trusted setup. Publish with the public setup to convince others."
         if self.link:
             kept = shlex.quote(str(_kept_path(self.method)))
-            yield f"To withdraw it, run: zkp handover --method {kept} --withdraw REASON"
+            yield f"To withdraw it, run: zkp handover --method {kept} --withdraw REASON --unpublish"
             yield f"Give readers this link: {self.link}"
         else:
             command = shlex.join(["zkp", "check", self.result.name, "--method", self.method.agreement_id])

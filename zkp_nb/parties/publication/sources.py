@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import shutil
+import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
@@ -40,6 +41,16 @@ def digest_of(source: Path) -> str:
         with path.open("rb") as file:
             digest.update(name.encode() + hashlib.file_digest(file, "sha256").digest())
     return digest.hexdigest()
+
+
+def refuse_written_since(source: Path, started: float) -> None:
+    """A digest that is taken after a run is of the reviewed data only if nothing wrote to them meanwhile."""
+    paths = enclosed_files(data_file(source)).values()
+    if any(started < path.stat().st_mtime <= time.time() for path in paths):
+        raise TableError(
+            f"{source.name} was changed while the notebook ran.",
+            todo="Publish again when no program is writing to it.",
+        )
 
 
 def copy_source(source: Path, reviewed_digest: str, folder: Path) -> Path:
