@@ -132,8 +132,10 @@ def heat_map(table: Table, *, has_labels: bool) -> Plot:
 
 
 def _position(level: Level) -> Key:
-    """matplotlib puts flags at 0 and 1."""
-    return Key("position", name_of(level), c.number(level.col) if level.col.kind == "bool" else level.col)
+    """matplotlib puts flags at 0 and 1. Beside missing values, pandas holds them as objects."""
+    col = level.col
+    has_flags = col.kind == "bool" or (col.kind == "object" and isinstance(col.first(), bool))
+    return Key("position", name_of(level), c.number(replace(col, kind="bool")) if has_flags else col)
 
 
 def _value(level: Level) -> Level:
@@ -162,7 +164,7 @@ def _bar(arguments: Arguments, axes: Axes, *, is_horizontal: bool = False) -> Pl
         _require_stack(variables, table_of(bases, names.split()[-1]), axes)
     if arguments.flag("log"):
         axes.change("x" if is_horizontal else "y", "is_log", True)
-    has_categories = has_places or levels["x"].col.kind in (*c.TEXT, "bins")
+    has_categories = has_places or keys[0].col.kind in (*c.TEXT, "bins")
     plot = variables.plot(
         "bar",
         is_horizontal=is_horizontal,

@@ -24,6 +24,7 @@ from zkp_nb.methods.compiler.charts.statistics import (
     box_plot,
     count_rows,
     estimate,
+    has_distinct_labels,
     has_rule,
     hide_unlabelled,
     stack_heights,
@@ -183,6 +184,8 @@ def _bar(arguments: Arguments, axes: Axes) -> Plot:
     rows = call.variables(axis, has_color_scale=True)
     if not rows.values and _has_numbers(rows):
         raise Unsupported("This chart has a bar for each row.", todo="Give it `x` and `y`.")
+    if call.wide[1:] and not has_distinct_labels(rows):
+        raise Unsupported("The labels of this chart may repeat.", todo="Use `melt`, and give it `color`.")
     bars = _by_trace(stack_heights(rows) if rows.values else count_rows(rows))
     stacking = _STACKINGS[arguments.choice("barmode", "relative", "group")]
     plot = bars.plot("bar", stacking=stacking, is_continuous=_has_numbers(bars))
