@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any, Final, TypeVar
 
 import numpy as np
+import numpy.typing as npt
 import pandas as pd
 from matplotlib import dates
 from matplotlib.axes import Axes
@@ -203,7 +204,7 @@ class _Reader:
         (mesh,) = self._meshes()
         middle = 0.5 if isinstance(mesh, QuadMesh) else 0
         across, down = self._ticks
-        cells = np.ma.array(mesh.get_array(), float).filled(np.nan)
+        cells: npt.NDArray[np.float64] = np.ma.array(mesh.get_array(), float).filled(np.nan)
         for row, column in np.ndindex(cells.shape):
             label = down.text(row + middle)
             series = across.text(column + middle)
