@@ -66,16 +66,16 @@ def _options() -> None:
 
 def _parse_request(container: Container, options: Sequence[str]) -> _Request:
     try:
-        given = _options.make_context(
-            "restore", [f"--database={container.login().database}", *options]
-        ).params
+        given = _options.make_context("restore", ["--database=", *options]).params
     except click.UsageError as error:
         raise ZkpError(error.format_message(), todo="See ./deploy.sh --help.") from None
+    if given["location"].startswith("/"):
+        _check_folder(Path(given["location"]))
     until = None if given["to_time"] is None else config.parse_time(given["to_time"])
     return _Request(
         location=given["location"],
         target=Target(until, given["wal_from"], given["timeline"], given["label"]),
-        database=given["database"],
+        database=given["database"] or container.login().database,
         settings_file=given["config"],
         accepts_loss=bool(given["accept_loss"] or until or given["timeline"]),
         lists_backups=given["list"],
@@ -185,8 +185,6 @@ def _restore_into(
                 " the log then never signs again.",
             )
 
-    if request.location.startswith("/"):
-        _check_folder(Path(request.location))
     try:
         with process_environment(backup_environment(container)):
             if request.lists_backups:
