@@ -3,6 +3,7 @@
 import socket
 from contextlib import closing
 
+import nbformat
 import pandas as pd
 import pytest
 
@@ -95,6 +96,17 @@ def test_a_matching_output_is_not_enough_if_the_plain_run_ends_early(tmp_path, e
     marked = mark_notebook(path, editing=editing)
     assert states(marked) == {3: "unconfirmed"}
     assert "cannot be compared" in marked.marks[0].detail
+
+
+@pytest.mark.parametrize(("counts", "has_note"), [((1, 2), False), ((3, 2), True)])
+def test_a_chart_has_a_note_if_cells_ran_out_of_order(tmp_path, editing, counts, has_note):
+    notebook = nbformat.read(path := run_notebook(tmp_path, [READ, ""]), 4)
+    notebook.cells[1].source = "staff.groupby('sex').pay.mean().plot.bar()"
+    for cell, count in zip(notebook.cells, counts, strict=True):
+        cell.execution_count = count
+    (mark,) = mark_notebook(path, content=nbformat.writes(notebook).encode(), editing=editing).marks
+    assert mark.state == "confirmable"
+    assert ("may be out of date" in mark.detail) == has_note
 
 
 def test_a_last_digit_at_an_exact_tie_is_explained_and_published(tmp_path, editing):
