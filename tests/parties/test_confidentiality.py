@@ -67,23 +67,39 @@ def test_only_the_analyst_can_prove_an_encrypted_handover(job, temporary):
     assert list(temporary.iterdir()) == []
 
 
-@pytest.mark.slow("methods")
-def test_a_correction_does_not_replace_an_encrypted_handover_with_a_readable_one(job):
-    key = zkp.encryption_key()
-    first = zkp.make_handover(PAYROLL, job.agreement, to=key)
-    sent = first.path.read_bytes()
-    raised = PAYROLL.assign(pay=PAYROLL.pay + 1)
-    for dry_run in (True, False):
-        with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
-            zkp.make_handover(raised, job.agreement, correction="Refused", dry_run=dry_run)
-        with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
-            zkp.make_handover(raised, job.agreement, correction="Refused", dry_run=dry_run, out="renamed")
-    assert not Path("renamed.handover").exists()
-    assert first.path.read_bytes() == sent
-    (statement,) = zkp.make_handover(raised, job.agreement, correction="A rise", to=key).statements
-    assert (statement.corrects, statement.reason) == (first.statements[0].id, "A rise")
+def test_a_correction_is_encrypted_to_the_earlier_recipients(job):
+    analyst = pyrage.x25519.Identity.generate()
+    first = zkp.make_handover(PAYROLL, job.agreement, to=str(analyst.to_public()))
+    with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
+        zkp.make_handover(PAYROLL, job.agreement)
     first.path.unlink()
-    assert not zkp.make_handover(raised, job.agreement).recipients
+    assert not zkp.make_handover(PAYROLL, job.agreement).recipients
+    for pay, out in enumerate([None, "renamed"]):
+        corrected = zkp.make_handover(PAYROLL.assign(pay=pay), job.agreement, correction="A rise", out=out)
+        assert b"Lovelace" in pyrage.decrypt(corrected.path.read_bytes(), [analyst])
+
+
+def test_without_recorded_recipients_the_earlier_file_tells_of_its_encryption(job):
+    first = zkp.make_handover(PAYROLL, job.agreement, to=zkp.encryption_key())
+    (recipients,) = Path("custodian/handovers").glob("*.recipients")
+    recipients.unlink()  # Earlier releases wrote none.
+    raised = PAYROLL.assign(pay=PAYROLL.pay + 1)
+    for out in None, "renamed":
+        with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
+            zkp.make_handover(raised, job.agreement, correction="A rise", out=out)
+    first.path.unlink()
+    assert "no record of whether" in zkp.make_handover(raised, job.agreement, correction="A rise").notes[0]
+
+
+def test_the_analyst_counts_small_cells_if_a_handover_has_no_review(job):
+    assert any("fewer than 10 people" in warning for warning in job.result.disclosed.warnings)
+    members = members_of(job.handover)
+    del members["files/review.txt"]
+    with ZipFile("earlier.handover", "w") as archive:
+        for name, content in members.items():
+            archive.writestr(name, content)
+    warnings = zkp.prove_result("earlier.handover").disclosed.warnings
+    assert any("2 cells from fewer than 10 source rows" in warning for warning in warnings)
 
 
 def test_armor_after_a_blank_line_is_opened_with_a_file_of_mixed_keys(job, temporary, monkeypatch):

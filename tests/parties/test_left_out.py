@@ -48,8 +48,10 @@ def finished(finished_job, tmp_path_factory):
         with party("custodian"):
             handover = zkp.make_handover(TABLES, agreement, leave_out="cell_5")
         with party("analyst"):
-            zkp.prove_result(handover)
-    return SimpleNamespace(folder=folder, id=agreement.id, method=agreement.method, handover=handover)
+            result = zkp.prove_result(handover)
+    return SimpleNamespace(
+        folder=folder, id=agreement.id, method=agreement.method, handover=handover, result=result
+    )
 
 
 @pytest.fixture
@@ -142,13 +144,41 @@ def test_another_list_is_a_correction(job):
     [
         (-1, (), "do not meet a condition"),
         (1, "cell_9", "Choose among"),
-        (1, ["cell_3", "cell_4", "cell_5"], "Every"),
     ],
 )
 def test_what_cannot_be_left_out_is_refused(job, pay, leave_out, message):
     tables = TABLES | {"staff": REAL.assign(pay=pay)}
     with pytest.raises(MethodError, match=message):
         zkp.make_handover(tables, "job.agreement", correction="New", leave_out=leave_out)
+
+
+def test_a_handover_without_any_result_goes_on_and_confirms_no_figure(job, capsys):
+    agreement = agree_on(job, "df.groupby('name').pay.sum()")
+    handover = zkp.make_handover(REAL, agreement)
+    assert "No result remains, so readers get no figure." in handover.notes
+    with party("analyst"):
+        assert run(["prove", str(handover.path)]) == 0
+    options = ["--method", agreement.id, "--report", "r.html", "--notebook", "r.ipynb"]
+    assert run(["check", "job.result", *options]) == 0
+    for text in (
+        capsys.readouterr().out,
+        Path("r.html").read_text("utf-8"),
+        Path("r.ipynb").read_text("utf-8"),
+    ):
+        assert "It covers 0 of the 1 agreed results" in text
+        assert "author vouches" not in text
+        assert not any(name in text for name in REAL.name)
+    assert zkp.check_result("r.html", agreement.id).left_out == {"cell_2": "single-people"}
+    # The receipts of the sources alone do not pass where results remain.
+    members = members_of(job.folder / "job.result")
+    assert status_of(job, {name: data for name, data in members.items() if "cell_" not in name}) == "failed"
+
+
+def test_the_analyst_is_told_the_open_findings_of_the_review(job):
+    assert job.result.disclosed.warnings == (
+        "`cell_4` has a minimum or maximum that is the value of one person.",
+        "Such figures can identify individuals.",
+    )
 
 
 def test_a_terminal_asks_before_it_signs(job, monkeypatch, capsys):
@@ -208,6 +238,8 @@ def test_the_remaining_results_prove_the_rule_together(job):
     )
     assert (checked.status, checked.left_out) == ("confirmed", {"cell_2": "choice"})
     assert "No difference of exact row counts" in str(checked)
+    nothing = zkp.make_handover(real, agreement, correction="None", leave_out=[*agreement.method.outputs])
+    assert zkp.check_result(zkp.prove_result(nothing), agreement.id).ok
 
 
 @pytest.mark.slow("methods")
@@ -220,9 +252,10 @@ def test_a_text_file_marks_its_gap(job):
 
 
 @pytest.mark.slow("methods")
-def test_a_run_without_an_agreement_leaves_out_the_same(tmp_path, monkeypatch):
+@pytest.mark.parametrize("others", [["df.pay.sum()"], []])
+def test_a_run_without_an_agreement_leaves_out_the_same(tmp_path, monkeypatch, others):
     monkeypatch.chdir(tmp_path)
-    write_notebook(tmp_path, ["df.pay.max()", "df.pay.sum()"])
+    write_notebook(tmp_path, ["df.pay.max()", *others])
     with party("custodian"):
         key = zkp.create_key("payroll@example.org")
         assert run(["method", "make", "--custodian", key, "--no-check", "job.ipynb"]) == 0

@@ -102,11 +102,11 @@ class HandoverPrinter:
 def _review_advice(decision: Decision, *, is_signed: bool) -> Iterator[str]:
     options = []
     if decision.open_findings:
-        hidden = ", though not on the register's public pages" if decision.unaccepted else ""
-        yield f'Readers get the results with a "!"{hidden}. If you cannot allow that, send no handover.'
+        yield f'Readers get the results with a "!"{_register_clause(decision)}.'
+        yield "If you cannot allow that, send no handover."
     if decision.open_findings and decision.unaccepted:
         kinds = dict.fromkeys(f"--accept {finding.kind}" for finding in decision.open_findings)
-        options.append(f"{' '.join(kinds)} to show them there")
+        options.append(f"{' '.join(kinds)} to show them on those pages")
     if optional := [
         finding.result for finding in decision.open_findings if finding.result in decision.optional
     ]:
@@ -117,6 +117,19 @@ def _review_advice(decision: Decision, *, is_signed: bool) -> Iterator[str]:
         options.append("--person COLUMN or --person none if the assumption is wrong")
         start = "To decide otherwise, sign again with --correction REASON, and add" if is_signed else "Add"
         yield f"{start} {listed(options, 'or')}."
+
+
+def _register_clause(decision: Decision) -> str:
+    if not decision.unaccepted:
+        return ""
+    sources = decision.standing or decision.method.sources
+    needs_token = any(decision.lists_for(source).needs_token for source in sources)
+    access = (
+        "and their file needs a token"
+        if needs_token
+        else "but an open register lets anyone download their file"
+    )
+    return f". The register's public pages omit them, {access}"
 
 
 def _print_statements(handover: HandoverFile, *, details: bool) -> None:

@@ -31,6 +31,8 @@ BASES: Final = "setup.bases"
 NOTICE: Final = "CONFIDENTIAL.txt"
 HISTORY: Final = "history.json"
 FILES: Final = "files"
+REVIEW: Final = f"{FILES}/review.txt"
+"""Of a handover. Earlier releases refuse a further member outside that folder."""
 
 MAX_MEMBERS: Final = 25_000
 MAX_UNPACKED_BYTES: Final = 256 * 1024 * 1024

@@ -41,7 +41,7 @@ class CommittedOutput(NamedTuple):
     Attributes:
         claim: its plan has the checks of the output rule, if there is one, and `guards` among them.
         labels: how many of its last columns label the rows.
-        warnings: of cells that rest on few rows.
+        warnings: of cells that rest on few rows, unless the handover was reviewed.
     """
 
     step: OutputStep
@@ -54,7 +54,12 @@ class CommittedOutput(NamedTuple):
 
 
 def commit_outputs(
-    workspace: Workspace, method: Method, sources: MethodSources, progress: Progress | None
+    workspace: Workspace,
+    method: Method,
+    sources: MethodSources,
+    progress: Progress | None,
+    *,
+    is_reviewed: bool = False,
 ) -> dict[str, CommittedOutput]:
     """Each output once, in the order of the files. They must be proven in the caller's `step_scope`."""
     labels: dict[str, int] = {}
@@ -66,7 +71,7 @@ def commit_outputs(
     spellings = {name: (*names_in_pandas(method, name), "") for name in steps}
     instances = instantiate_outputs(method.outputs, tables, spellings)
     plans = {name: _unless_failed(instances[name], method, name) for name in steps}
-    supports = _support_plans(plans, tables)
+    supports = {} if is_reviewed else _support_plans(plans, tables)
     results = evaluate_plans(
         {plan: plan for plan in (*plans.values(), *supports.values()) if plan.columns}, tables
     )
@@ -80,7 +85,7 @@ def commit_outputs(
         claim = PlanResult(checked, {source: tables[source] for source in op.tables_of(checked)}, table)
         counts = _count_small_cells(results.get(supports[name])) if name in supports else None
         rows = published_rows(table.table, name)
-        warnings = warnings_about(name, counts)
+        warnings = () if is_reviewed else warnings_about(name, counts)
         outputs[name] = CommittedOutput(steps[name], result, claim, own_guards, rows, labels[name], warnings)
     return outputs
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 from pathlib import Path
@@ -39,23 +39,29 @@ class ProvenOutputs(NamedTuple):
 def prove_outputs(
     project: Project, method: Method, folder: Path, progress: Progress | None,
     finished: FinishedReceipts | None = None, announce: Callable[[str], object] | None = None,
+    review: Sequence[str] | None = None,
 ) -> ProvenOutputs:  # fmt: skip
     """Writes each file of a method below a folder, with the receipts of its tables.
 
     Args:
         finished: the receipts of an interrupted run, which are reused and added to.
         announce: gets sentences on the work ahead.
+        review: the warnings of the handover's review, which replace a count of the rows behind each cell.
 
     Raises:
         MethodError: a source is missing, or an output cannot be proven.
     """
+    if not method.outputs:
+        return ProvenOutputs([], merged_disclosure([]))
     adopted = adopted_frames(project.workspace, method)
     sources = MethodSources(method, {name: frame for name, (_, frame) in adopted.items()})
     try:
         with _proving_for(project, method):
             if progress:
                 progress("Computing the results", 0, 0)
-            outputs = commit_outputs(project.workspace, method, sources, progress)
+            outputs = commit_outputs(
+                project.workspace, method, sources, progress, is_reviewed=review is not None
+            )
             writer = _Writer(method, folder, outputs)
             for receipt in finished.reusable(outputs) if finished else ():
                 writer.add(receipt)
@@ -73,7 +79,8 @@ def prove_outputs(
                 if finished:
                     finished.keep(receipt)
                 writer.add(receipt)
-        return writer.write_files()
+        paths, disclosed = writer.write_files()
+        return ProvenOutputs(paths, replace(disclosed, warnings=(*disclosed.warnings, *(review or ()))))
     except ProvingInterrupted:
         raise
     except ZkpError as error:

@@ -11,7 +11,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.left_out import left_out_by, narrowed
+from zkp_nb.formats.methods.left_out import left_out_by, narrowed, unread_sources
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, walk
@@ -62,6 +62,16 @@ def handed_over_part(project: Project, method: Method) -> Method:
         if own := newest_first(statements, source.signed_by):
             candidates[name] = own
     return narrowed(method, left_out_by(method, matching_handovers(method, candidates)))
+
+
+def save_unread_sources(project: Project, method: Method, folder: Path) -> list[Path]:
+    """Saves a receipt with the handover of each source whose results are all left out."""
+    paths = []
+    for source, file_name in unread_sources(method).items():
+        if adopted := _adopted_as(project.workspace, method, source):
+            folder.mkdir(parents=True, exist_ok=True)
+            paths.append(project.workspace.recorder.dataset(adopted.record).receipt.save(folder / file_name))
+    return paths
 
 
 class MethodSources:

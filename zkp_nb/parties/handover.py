@@ -12,19 +12,31 @@ from typing import Final, Literal, overload
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
-from zkp_nb.formats.bundles import FILES, METHOD, NOTICE, SETUP, bundle_path, open_bundle, write_bundle
+from zkp_nb.formats.bundles import (
+    FILES,
+    METHOD,
+    NOTICE,
+    REVIEW,
+    SETUP,
+    bundle_path,
+    open_bundle,
+    write_bundle,
+)
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
+from zkp_nb.parties.custody.corrections import record_path
 from zkp_nb.parties.custody.driver import HandoverOptions, hand_over
 from zkp_nb.parties.custody.preview import HandoverPreview
 from zkp_nb.parties.custody.questions import may_ask, print_findings
+from zkp_nb.parties.custody.recipients import check_plain_correction, earlier_recipients, remember_recipients
 from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path, restored_on_failure
 from zkp_nb.parties.encryption import check_stays_encrypted, parse_recipients, write_encrypted
 from zkp_nb.parties.register import filed_state, offer_to_unpublish
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.progress import Progress, clear_bar, with_progress_bar
 from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.handover_terms import terms_for
 from zkp_nb.proving.project.signed_files import default_name
 from zkp_nb.table.files import data_file
 from zkp_nb.util.connection import current_connection
@@ -132,6 +144,7 @@ def make_handover(
         out: the file; by default the first table's name with `.handover`.
         project: the folder of your project, which logs the commitments.
         to: the analyst's `encryption_key`, or several keys. Only their owners can then open the file.
+            A correction goes by default to the keys of the handover that it replaces.
         correction: the public reason why these tables replace ones that you handed over for the same terms.
         accept: the findings to sign in spite of. Those on the files are named by a refusal, and readers are told of
             them. Those on the results have names such as "extreme:cell_4"; a kind alone covers all results.
@@ -188,6 +201,11 @@ def write_handover(
         target = bundle_path(out, "handover") if out else None
         own_sources = _own_sources(method)
         named = _named_tables(tables, own_sources)
+        terms = terms_for(method, options.organisation, options.period, any_method=False)
+        records = {name: record_path(name, terms) for name in own_sources}
+        replaced = [records[name] for name, _ in named if name] or [*records.values()]
+        if options.correction and not recipients:
+            recipients = parse_recipients(earlier_recipients(replaced))
         setup = bundle.extract(SETUP, scratch)
         filed = filed_state(method)
         with (
@@ -201,26 +219,24 @@ def write_handover(
             contents = [*map(enclosed_files, files)]
             target = target or bundle_path(default_name(files[0]), "handover")
             check_stays_encrypted(target, recipients)
+            is_plain_correction = options.correction and not recipients
+            warnings = [*check_plain_correction(replaced, target.parent)] if is_plain_correction else []
             sources = [(file, name) for file, (name, _) in zip(files, named, strict=True)]
             outcome = hand_over(
-                opened,
-                sources,
-                method,
-                options,
-                progress,
-                own_sources=own_sources,
-                filed=filed,
-                is_encrypted=bool(recipients),
+                opened, sources, method, options, progress, own_sources=own_sources, filed=filed
             )
-        preview = outcome.preview
-        assert preview
+        assert outcome.preview
+        preview = replace(outcome.preview, notes=(*warnings, *outcome.preview.notes))
         if options.dry_run:
             return preview
+        remember_recipients([records[name] for name in preview.rows], [*map(str, recipients)])
         members: dict[str, Path | bytes] = {
             NOTICE: f"{CONFIDENTIAL}\n".encode(),
             METHOD: method.to_bytes(),
             setup.name: setup,
         }
+        if (review := preview._decision.analysts_warnings()) is not None:
+            members[REVIEW] = "\n".join(review).encode()
         statements: list[HandoverStatement] = []
         for number, (handovers, content) in enumerate(zip(outcome.signed, contents, strict=True)):
             for signed in handovers:

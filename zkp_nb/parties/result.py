@@ -11,14 +11,21 @@ from pathlib import Path
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
-from zkp_nb.formats.bundles import FILES, METHOD, SETUP, Bundle, bundle_path, write_bundle
+from zkp_nb.formats.bundles import (
+    FILES,
+    MAX_READ_BYTES,
+    METHOD,
+    REVIEW,
+    SETUP,
+    Bundle,
+    bundle_path,
+    write_bundle,
+)
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.left_out import unread_sources
-from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.methods.proving import prove_outputs
 from zkp_nb.methods.resuming import FinishedReceipts
-from zkp_nb.methods.sources import adopted_frames, handed_over_part
+from zkp_nb.methods.sources import adopted_frames, handed_over_part, save_unread_sources
 from zkp_nb.parties.custody.handover import adopt_file
 from zkp_nb.parties.encryption import open_handover
 from zkp_nb.parties.register import file_result, filed_state
@@ -26,9 +33,9 @@ from zkp_nb.parties.setups import under_setup
 from zkp_nb.parties.sizes import check_unpacked_size
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
-from zkp_nb.util.files import save
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
+from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing import audit
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.published import PublishedTable
@@ -99,19 +106,15 @@ def prove_result(
             under_setup(bundles[0].extract(SETUP, scratch), method, progress, bundles[0].name)
         )
         project = stack.enter_context(closing(Project.open(scratch / "project")))
-        signed = _adopt_sources(project, method, bundles, scratch)
-        statements = [own for table, receipt in signed.items() for own in receipt.handovers_of(table)]
+        statements = _adopt_sources(project, method, bundles, scratch)
         if filed:
             filed.check_current(statement_ids(statements))
         covered = handed_over_part(project, method)
         comparison = _compare_script(script, project, covered, progress) if script else []
         finished = FinishedReceipts(target)
-        proven = prove_outputs(project, covered, scratch / FILES, progress, finished, announce)
-        for source, file_name in unread_sources(covered).items():
-            (table,) = project.workspace.tables.adopted().named(source)
-            proven.paths.append(
-                save(scratch / FILES / file_name, "", signed[table.record.id].to_bytes(), "The receipt")
-            )
+        review = _review_in(bundles)
+        proven = prove_outputs(project, covered, scratch / FILES, progress, finished, announce, review)
+        proven.paths.extend(save_unread_sources(project, covered, scratch / FILES))
         checked = audit(scratch / FILES, {"method": {"file": method, "id": method.agreement_id}})
         checked = without_standing(checked)
         if not checked.ok:
@@ -146,6 +149,14 @@ def _compare_script(
     return compare_script(method, os.fspath(script), tables)
 
 
+def _review_in(bundles: Sequence[Bundle]) -> list[str] | None:
+    """The findings that the custodians have not accepted; None unless they reviewed every figure."""
+    if not all(REVIEW in bundle.names for bundle in bundles):
+        return None
+    texts = (bundle.read(REVIEW, MAX_READ_BYTES).decode(errors="replace") for bundle in bundles)
+    return [*dict.fromkeys(printable(line) for text in texts for line in text.splitlines())]
+
+
 def _common_method(bundles: Sequence[Bundle]) -> Method:
     first, *others = map(Method.in_bundle, bundles)
     if any(method.id != first.id for method in others):
@@ -157,19 +168,18 @@ def _common_method(bundles: Sequence[Bundle]) -> Method:
 
 def _adopt_sources(
     project: Project, method: Method, bundles: Sequence[Bundle], scratch: Path
-) -> dict[str, ReceiptFile]:
-    """Returns the custodian's receipt for each table, by its id."""
-    receipts = {}
+) -> list[HandoverStatement]:
+    statements = {}
     for number, bundle in enumerate(bundles):
         folder = bundle.extract(FILES, scratch / str(number))
         check_unpacked_size(bundle, folder, method)
         for table in bundle.manifest.tables:
             for dataset, receipt in adopt_file(project, folder / table):
-                receipts[dataset.id] = receipt
+                statements[dataset.id] = receipt.handovers_of(dataset.id)
     adopted = project.workspace.tables.adopted()
     if odd := [fence(name) for name in method.sources if len(adopted.named(name)) != 1]:
         raise MethodError(
             f"The handovers do not hold exactly one table for {listed(odd)}.",
             todo="Give the latest handover of each custodian, all in one command.",
         )
-    return receipts
+    return [statement for own in statements.values() for statement in own]

@@ -60,7 +60,7 @@ def left_out_by(method: Method, statements: Mapping[str, HandoverStatement]) -> 
     """The results that the statements of these sources leave out, in the order of the notebook.
 
     Raises:
-        MethodError: a statement lists something other than a shown result that reads its source, or none is left.
+        MethodError: a statement lists something other than a shown result that reads its source.
     """
     shown = shown_outputs(method)
     reasons: dict[str, LeftOutReason] = {}
@@ -72,8 +72,6 @@ def left_out_by(method: Method, statements: Mapping[str, HandoverStatement]) -> 
                 todo="Ask its custodian for a correction.",
             )
         reasons = {item.result: item.reason for item in listed} | reasons
-    if reasons.keys() == outputs_by_result(method).keys():
-        raise MethodError("The handovers leave out every result.", todo="Ask a custodian for a correction.")
     return {name: reasons[name] for name in shown if name in reasons}
 
 

@@ -29,6 +29,7 @@ class ReviewFinding:
         sentence: it holds no value or label of the data.
         places: the first of the figures, with their labels.
         others: for a difference, the results that have the other figure.
+        is_personal: a name or one person's value can be read or calculated from the result.
     """
 
     kind: Kind
@@ -36,6 +37,7 @@ class ReviewFinding:
     sentence: str
     places: tuple[str, ...] = field(default=(), repr=False)
     others: tuple[str, ...] = field(default=(), repr=False)
+    is_personal: bool = field(default=True, repr=False)
 
     @property
     def name(self) -> str:
@@ -78,7 +80,9 @@ def figure_findings(result: str, tables: Sequence[Figures], threshold: int) -> I
                 f"{len(people):,} figures about fewer than {threshold} people, "
                 f"the smallest about {_people_text(min(people))}"
             )
-        yield ReviewFinding("small-group", result, f"{fence(result)} has {figures}.", places)
+        yield ReviewFinding(
+            "small-group", result, f"{fence(result)} has {figures}.", places, is_personal=1 in people
+        )
 
     holders, places = find(Figures.extremes)
     dominated, dominated_places = find(Figures.dominated_cells)
@@ -113,7 +117,7 @@ def unreviewed_finding(result: str, missing: Sequence[str], *, is_suspect: bool)
     if is_suspect:
         sentence = f"{fence(result)} listed individuals in the dummy data, and {cause}."
         return ReviewFinding("single-people", result, sentence)
-    return ReviewFinding("unreviewed", result, f"{fence(result)} {cause}.")
+    return ReviewFinding("unreviewed", result, f"{fence(result)} {cause}.", is_personal=False)
 
 
 def _people_text(count: int) -> str:

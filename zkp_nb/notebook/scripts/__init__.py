@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from zkp_nb.errors import MethodError
 from zkp_nb.methods.script import Script
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts.outputs import Input, published_receipt, saved
@@ -48,9 +47,8 @@ def run(
     if not program or method or publish or rule is not None or program.is_query or session.is_outputs_only():
         # Imported on first use: the front ends and the SQL parser take a second to load.
         from zkp_nb.formats.methods.document import Method
-        from zkp_nb.formats.methods.left_out import unread_sources
         from zkp_nb.methods.public_files import with_public_files_of
-        from zkp_nb.methods.sources import handed_over_part
+        from zkp_nb.methods.sources import handed_over_part, save_unread_sources
         from zkp_nb.notebook.publishing.tables import under_rule
         from zkp_nb.notebook.scripts.publishing import Job, audit_run, run_outputs
 
@@ -58,13 +56,9 @@ def run(
         if agreed and program:
             program = with_public_files_of(agreed, program)
         covered = handed_over_part(session.project(), agreed) if agreed and agreed.notebook else agreed
-        if covered and (unread := unread_sources(covered)):
-            raise MethodError(
-                f"Every result from `{min(unread)}` is left out, so no receipt would carry its handover.",
-                todo="Ask for a .handover file under an agreement, and use `zkp prove`.",
-            )
+        sources = save_unread_sources(session.project(), covered, out or Path.cwd()) if covered else []
         with under_rule(agreed.rule if agreed and rule is None else rule):
-            return audit_run(run_outputs(Job(program), covered, publish, out, quiet), agreed)
+            return audit_run(run_outputs(Job(program), covered, publish, out, quiet), agreed, sources)
     ran = follow(program, _note_file, logs_steps=True)
     code, tracking = ran.code, ran.tracking
     if not tracking.logs_steps:  # the script has set outputs_only itself

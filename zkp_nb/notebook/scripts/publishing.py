@@ -255,13 +255,21 @@ def run_outputs(
 
 
 @sharing_work()
-def audit_run(run: Followed, method: Method | None) -> Followed:
-    """The run, failed if the audit of its method would fail. Whom to trust for the setup and the data is left open."""
+def audit_run(run: Followed, method: Method | None, sources: Sequence[Path] = ()) -> Followed:
+    """The run, failed if the audit of its method would fail. Whom to trust for the setup and the data is left open.
+
+    Args:
+        sources: the receipts of the sources whose results are all left out.
+    """
+    if sources:
+        note = f"The custodian left out every result of a source. Send {listed(path.name for path in sources)} too."
+        run = replace(run, trouble=f"{run.trouble} {note}".strip())
     if run.code or method is None or method.version == 1:
         return run
     agreed = (output for output in run.outputs if split_version(output.table)[0] in method.outputs)
     policy = {"allow": {"untrusted_setup": True, "unbound_sources": True}}
-    failures = audit([path for output in agreed for path in output.receipts], policy, method=method).failures
+    receipts = [path for output in agreed for path in output.receipts]
+    failures = audit([*receipts, *sources], policy, method=method).failures
     # Only `zkp prove` files a result in a ledger.
     failures = tuple(finding for finding in failures if finding.rule != "ledger")
     notes = [run.trouble, "The audit of these outputs fails.", *(finding.detail for finding in failures)]

@@ -31,8 +31,6 @@ DIFFERENCING_RISK: Final = (
     "Whoever has both the earlier and the corrected result can compare them. If only a few rows changed, "
     "that can reveal those people's values, even where small groups are suppressed."
 )
-_ENCRYPTED: Final = ".encrypted"
-"""The suffix of an empty file beside a record. Earlier releases could not read a record with a further field."""
 
 
 class ResultLists(NamedTuple):
@@ -40,6 +38,12 @@ class ResultLists(NamedTuple):
 
     left_out: tuple[LeftOut, ...] = ()
     unaccepted: tuple[str, ...] = ()
+    needs_token: bool = False
+
+    @classmethod
+    def of(cls, statement: HandoverStatement) -> ResultLists:
+        """Those of a signed statement."""
+        return cls(statement.left_out, statement.unaccepted, statement.needs_token)
 
 
 class _Signed(Document):
@@ -62,7 +66,6 @@ class StatementSigner:
     Args:
         correction: the reason, if the custodian calls it a correction.
         filed: the ledger's last event for each source; None without a ledger.
-        is_encrypted: the file for the analyst will be.
     """
 
     def __init__(
@@ -71,8 +74,6 @@ class StatementSigner:
         method: Method | None,
         correction: str | None = None,
         filed: Mapping[str, CustodyEvent] | None = None,
-        *,
-        is_encrypted: bool = False,
     ) -> None:
         if method and method.ledger and filed is None:
             raise MethodError(
@@ -84,19 +85,10 @@ class StatementSigner:
         self._is_agreement = bool(method and method.named_in_handovers)
         self._reason = "" if correction is None else parse_reason(correction)
         self._filed = filed
-        self._is_encrypted = is_encrypted
         self._pending: dict[Path, _Signed] = {}
 
     def check(self, source: str, table: Table, terms: HandoverTerms) -> None:
-        """Refuses, before it is committed, a table that is known to need a correction or encryption."""
-        marker = self._path(source, terms).with_suffix(_ENCRYPTED)
-        if self._reason and not self._is_encrypted and marker.exists():
-            raise MethodError(
-                f"The earlier handover of {fence(source)} was encrypted, but its correction is not. "
-                "Nothing was signed.",
-                todo="Add --to KEY with the analyst's key (to= in Python). "
-                f"For a correction without encryption, delete {marker} first.",
-            )
+        """Refuses, before it is committed, a table that is known to need a correction."""
         previous = self._previous(source, terms)
         if previous and not self._reason:
             digest = self._digest_of(previous, source, terms)
@@ -111,7 +103,7 @@ class StatementSigner:
     def check_lists(self, source: str, terms: HandoverTerms, lists: ResultLists) -> None:
         """Refuses other results for the same table, since the analyst could then choose between two handovers."""
         earlier = self.standing_statement(source, terms)
-        if earlier and (earlier.left_out, earlier.unaccepted) != lists:
+        if earlier and ResultLists.of(earlier) != lists:
             raise MethodError(
                 f"{fence(source)} was handed over on {earlier.date[:10]} with other results left out or accepted.",
                 todo="To change that, add --correction REASON (correction= in Python). Readers will see the reason.",
@@ -132,12 +124,7 @@ class StatementSigner:
         # Readers must learn of a new finding. One that no longer applies is dropped only by a correction.
         stated = {*earlier.accepted} if earlier else set()
         has_findings = stated == {*accepted} if self._reason else stated >= {*accepted}
-        if (
-            earlier
-            and earlier.dataset == record.id
-            and has_findings
-            and (earlier.left_out, earlier.unaccepted) == lists
-        ):
+        if earlier and earlier.dataset == record.id and has_findings and ResultLists.of(earlier) == lists:
             statement = earlier
         elif previous is None or self._reason:
             corrects = previous.id if previous else ""
@@ -158,15 +145,13 @@ class StatementSigner:
             )
         else:
             raise _needs_correction(source, previous, is_different=False)
-        self._pending[self._path(source, terms)] = _Signed(statement=statement, digest=table.digest.hex())
+        self._pending[record_path(source, terms)] = _Signed(statement=statement, digest=table.digest.hex())
         return statement
 
     def remember(self) -> None:
         """Records the statements. Call it last, since a handover that failed needs no correction."""
         for path, signed in self._pending.items():
             try:
-                if self._is_encrypted:
-                    write_private(path.with_suffix(_ENCRYPTED), "")
                 write_private(path, signed.canonical())
             except OSError as error:
                 raise LedgerError(
@@ -195,7 +180,7 @@ class StatementSigner:
         return signed.digest if signed and signed.statement.id == event.id else ""
 
     def _remembered(self, source: str, terms: HandoverTerms) -> _Signed | None:
-        path = self._path(source, terms)
+        path = record_path(source, terms)
         try:
             return _Signed.model_validate_json(path.read_bytes())
         except FileNotFoundError:
@@ -206,9 +191,11 @@ class StatementSigner:
                 todo="Restore it. Or delete it, and add --correction REASON if the table has changed.",
             ) from None
 
-    def _path(self, source: str, terms: HandoverTerms) -> Path:
-        name = sha256_hex(canonical_json([str(self._signer.key), source, *terms]))
-        return data_folder() / "handovers" / f"{name}.json"
+
+def record_path(source: str, terms: HandoverTerms) -> Path:
+    """Where the user's last statement on a source is remembered."""
+    name = sha256_hex(canonical_json([str(required_signer().key), source, *terms]))
+    return data_folder() / "handovers" / f"{name}.json"
 
 
 def _needs_correction(source: str, previous: CustodyEvent, *, is_different: bool) -> MethodError:

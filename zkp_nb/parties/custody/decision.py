@@ -91,31 +91,32 @@ class Decision:
     def lists_for(self, source: str) -> ResultLists:
         """What the statement on a source says."""
         if self.standing:
-            return ResultLists(self.standing[source].left_out, self.standing[source].unaccepted)
+            return ResultLists.of(self.standing[source])
         own = results_reading(self.method, source)
+        unaccepted = tuple(name for name in self.unaccepted if name in own)
         return ResultLists(
             tuple(
                 LeftOut(result=name, reason=reason) for name, reason in self.left_out.items() if name in own
             ),
-            tuple(name for name in self.unaccepted if name in own),
+            unaccepted,
+            any(finding.is_personal and finding.result in unaccepted for finding in self.open_findings),
         )
 
     def unused_acceptances(self) -> list[str]:
         """The values of `accept` that name a finding which the review does not have."""
         return sorted(self.accept.difference(ACCEPTABLE, (finding.name for finding in self.all_findings)))
 
-    def check_something_is_left(self) -> None:
-        """Raises `MethodError` if the handover would give no result."""
-        if self.left_out.keys() != outputs_by_result(self.method).keys():
-            return
-        todo = "Leave out fewer results."
-        if names := [finding.name for finding in self.findings if finding.kind == "single-people"]:
-            todo = (
-                f"To publish one all the same, add --accept {names[0]} (accept= in Python). "
-                "If the data are not about people, add --person none (person= in Python)."
-            )
-        why = " ".join(map(str, self.findings[:5]))
-        raise MethodError("Every result would be left out, so nothing is signed.", why=why, todo=todo)
+    @property
+    def leaves_nothing(self) -> bool:
+        """Whether every result is left out."""
+        return self.left_out.keys() == outputs_by_result(self.method).keys()
+
+    def analysts_warnings(self) -> list[str] | None:
+        """What `zkp prove` says of the figures; None if it must count their rows itself."""
+        if any(finding.kind == "unreviewed" for finding in self.findings):
+            return None
+        sentences = [*map(str, self.open_findings)]
+        return [*sentences, "Such figures can identify individuals."] if sentences else []
 
     def _relevant_findings(self) -> Iterator[ReviewFinding]:
         for finding in self.all_findings:

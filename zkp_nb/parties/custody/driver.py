@@ -82,7 +82,6 @@ def hand_over(
     *,
     own_sources: Collection[str] | None = None,
     filed: AgreementState | None = None,
-    is_encrypted: bool = False,
 ) -> HandoverOutcome:
     """Checks and signs the tables in some files. Nothing is committed until every check has passed.
 
@@ -90,15 +89,8 @@ def hand_over(
         files: each with the name of its source, if that is given.
         own_sources: the only sources that the files may hold.
         filed: what the agreement's ledger holds, if it names one.
-        is_encrypted: the file for the analyst will be.
     """
-    signer = StatementSigner(
-        project.endorser,
-        method,
-        options.correction,
-        filed.latest if filed else None,
-        is_encrypted=is_encrypted,
-    )
+    signer = StatementSigner(project.endorser, method, options.correction, filed.latest if filed else None)
     terms = terms_for(method, options.organisation, options.period, options.any_method)
     if method and method.setup:
         require_setup(method, project._prover.verification_key())
@@ -186,7 +178,6 @@ def _decide(
         options.show_review(preview)
         decision = ask_about(decision)
         preview = make_preview(trial.method, sources, trial.review, decision, notes)
-    decision.check_something_is_left()
     trial.check_published(preview._covered)
     return preview
 

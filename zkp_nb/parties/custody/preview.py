@@ -196,6 +196,8 @@ def _left_out_sentences(decision: Decision) -> Iterator[str]:
     causes = {finding.result: finding.sentence for finding in decision.findings}
     for name in decision.left_out:
         yield f"Left out: {causes.get(name, f'{fence(name)}.')}"
+    if decision.leaves_nothing:
+        yield "No result remains, so readers get no figure."
 
 
 def _table_lines(table: PublishedTable) -> Iterator[str]:

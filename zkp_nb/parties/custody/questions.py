@@ -35,7 +35,8 @@ def print_findings(preview: HandoverPreview) -> None:
 
 def needs_answer(decision: Decision) -> bool:
     """Whether there is anything to ask. A failed condition may be a mistake that is better corrected first."""
-    return not decision.standing and bool(decision.open_findings or "condition" in decision.left_out.values())
+    may_be_mistaken = decision.leaves_nothing or "condition" in decision.left_out.values()
+    return not decision.standing and bool(decision.open_findings or may_be_mistaken)
 
 
 def ask_about(decision: Decision) -> Decision:

@@ -81,8 +81,8 @@ class Register:
                 return "The custodian took this result off the public pages."
         events = (earlier.event for earlier in state.entries)
         statements = (event.statement for event in events if isinstance(event, HandoverEvent))
-        if any(statement.unaccepted and statement.id in entry.event.handovers for statement in statements):
-            return "The custodian has not cleared all figures of this result for a public page."
+        if any(statement.needs_token and statement.id in entry.event.handovers for statement in statements):
+            return "The custodian has not accepted that this result tells of a single person."
         return ""
 
     def unpublish(self, request: UnpublishRequest, subject: str) -> None:

@@ -145,7 +145,8 @@ def _check_together(
         overlaps = method_overlaps(method, categories)
     except ZkpError as error:
         return failure(str(error))
-    if guards.pop(guarded_output(method)) != [overlap.guard for overlap in overlaps] or any(guards.values()):
+    guarded = guards.pop(guarded_output(method)) if method.outputs else []
+    if guarded != [overlap.guard for overlap in overlaps] or any(guards.values()):
         subjects = "".join(f"{overlap.subject}. " for overlap in overlaps)
         return failure(f"{subjects}The proofs do not have exactly the checks that the method needs.")
     return Finding(
