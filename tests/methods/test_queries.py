@@ -81,6 +81,7 @@ def test_all_problems_have_their_lines(tmp_path):
         ("DESCRIBE stays", ["job_1", "job_2"]),
         ("UPDATE other SET age = 1", ["job_1", "job_2"]),
         ("UPDATE stays SET age = 1", ["job_1"]),
+        ("WITH old AS (SELECT 50) DELETE FROM stays WHERE age > (FROM old)", ["job_1"]),
         ("DELETE FROM main.stays", ["job_1"]),
         ("CREATE OR REPLACE VIEW v AS FROM stays WHERE age > 50", ["job_1"]),
         ("SET default_order = 'DESC'", ["job_1"]),

@@ -169,7 +169,7 @@ def read_source(path: Path, folder: Path) -> SourceText:
         starts.append(len(lines) + 1)
         code, magics = without_magics(cell)
         unknown += [starts[-1] + offset for offset in magics]
-        lines += code
+        lines += _as_valid_python(code)
     return SourceText(name, "\n".join(lines) + "\n", tuple(starts), tuple(unknown), tuple(cells))
 
 
@@ -196,6 +196,12 @@ def without_magics(cell: str) -> tuple[list[str], list[int]]:
         else:
             break
     return lines, unknown
+
+
+def _as_valid_python(cell: list[str]) -> list[str]:
+    """As in Jupyter, a syntax error is raised only when its cell runs."""
+    offset = _first_invalid_line(cell)
+    return cell if offset is None else [*[""] * offset, "raise SyntaxError('This is not valid Python')"]
 
 
 def _first_invalid_line(lines: list[str]) -> int | None:

@@ -109,6 +109,8 @@ def test_an_empty_frame_takes_the_rows_of_an_attribute(job):
     [
         ("out = df.select_dtypes('number').isna().sum().sum()", "refused"),
         ("out = df.sex.count() + sum(df[name].dtype == float for name in df)", "refused"),
+        ("out = df.mean(numeric_only=True).isna().sum()", "refused"),
+        ("out = df.sum(axis=1, numeric_only=True).max()", "same"),
         ("print(df.dtypes); out = df.pay.sum()", "same"),
         (
             "for name in df.select_dtypes(exclude='number'): df[name] = df[name].str.lower()\nout = df.sex.nunique()",
@@ -133,3 +135,39 @@ def test_labelled_codes_may_be_read_as_floats(job):
     spelled = job.make(f"out = ({labels}.astype(str) == '9').sum()", dummy).method
     with pytest.raises(MethodError, match="is read as float64"):
         hand_over(spelled, real)
+
+
+@pytest.mark.parametrize("hours", [[1, 2, 9, 9], [1, 2, 9, None], [1, 2, 9, 0.5]])
+def test_a_code_without_a_label_is_spelled_as_by_pandas(job, hours):
+    code = "out = df.hours.dropna().replace({1: 'few', 2: 'many'}).value_counts().reset_index()"
+    template = job.make(code, DUMMY.assign(hours=[1, 2] * 6)).method.outputs["out"]
+    real = DUMMY.assign(hours=hours * 3)
+    job.run(real)
+    assert {*evaluate(template, {"staff": real})["hours"]} == {*pd.read_csv("out.csv").hours}
+
+
+@pytest.mark.parametrize(
+    "summary", ["describe()", "mean(numeric_only=True)", "groupby('sex').sum(numeric_only=True)"]
+)
+def test_a_written_summary_only_notes_that_it_omits_an_empty_text_column(job, summary):
+    made = job.make(f"out = df.{summary}")
+    assert any("`team` is wholly empty" in line for line in made.report)
+    template = made.method.outputs["out"]
+    assert not compare_table(template, bind_frames({"staff": DUMMY.assign(team=None)}), job.run(DUMMY))
+
+
+@pytest.mark.parametrize(("result", "is_noted"), [("both.pay.sum()", True), ("df.pay.sum()", False)])
+def test_a_written_table_notes_that_an_unknown_column_adds_no_rows(job, result, is_noted):
+    made = job.make(f"both = pd.DataFrame({{'pay': df.pay, 'drawn': df.pay.sample(5)}})\nout = {result}")
+    assert any("could add rows" in line for line in made.report) == is_noted
+
+
+def test_an_object_of_constants_is_not_computed_if_it_can_change(job):
+    code = "from scipy import stats; kde = stats.gaussian_kde([1, 2, 4]); kde.set_bandwidth(3)\n"
+    with pytest.raises(MethodError, match="gaussian_kde"):
+        job.make(code + "out = len(df) * kde(2)[0]")
+
+
+def test_a_call_on_constants_changes_its_argument_once(job):
+    code = "from scipy import linalg; b = np.array([8.0]); x = linalg.solve_triangular([[2.0]], b, overwrite_b=True)\n"
+    job.assert_same(code + "out = len(df) * x[0] + b[0]")

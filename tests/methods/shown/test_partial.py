@@ -54,3 +54,84 @@ def test_dummy_tables_need_not_join(tmp_path):
     assert any("tried with matching values" in line for line in made.report)
     with pytest.raises(ConditionFailed):
         evaluate(made.method.outputs["cell_2"], {"staff": REAL, "floors": floors})
+
+
+def confirmed_cells(method):
+    return [int(name.split("_")[1]) for name, status in statuses(method).items() if status == "confirmed"]
+
+
+@pytest.mark.parametrize(
+    ("cell", "confirmed"),
+    [
+        ("print(misspelt)", [2, 4, 5, 6]),
+        ("1 / 0\nrows.append(2)", [2, 4, 6]),
+        ("misspelt\ndf = df[df.age > 30]", [2, 6]),
+        ("_.dropna(inplace=True)", [2]),
+        ("raise ValueError", [2]),
+        ("df.pay.sum(", [2]),
+        ("exec('rows = []')", [2, 4, 6]),
+        ("exec('list.append(rows, 2)')", [2, 4, 6]),
+        ("exec('rows' + ' = []')", [2]),
+        ("exec('rows.append(df)')\nrows[1]['pay'] = 0", [2, 6]),
+        ("exec('rows.append(df)')\nfor table in rows[1:]: table['pay'] = 0", [2, 6]),
+        ("clean = eval('lambda table: table.dropna(inplace=True)')\nclean(df)", [2, 6]),
+        ("%timeit -n 3 df.pay.sum()", [2, 4, 5, 6]),
+        ("%%timeit\nrows.append(2)", [2, 4, 6]),
+        ("!sort -o staff.csv staff.csv", [2, 4, 5]),
+        ("rows = !ls", [2]),
+        ("%run other.py", [2]),
+        ("for _ in rows:\n    %run other.py\n    print(len(df))", [2]),
+    ],
+)
+def test_an_error_a_magic_or_exec_costs_only_what_it_may_change(tmp_path, cell, confirmed):
+    later = ["df.pay.sum()", "df.pay.sum() + len(rows)", "pd.read_csv('staff.csv').age.sum()"]
+    assert confirmed_cells(make(tmp_path, "rows = [1]\nlen(df)", cell, *later).method) == confirmed
+
+
+@pytest.mark.slow("methods")
+@pytest.mark.usefixtures("short_check")
+def test_the_self_check_goes_on_with_the_cell_after_an_error(tmp_path):
+    cells = [
+        "extra = 1\ntotal = misspelt",
+        "bonus = df['bonus']\nextra = 2",
+        "df.pay.sum()",
+        "len(df) + extra",
+    ]
+    assert confirmed_cells(make(tmp_path, *cells, check=True).method) == [4]
+
+
+@pytest.mark.parametrize("change", ["exec('pay.iloc[0] = 0')", "pay.interpolate('cubic', inplace=True)"])
+def test_an_unknown_change_of_a_column_reaches_its_frame_before_pandas_3(tmp_path, change):
+    method = make(tmp_path, f"pay = df['pay']\n{change};", "df.age.sum()", "df.pay.sum()").method
+    assert confirmed_cells(method) == ([3] if pd.__version__.startswith("2.") else [3, 4])
+
+
+def test_an_unknown_column_may_add_rows_to_a_new_frame(tmp_path):
+    columns = "old = df.pay[df.age > 30]\ncolumns = {'old': old, 'drawn': df.pay.sample(9)}"
+    cells = ["len(pd.DataFrame(columns))", "len(pd.DataFrame(columns, index=old.index))"]
+    assert confirmed_cells(make(tmp_path, columns, *cells).method) == [4]
+
+
+def test_a_summary_fails_its_condition_if_an_empty_text_column_would_be_in_it(tmp_path):
+    changed = [
+        "df.describe()",
+        "df[['desk', 'pay']].describe(include='all')",
+        "df.mean(numeric_only=True)",
+        "df.corr(numeric_only=True)",
+        "df.groupby('sex').sum(numeric_only=True)",
+        "pd.concat([df, df]).mean(numeric_only=True)",
+    ]
+    unchanged = [
+        "df.describe().loc['mean', 'pay']",
+        "df.describe()['pay']",
+        "df[['sex', 'pay']].describe()",
+        "df.groupby('sex').mean(numeric_only=True)['pay']",
+    ]
+    method = make(tmp_path, *changed, *unchanged).method
+    refused = []
+    for code, result in zip(changed + unchanged, method.notebook.results(), strict=True):
+        try:
+            evaluate(method.outputs[result.outputs[0]], {"staff": REAL.assign(desk=None)})
+        except ConditionFailed:
+            refused.append(code)
+    assert refused == changed

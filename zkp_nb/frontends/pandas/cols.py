@@ -307,18 +307,19 @@ def shown_dtype(col: Col) -> Any:
         raise Unsupported(reason)
     categories(col)
     note_type_use(col, is_asked=True)
-    return asked_dtype(col)
+    return dtype_of(as_asked(col))
 
 
-def asked_dtype(col: Col) -> Any:
-    """As `dtype_of`, for code that may treat text unlike numbers; see `TypeUses.texts`."""
+def as_asked(col: Col) -> Col:
+    """The column, for code that may treat text unlike numbers; see `TypeUses.texts`."""
     is_read_text = col.kind == "string" and col.null_is_nan and col.categories is col.domain is None
     if is_general() and is_read_text:
         types = CONTEXT.get().types
         types.texts.update(underlying_names(col.expr))
         if types.takes_texts_for_floats:
-            return np.dtype(float)
-    return dtype_of(col)
+            # All null, but the plan still shows which column it stands for.
+            return case([(is_null(col), number(col))], constant(None))
+    return col
 
 
 def note_type_use(col: Col, *, is_asked: bool = False, is_exact: bool = False) -> None:
@@ -568,6 +569,7 @@ def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
         replace(
             shape,
             is_recoded=variable[0].is_recoded,
+            null_is_nan=kind == "string" and all(col.null_is_nan for col in cols),
             has_inferred_type=kind == "float" and variable[0].has_inferred_type,
             number_kind=number_kind,
         ),

@@ -76,8 +76,9 @@ class DataFrame(Table):
     def select_dtypes(self, include: Any = None, exclude: Any = None) -> Any:
         numbers = pd.DataFrame({"int": [0], "float": [0.0]}).select_dtypes(include, exclude)
         self._require_known_types(is_exact=len(numbers.columns) == 1)
-        numbered = pd.DataFrame({at: pd.Series(dtype=c.asked_dtype(col)) for at, col in enumerate(self.cols)})
-        return self.picked(self.ruler().iloc[:, numbered.select_dtypes(include, exclude).columns.to_numpy()])
+        frame = self.but(cols=[*map(c.as_asked, self.cols)])
+        numbered = pd.DataFrame({at: pd.Series(dtype=c.dtype_of(col)) for at, col in enumerate(frame.cols)})
+        return frame.picked(self.ruler().iloc[:, numbered.select_dtypes(include, exclude).columns.to_numpy()])
 
     def _require_known_types(self, *, is_exact: bool = False) -> None:
         for col in self.cols:
@@ -87,13 +88,15 @@ class DataFrame(Table):
 
     def numeric(self, wanted: bool = True) -> Any:
         """What `numeric_only` leaves."""
-        if wanted:
-            self._require_known_types()
+        if not wanted:
+            return self
+        self._require_known_types()
+        frame = self.but(cols=[*map(c.as_asked, self.cols)])
         numbers = [
             it.kind in c.NUMERIC and it.categories is it.domain is None and not c.holds_objects(it)
-            for it in self.cols
+            for it in frame.cols
         ]
-        return self.picked(self.ruler().loc[:, numbers]) if wanted else self
+        return frame.picked(self.ruler().loc[:, numbers])
 
     def chosen_by_data(self, key: Symbolic) -> Any:
         """A selection of columns that only the data decide: those of the result, if it has no others, or else all."""

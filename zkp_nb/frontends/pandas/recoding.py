@@ -7,11 +7,13 @@ from contextlib import suppress
 from dataclasses import replace
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.formats.plan.expressions import Column, columns_of
 from zkp_nb.frontends.pandas import arithmetic, conditions
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.table import Table
-from zkp_nb.frontends.relations.deferred import underlying_names
+from zkp_nb.frontends.relations.deferred import Measured, definitions_in, underlying_names
+from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT
 
 
@@ -43,10 +45,10 @@ def recoded_numbers(table: Table, original: Col, pairs: Mapping[object, object])
 def labelled_codes(table: Table, codes: Col, pairs: Mapping[object, object]) -> Col | None:
     """The result of `replace` if it gives each code of the dummy data a label. Otherwise None.
 
-    One empty cell makes pandas read the codes as floats, so this does not depend on their type.
+    One empty cell makes pandas read the codes as floats, so this does not require their type.
     """
     context = CONTEXT.get()
-    if not (context.spreads and c.may_be_float(codes)) or codes.masked or table.group_scope:
+    if not (context.spreads and codes.kind == "int" and codes.whole_if) or codes.masked or table.group_scope:
         return None
     if any(constant(new).kind not in ("string", "null") for new in pairs.values()):
         return None
@@ -55,9 +57,25 @@ def labelled_codes(table: Table, codes: Col, pairs: Mapping[object, object]) -> 
     with suppress(ZkpError):
         if context.spreads.peek(table.rows, codes_left.expr).as_python() == 0:
             context.types.labelled.update(underlying_names(codes.expr))
-            places = int(codes.kind == "float")
-            rounded = c.computed("round_even", "float", codes, places)
-            labels = c.mapped(codes, pairs, c.computed("format_number", "string", rounded, places, ""))
+            rounded = c.computed("round_even", "float", codes, 1)
+            whole = c.computed("format_number", "string", c.computed("trunc", "float", codes), 0, "")
+            decimal = c.computed("format_number", "string", rounded, 1, "")
+            spelled = c.case([(_holds_integers(table, codes), whole)], decimal)
+            labels = c.mapped(codes, pairs, spelled)
             is_exact = c.logic("or", [is_labelled, arithmetic.compare("=", codes, rounded)])
             return c.require(is_exact, replace(labels, kind="mixed", number_kind="float"))
     return None
+
+
+def _holds_integers(table: Table, codes: Col) -> Col:
+    """Whether no fraction or empty cell has made floats of the codes, even in a row that is gone by now."""
+    tests = [Col(test, "bool", False) for test in (*codes.whole_if, *codes.int_if)]
+    tests.append(arithmetic.compare("=", conditions.row_count(table, c.is_null(codes)), constant(0)))
+    for fractions in definitions_in(codes.whole_if).values():
+        if isinstance(fractions, Measured) and fractions.measure.arg:
+            source = Rows(fractions.groups)
+            row_count = Col(source.measure("count"), "int", False)
+            for name in sorted(columns_of(fractions.measure.arg)):
+                value_count = Col(source.measure("count", Column(name=name)), "int", False)
+                tests.append(arithmetic.compare("=", value_count, row_count))
+    return c.logic("and", tests)

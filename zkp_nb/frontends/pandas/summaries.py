@@ -248,7 +248,7 @@ def agg(self: Table, func: Any = None, axis: Any = 0, *args: Any, **options: Any
 
 def description(series: Series, percentiles: Any = None) -> dict[str, Col]:
     """The cells of `describe`."""
-    col, over = series.col, series.over()
+    col, over = c.as_asked(series.col), series.over()
     is_time = col.kind == "time" and not col.is_date
     is_numeric = is_time or col.kind in ("int", "float", "duration", "seconds")
     if not is_numeric or col.categories is not None or col.domain or c.holds_objects(col):

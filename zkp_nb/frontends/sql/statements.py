@@ -29,6 +29,7 @@ _DROP: Final = re.compile(rf"drop (?:view|table) if exists (?P<name>{_NAME})")
 _CHANGE: Final = re.compile(
     rf"(?:delete from|update|insert into|drop (?:view|table)(?: if exists)?) (?P<name>{_NAME})(?!\.)"
 )
+_CHANGE_AFTER_WITH: Final = re.compile(r"with .*\) (delete from|insert (into|or)|merge into|update .+ set) ")
 _ONLY_READS: Final = re.compile(r"(describe|show|summarize|pivot|unpivot|values) ")
 _QUERY: Final = re.compile(r"(select|with|from|\() ")
 
@@ -92,7 +93,7 @@ class _Reader:
             start, end = (outline.count(" ", 0, offset) for offset in match.span(group))
             return tokens[start:end]
 
-        if _QUERY.match(outline):
+        if _QUERY.match(outline) and not _CHANGE_AFTER_WITH.match(outline):
             return replace(self._query(line, tokens), is_output=True)
         if match := _CREATE.fullmatch(outline):
             return self._step(line, part(match, "head"), part(match, "query"))

@@ -75,12 +75,22 @@ class Trials:
             # The script may need a plot that was skipped, as when it styles the bars.
             self._shown_request = self._shown_request._replace(draws=True)
             self.dummy_run = self._run({})
+        self._run_past_failing_cells()
         read = self.dummy_run.frames.read
         confidential = {call: frame for call, frame in read.items() if not script.is_public(call.path)}
         self.dummy_run.frames.read = merge_patterns(confidential, method)
         self._frames_in_files = self.dummy_run.frames.read
         self._use_edited_dummies()
         self._time_limit = max(MIN_TIME_LIMIT, 3 * (time.monotonic() - start))
+
+    def _run_past_failing_cells(self) -> None:
+        """A cell that raises by accident must not keep the later ones from being compared."""
+        while (request := self._shown_request) and (failure := self.dummy_run.failure):
+            last = next(reversed(self.dummy_run.shown.statements), None)
+            if failure.is_explicit or not (last and last.cell) or last in request.failing:
+                return
+            self._shown_request = request._replace(failing=(*request.failing, last))
+            self.dummy_run = self._run({})
 
     def _use_edited_dummies(self) -> None:
         read = self.dummy_run.frames.read

@@ -11,7 +11,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from copy import deepcopy
 from pkgutil import resolve_name
+from types import ModuleType
 from typing import Final
 
 import numpy as np
@@ -31,6 +33,7 @@ _IMPURE: Final = re.compile(
     r"(?i)rvs|rand|sampl(e|ing)(?!size)|boot|permutation|monte_?carlo|qmc|simul|goodness_of_fit|dunnett"
     r"|multivariate|plot|(^|\.)(set|_|test$|main$)"
 )
+_CHANGES_OBJECT: Final = re.compile(r"(set|add|insert)_\w+|extend|update")
 _GIVES_TEXT: Final = re.compile(r"urllib\.parse\.(un)?quote(_plus)?|html\.(un)?escape")
 
 
@@ -75,10 +78,11 @@ def computed_call(function: Value, args: Sequence[Value], options: Mapping[str, 
     if any(callable(part) or isinstance(part, Iterator) for part in parts_of(given)):
         return ABSENT
     with suppress(Exception):
-        first, second = (function.resolve()(*args, **options) for _ in range(2))
+        first = function.resolve()(*deepcopy(args), **deepcopy(options))  # It may write into an argument.
+        second = function.resolve()(*args, **options)
         # An option can make a function draw random numbers.
         if _fingerprint(first) == _fingerprint(second):
-            result = _wrap(first, function, function.path)
+            result = _wrap(second, function, function.path)
             return ABSENT if path and isinstance(result, Computable) else result
     return ABSENT
 
@@ -94,5 +98,7 @@ def _wrap(value: Value, origin: Foreign, path: str) -> Value:
         for part in parts_of(value)
     ):
         return value
+    if not isinstance(value, ModuleType) and any(map(_CHANGES_OBJECT.fullmatch, dir(value))):
+        return ABSENT
     is_immutable = path.startswith(("scipy.", "statsmodels.")) or callable(value)
     return Computable(origin, path, lambda: value) if is_immutable else ABSENT

@@ -128,6 +128,7 @@ def _write_whole(path: Path, data: Value, encoding: str | None = None, **_: Valu
 
 def path_of(file: Value) -> Path | None:
     """The absolute path that a value names; None if the data or unknown code decide it."""
+    current().require_known_files()
     if isinstance(file, OpenFile):
         return file.path
     file = file.real if isinstance(file, Foreign) else file

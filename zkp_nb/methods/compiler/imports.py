@@ -48,16 +48,16 @@ def run_module(name: str, spec: ModuleSpec) -> ModuleType:
         sys.modules[name] = module  # `dataclass` and `typing` look for it there.
     if spec.origin is None:
         return module
+    session.require_known_files()
     text = read_source(Path(spec.origin), session.script.folder)
     if name.partition(".")[0] in session.compiled_libraries:
         session.library_files.add(spec.origin)
     else:
         session.texts[spec.origin] = text
-    for line in text.unknown_magics:
-        cause = "This magic or shell command may change the result."
-        session.problems.append(Problem(text.location(line), cause, "Write it in Python, or remove it."))
+    is_marked = name == "__main__" and session.script.shown.is_on
+    if not is_marked:
+        session.problems += (magic_problem(text, line) for line in text.unknown_magics)
     try:
-        is_marked = name == "__main__" and session.script.shown.is_on
         code, constants = compile_code(text.code, spec.origin, text if is_marked else None)
     except SyntaxError as error:
         session.problems.append(
@@ -67,6 +67,12 @@ def run_module(name: str, spec: ModuleSpec) -> ModuleType:
     session.constants |= constants
     exec(code, vars(module))  # noqa: S102 - the user asked to run it
     return module
+
+
+def magic_problem(text: SourceText, line: int) -> Problem:
+    """That of one of the `unknown_magics`."""
+    cause = "This magic or shell command may change the result."
+    return Problem(text.location(line), cause, "Write it in Python, or remove it.")
 
 
 def find_local(name: str) -> ModuleSpec | None:

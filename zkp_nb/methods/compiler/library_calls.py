@@ -6,6 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, ItemsView, Mapping, Sequence, ValuesView
 from dataclasses import replace
 from types import GeneratorType
+from typing import Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -52,6 +53,9 @@ from zkp_nb.methods.compiler.values import (
     parts_of,
     unknowns_in,
 )
+
+UNKNOWN_ROWS: Final = "A column of this frame cannot be compiled, and its index could add rows to the others."
+"""The problem of `DataFrame({"a": known, "b": unknown})`. With `Session.assumes_rows`, it is only a note."""
 
 
 class LibraryError(BaseException):
@@ -217,6 +221,8 @@ def call_stand_in(
         if args and isinstance(args[0], dict) and is_open(args[0]) and name in ("DataFrame", "from_dict"):
             return _frame_of_dictionary(given[0], *given[1:], **named)
         result = function(*given, **named)
+        if name == "DataFrame" and isinstance(result, Table):
+            _require_known_rows(*given, **named)
         if (
             isinstance(result, GroupBy)
             and name == "groupby"
@@ -243,6 +249,17 @@ def call_stand_in(
             return flow.distribute(call_with, *entries)
     owners = [function.owner] if isinstance(function, Bound) else []
     return in_library(f"`{name}`", operation, changed, [*owners, *args, *options.values()])
+
+
+def _require_known_rows(data: Value = None, index: Value = None, *_: Value, **__: Value) -> None:
+    """Takes the arguments of `pd.DataFrame`."""
+    columns = data.values() if isinstance(data, dict) and index is None else ()
+    if unknowns := [column for column in columns if isinstance(column, Unknown)]:
+        session = current()
+        rewrite = "Make the frame of the other columns, and then assign this one."
+        if not session.assumes_rows:
+            raise Unsupported(session.joint_reason([*unknowns, session.unknown(UNKNOWN_ROWS, rewrite)]))
+        session.assumptions.append(f"{session.location()}: {UNKNOWN_ROWS} The method adds none. {rewrite}")
 
 
 def _has_chosen_expressions(entries: Value) -> bool:

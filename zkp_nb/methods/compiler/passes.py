@@ -18,6 +18,8 @@ from typing import Final
 
 from pydantic import ValidationError
 
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
@@ -30,11 +32,12 @@ from zkp_nb.methods.advice import with_advice
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, CompiledResult, Problem
 from zkp_nb.methods.compiler.execution import executed
 from zkp_nb.methods.compiler.guards import TooManyPaths
+from zkp_nb.methods.compiler.library_calls import UNKNOWN_ROWS
 from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
 from zkp_nb.methods.compiler.probing import relevant_pivots
 from zkp_nb.methods.compiler.pure_libraries import libraries_to_compile, with_library_cause
 from zkp_nb.methods.compiler.restriction_search import least_restricted
-from zkp_nb.methods.compiler.schema.empty_columns import value_guards
+from zkp_nb.methods.compiler.schema.empty_columns import harmless_additions, value_guards
 from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session, Site
 from zkp_nb.methods.compiler.shown.results import draft_shown, without_dummy_texts
 from zkp_nb.methods.compiler.sources import DummyFiles, compile_with_sources
@@ -92,6 +95,11 @@ class _Run:
         return [*self.problems, *shown, *(problem for draft in drafts for problem in draft.problems)]
 
     @property
+    def written(self) -> set[Path]:
+        """The outputs that belong to no shown result."""
+        return self.drafts.keys() - {path for compiled in self.shown for path in compiled.outputs}
+
+    @property
     def whole_outputs(self) -> set[Path]:
         """Those that compile, without texts that lack a line."""
         partial_texts = {path for compiled in self.shown if compiled.omitted for path in compiled.outputs}
@@ -111,7 +119,9 @@ class _Passes:
         self._guards: dict[Path, list[op.Plan]] = {}
         self._skipped: dict[int, Problem] = {}
         self._library_problems: list[Problem] = []
+        self._assumes_rows = False
         self._first = self._with_libraries(self._past_stops(least_restricted(self._run)))
+        self._assume_rows_if_needed()
         self._restrictions = self._first.session.restrictions
         self._guard_against_empty_columns()
         self._with_rare_categories: set[Path] = set()
@@ -154,8 +164,7 @@ class _Passes:
         for _ in range(_MAX_SKIPPED):
             line = best.session.unfinished_line
             problems = best.session.problems
-            # Where the script itself fails, Python would not go on either.
-            if not (line and problems) or problems[-1].cause.startswith("The script fails"):
+            if not (line and problems):
                 break
             self._skipped = {**self._skipped, line: problems[-1]}
             trial = least_restricted(self._run)
@@ -178,6 +187,19 @@ class _Passes:
         self._libraries = best.session.compiled_libraries
         return best
 
+    def _assume_rows_if_needed(self) -> None:
+        """Where `UNKNOWN_ROWS` would cost a written table or all results, it becomes a note."""
+        run = self._first
+        problems = [
+            *run.problems,
+            *(problem for path in run.written for problem in run.drafts[path].problems),
+        ]
+        if not run.whole_outputs:
+            problems += run.all_problems
+        if any(problem.cause == UNKNOWN_ROWS for problem in problems):
+            self._assumes_rows = True
+            self._first = self._with_libraries(least_restricted(self._run))
+
     def _guard_against_empty_columns(self) -> None:
         """See `schema.empty_columns`."""
         asked = self._first.session.types.texts
@@ -188,9 +210,20 @@ class _Passes:
             if plan := self._first.plan_of(path):
                 probed = probe.plan_of(path)
                 with suppress(ZkpError):  # `_compiled` reports a plan that is not valid.
-                    plans = self._canonical(plan), probed and self._canonical(probed)
-                    self._guards[path] = [*value_guards(*plans, asked, self._files.files)]
+                    self._guard_output(path, self._canonical(plan), probed and self._canonical(probed))
         self._first = replace(self._first, drafts=self._with_guards(self._first.drafts))
+
+    def _guard_output(self, path: Path, plan: op.Project, probed: op.Project | None) -> None:
+        session = self._first.session
+        asked = session.types.texts
+        self._guards[path] = [*value_guards(plan, probed, asked, self._files.files)]
+        may_stop_job = self._guards[path] and path in self._first.written
+        if may_stop_job and probed and (names := harmless_additions(plan, probed, asked, self._files)):
+            del self._guards[path]
+            session.assumptions.append(
+                f"{self._first.drafts[path].location}: If {listed(map(fence, names), 'or')} is wholly empty, pandas "
+                "takes it for numbers, but this table still leaves it out. Select the columns by name to avoid that."
+            )
 
     def _with_guards(self, drafts: Mapping[Path, Draft]) -> dict[Path, Draft]:
         guarded = {**drafts}
@@ -215,6 +248,7 @@ class _Passes:
             restrictions=restrictions,
             compiled_libraries=self._libraries,
             skipped=self._skipped,
+            assumes_rows=self._assumes_rows,
             types=TypeUses(takes_texts_for_floats=takes_texts_for_floats),
         )
 

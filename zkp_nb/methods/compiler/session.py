@@ -95,6 +95,9 @@ class Session:
             `texts`, so a location is always a line of the script.
         shadows: see `public_polars`.
         skipped: by their lines, the top-level statements that this run skips, each with its problem.
+        skipped_to: the last line that it has skipped.
+        shell_command: the problem of one that has run, after which no file is known.
+        assumes_rows: see `UNKNOWN_ROWS`.
         unfinished_line: that of the running top-level statement, if shown results are outputs.
     """
 
@@ -139,6 +142,9 @@ class Session:
     library_files: set[str] = field(default_factory=set)
     shadows: dict[int, tuple[Value, Value]] = field(default_factory=dict)
     skipped: Mapping[int, Problem] = field(default_factory=dict)
+    skipped_to: int = 0
+    shell_command: Problem | None = None
+    assumes_rows: bool = False
     unfinished_line: int = 0
     restrictions: frozenset[Site] = frozenset()
     sites: set[Site] = field(default_factory=set)
@@ -226,6 +232,11 @@ class Session:
         """Ends the run, for a problem whose effects cannot be contained."""
         self.problems += self.causes[self.reason(cause, rewrite)]
         raise Stop
+
+    def require_known_files(self) -> None:
+        """Ends the run if a shell command may have changed files."""
+        if self.shell_command:
+            self.stop(self.reason_for(self.shell_command))
 
     def note_sides(self) -> None:
         """Notes the branches around the running line."""

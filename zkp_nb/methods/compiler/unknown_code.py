@@ -9,6 +9,9 @@ from contextlib import suppress
 from functools import partial
 from typing import Final
 
+from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE, opaque
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import flow, heap
 from zkp_nb.methods.compiler.constant_tables import is_constant_table
@@ -72,12 +75,12 @@ def is_in_place(options: Mapping[str, Value]) -> bool:
     return any(flag is not False and flag is not None for flag in flags)
 
 
-def spoil_all(values: Iterable[Value], unknown: Unknown) -> None:
-    """Makes objects unknown, with all that they hold or may be."""
+def spoil_all(values: Iterable[Value], unknown: Unknown, *, with_frames: bool = True) -> None:
+    """Makes objects unknown, with all that they hold or may be; `with_frames`, also where a series is a column."""
     for part in [*parts_of([*values])][1:]:
         if isinstance(part, Foreign):
             aliases, part.aliases = part.aliases, ()
-            spoil_all(aliases, unknown)
+            spoil_all(aliases, unknown, with_frames=with_frames)
         elif is_constant_table(part):
             rebind(part, unknown)
         elif not (is_scalar(part) or callable(part) or isinstance(part, Choice | Unknown)):
@@ -85,6 +88,17 @@ def spoil_all(values: Iterable[Value], unknown: Unknown) -> None:
             spoil(part, Foreign(current().reason(unknown.reason)))
             if isinstance(before, heap.StandInState):
                 note_change(part, before)
+                if with_frames:
+                    _spoil_column(before.fields.get("taken_from"), unknown)
+
+
+def _spoil_column(taken_from: object, unknown: Unknown) -> None:
+    """Before pandas 3, a change of a series reaches the frame that it was taken from."""
+    match taken_from:
+        case tuple([DataFrame() as frame, label]) if not COPY_ON_WRITE and label in frame.columns:
+            before = heap.read(frame)
+            frame.put(label, Scalar(opaque(current().reason(unknown.reason))))
+            note_change(frame, before)
 
 
 def derive(
@@ -138,7 +152,10 @@ def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str,
     if not known.is_display or known.aliases:
         run_callbacks([*given, *known.aliases], known)
         if not known.only_reads or known.name in CHANGE_ARGUMENTS or is_in_place(options):
-            spoil_all(given, known if known.only_reads else _possibly_changed(known))
+            # A function that is merely given `df.pay` is taken to leave `df` as it is.
+            spoil_all(
+                given, known if known.only_reads else _possibly_changed(known), with_frames=known.only_reads
+            )
     if known.name in MUTATORS or is_in_place(options):
         spoil_all([known], known)
     if known.real is not ABSENT and _READS.fullmatch(known.name):

@@ -123,7 +123,15 @@ class ShownCapture:
             }
             self._expressions = {node.lineno for node in tree.body} - changing
         tree = ast.fix_missing_locations(_CallMarker().visit(tree))
-        return compile(mark_statements(tree, text) if is_main else tree, file, "exec", dont_inherit=True)
+        if is_main:
+            tree = mark_statements(tree, text)
+            tree.body = [node for node in tree.body if not self._follows_error(text.location(node.lineno))]
+        return compile(tree, file, "exec", dont_inherit=True)
+
+    def _follows_error(self, location: Location) -> bool:
+        return any(
+            error.cell == location.cell and error.line < location.line for error in self._request.failing
+        )
 
     def statement(self, line: int) -> ShownCapture:
         """Starts a top-level statement."""
@@ -143,7 +151,8 @@ class ShownCapture:
         """The run goes on after an error in a statement that only shows something, so that later ones are compared."""
         if error is not None and (failure := self._describe(error)).is_error:
             self.run.statements[self._statement] = failure
-        return isinstance(error, Exception) and (self._request.is_repeat or not self._may_have_changed)
+        is_expected = self._request.is_repeat or self._statement in self._request.failing
+        return isinstance(error, Exception) and (is_expected or not self._may_have_changed)
 
     def display(self, value: object) -> None:
         """The value of a cell."""

@@ -25,11 +25,13 @@ class ShownRequest(NamedTuple):
         last: the last top-level statement to run. Its file is the script's main one.
         draws: whether to make all plotting calls, and read their charts. They take most of a notebook's time.
         is_repeat: the user has run it on the same data. It then has no network, and goes on after any error.
+        failing: statements of a notebook that raise. As in Jupyter, each ends only its cell.
     """
 
     last: Location
     draws: bool = False
     is_repeat: bool = False
+    failing: tuple[Location, ...] = ()
 
 
 class RealShowing(NamedTuple):

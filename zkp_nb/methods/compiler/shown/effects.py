@@ -9,6 +9,7 @@ A statement at which the compiler gives up then costs only the results that need
 from __future__ import annotations
 
 import ast
+import builtins
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from types import FunctionType
@@ -31,7 +32,7 @@ _UNBOUNDED_NODES: Final = (
 )  # fmt: skip
 _UNBOUNDED_NAMES: Final = re.compile(
     r"exec|eval|globals|locals|vars|[sg]etattr|delattr|open|exit|quit|input|__\w+|\w*options?|save\w*|tofile"
-    r"|plot\w*|hist|boxplot"
+    r"|plot\w*|hist|boxplot|get_ipython"
 )
 """They may end the script, or change files, settings, charts or any variable."""
 
@@ -40,16 +41,31 @@ _MAKES_NEW_OBJECT: Final = ("zeros", "ones", "empty", "full", "copy")
 
 
 class Effects(NamedTuple):
-    """The global names that a statement may read and assign, and those whose objects it may change."""
+    """The global names that a statement may read and assign, and those whose objects it may change.
+
+    Attributes:
+        may_make_mutator: an assigned value may be a function that changes its argument.
+    """
 
     read: set[str]
     assigned: set[str]
     changed: set[str]
+    may_make_mutator: bool
 
 
-def effects_of(module: ast.Module, line: int, variables: Mapping[str, Value]) -> Effects | None:
-    """Those of the statements on a line, which have not run yet. None if they cannot be bounded."""
-    own = [node for statement in module.body if statement.lineno == line for node in ast.walk(statement)]
+def parse_statements(code: str) -> list[ast.stmt]:
+    """Empty if it is not valid Python."""
+    try:
+        return ast.parse(code).body
+    except SyntaxError:
+        return []
+
+
+def effects_of(
+    statements: Sequence[ast.stmt], module: ast.Module, variables: Mapping[str, Value]
+) -> Effects | None:
+    """Those of statements that have not run yet. None if they cannot be bounded."""
+    own = [node for statement in statements for node in _walk_with_literal_code(statement)]
     if any(isinstance(node, ast.FunctionDef) for node in own):
         return None
     nodes = [*own]
@@ -64,6 +80,8 @@ def effects_of(module: ast.Module, line: int, variables: Mapping[str, Value]) ->
                 nodes += (part for definition in definitions for part in ast.walk(definition))
             elif not all(map(_is_passive, parts_of(variables[name]))):
                 return None
+    if _may_use_hidden_name(nodes, module, variables):
+        return None
     changed: set[str] = set()
     for target in _changed_objects(nodes):
         is_exact = isinstance(target, ast.Name) and _is_never_an_alias(target.id, nodes)
@@ -71,7 +89,31 @@ def effects_of(module: ast.Module, line: int, variables: Mapping[str, Value]) ->
     if any(isinstance(variables[name], Module) for name in changed):
         return None
     assigned = {node.id for node in own if isinstance(node, ast.Name) and not isinstance(node.ctx, ast.Load)}
-    return Effects(read, assigned, changed)
+    has_function = any(isinstance(node, ast.FunctionDef | ast.Lambda) for node in nodes)
+    return Effects(read, assigned, changed, has_function and any(_changed_objects(nodes)))
+
+
+def _walk_with_literal_code(node: ast.AST) -> Iterator[ast.AST]:
+    """As `ast.walk`, with the code of `exec("...")` in the place of that call."""
+    children: Sequence[ast.AST] = [*ast.iter_child_nodes(node)]
+    match node:
+        case ast.Call(func=ast.Name(id="exec" | "eval"), args=[ast.Constant(value=str(code))], keywords=[]):
+            children = parse_statements(code) or children
+    yield node
+    for child in children:
+        yield from _walk_with_literal_code(child)
+
+
+def _may_use_hidden_name(
+    nodes: Sequence[ast.AST], module: ast.Module, variables: Mapping[str, Value]
+) -> bool:
+    """Whether a name that is undefined here may come from Jupyter's history, or from `import *`."""
+    names = [node for node in nodes if isinstance(node, ast.Name)]
+    bound = {node.id for node in names if isinstance(node.ctx, ast.Store)}
+    bound |= {node.arg for node in nodes if isinstance(node, ast.arg)}
+    undefined = {node.id for node in names} - {*bound, *variables, *vars(builtins)}
+    has_star = any(isinstance(node, ast.alias) and node.name == "*" for node in ast.walk(module))
+    return any(has_star or name == "Out" or name.startswith("_") for name in undefined)
 
 
 def _definitions_of(
@@ -125,10 +167,14 @@ def _changed_objects(nodes: Sequence[ast.AST]) -> Iterator[ast.AST]:
                 yield node.target
             case ast.Attribute(attr=name) if name in CHANGE_ARGUMENTS:
                 yield node
-            case ast.Attribute(attr=name) if name in MUTATORS:
-                yield node.value
-            case ast.keyword(arg="inplace" | "in_place" | "out" | None):
+            case ast.Attribute(value=ast.Name(id="list" | "dict" | "set"), attr=name) if name in MUTATORS:
                 yield node
+            case ast.Attribute(attr=name) if name in (*MUTATORS, "partition", "symmetric_difference_update"):
+                yield node.value
+            case ast.keyword(arg="inplace" | "in_place" | "out" | "copy" | "overwrite_input" | None):
+                yield node
+            case ast.Call(func=ast.Attribute(attr=name)) if isinstance(vars(np).get(name), np.ufunc):
+                yield from node.args[vars(np)[name].nin :]  # These are its `out`.
 
 
 def _is_never_an_alias(name: str, nodes: Sequence[ast.AST]) -> bool:

@@ -13,7 +13,7 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.methods.compiler import flow, hooks
 from zkp_nb.methods.compiler.charts.observing import observe_assignment, observe_attribute, observe_operation
 from zkp_nb.methods.compiler.modules import Module
-from zkp_nb.methods.compiler.session import Stop, current
+from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.shown.calls import (
     METHODS,
     Member,
@@ -94,8 +94,6 @@ def _run_statement(line: int, body: Callable[[object], None]) -> None:
     if text.location(line).cell != log.statement.cell:
         log.canvas.end_cell(text.location(line).cell)
     log.statement = text.location(line)
-    if any(magic <= line for magic in text.unknown_magics):
-        raise Stop
     log.is_hidden = bool(text.cells) and text.cells[log.statement.cell - 1].lstrip().startswith("%%capture")
     # A path that exits finishes the statement too, or what it has shown would be lost.
     with flow.entered(flow.Join("finally", cleanup=finish_statement)):

@@ -1,48 +1,119 @@
-"""Skips a top-level statement at which an earlier run gave up, so that the results after it are compiled."""
+"""Skips top-level statements, so that the results after them are compiled.
+
+These are magics, a statement at which an earlier run gave up, and the rest of a cell that raises an error.
+"""
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Callable
+import re
+from collections.abc import Callable, Sequence
+from functools import lru_cache
+from typing import Final
 
 import numpy as np
 
+from zkp_nb.methods.compilation import Problem
 from zkp_nb.methods.compiler import flow
+from zkp_nb.methods.compiler.imports import magic_problem
+from zkp_nb.methods.compiler.merging import spoil
 from zkp_nb.methods.compiler.session import current
-from zkp_nb.methods.compiler.shown.effects import effects_of
+from zkp_nb.methods.compiler.shown.effects import effects_of, parse_statements
 from zkp_nb.methods.compiler.shown.log import LOG
 from zkp_nb.methods.compiler.unknown_code import rebind, spoil_all
 from zkp_nb.methods.compiler.values import Foreign, parts_of
 from zkp_nb.methods.script import SourceText
 
+_SHELL: Final = re.compile(r"(!|%%(bash|sh|writefile)\b(?!.*--))[^{\n]*$", re.MULTILINE)
+"""Commands that can change only files. Braces would run Python, and options may assign variables."""
+
+_TIMED: Final = re.compile(r"(?s)%%?timeit(?: +-[nrp] *\d+)*\s+([^-\s].*)")
+
 
 def run_or_skip(text: SourceText, line: int, body: Callable[[object], None]) -> None:
     """Runs the statement on a line, or makes all that it may change unknown."""
     session = current()
+    if text.unknown_magics:
+        _skip_magics(text, line)
+    if line <= session.skipped_to:
+        return
     session.unfinished_line = line
-    if line in session.skipped:
-        _skip(text, line, session.reason_for(session.skipped[line]))
+    if problem := session.skipped.get(line):
+        statements = _skipped_statements(text, line, problem)
+        _skip(text, statements, problem)
+        session.skipped_to = statements[-1].lineno
+        session.fallible.update(text.location(statement.lineno) for statement in statements)
     else:
         body(None)
     session.unfinished_line = 0
 
 
-def _skip(text: SourceText, line: int, reason: str) -> None:
+@lru_cache(maxsize=1)
+def _module_of(text: SourceText) -> ast.Module:
+    return ast.parse(text.code)
+
+
+def _skipped_statements(text: SourceText, line: int, problem: Problem) -> list[ast.stmt]:
+    """Empty if nothing runs after them, as after an error outside a notebook."""
+    later = [statement for statement in _module_of(text).body if statement.lineno >= line]
+    if not problem.cause.startswith("The script fails"):
+        return [statement for statement in later if statement.lineno == line]
+    cell = text.location(line).cell
+    return [statement for statement in later if cell and text.location(statement.lineno).cell == cell]
+
+
+def _skip_magics(text: SourceText, line: int) -> None:
+    """Takes account of those in a statement, before it runs."""
     session = current()
+    end = max(statement.end_lineno or line for statement in _module_of(text).body if statement.lineno == line)
+    for magic in (magic for magic in text.unknown_magics if line <= magic <= end):
+        problem = magic_problem(text, magic)
+        cell = text.cells[problem.location.cell - 1]
+        is_whole_cell = cell.lstrip().startswith("%%")
+        command = cell if is_whole_cell else re.split(r"\r\n?|\n", cell)[problem.location.line - 1]
+        if _SHELL.match(command.strip()) and not _has_files_in_use():
+            session.shell_command = problem
+            LOG.get().show("value", [Foreign(session.reason_for(problem))])
+        elif magic == line and (timed := _TIMED.fullmatch(command.strip())):
+            _skip(text, parse_statements(timed[1]), problem)
+        else:
+            session.stop(session.reason_for(problem))
+
+
+def _has_files_in_use() -> bool:
+    """Whether the script has written a file, or may still read from one that it has named."""
+    session = current()
+    is_lazy = any(
+        re.search(r"\b(scan_\w+|duckdb|sqlite3|open|chunksize|ExcelFile)\b", text.code)
+        for text in session.texts.values()
+    )
+    return bool(session.written or session.changed_files or is_lazy)
+
+
+def _skip(text: SourceText, statements: Sequence[ast.stmt], problem: Problem) -> None:
+    session = current()
+    reason = session.reason_for(problem)
     variables = vars(session.modules["__main__"])
-    effects = effects_of(ast.parse(text.code), line, variables)
+    effects = effects_of(statements, _module_of(text), variables) if statements else None
     if effects is None:
         session.stop(reason)
-    arrays = [
-        part
-        for part in parts_of([variables[name] for name in effects.changed])
-        if isinstance(part, np.ndarray)
-    ]
+    _forget_arrays([variables[name] for name in effects.changed], reason)
+    aliases = [variables[name] for name in sorted(effects.read)]
+    changed = [*parts_of([variables[name] for name in effects.changed])][1:]
+    spoil_all(changed, Foreign(reason))
+    for part in changed:
+        if id(part) in session.shadows:
+            session.shadows.clear()
+        if isinstance(part, list | dict):  # It may now hold a table, which later code can change through it.
+            spoil(part, Foreign(reason, aliases=aliases))
+    for name in effects.assigned:
+        variables[name] = Foreign(reason, aliases=aliases, only_reads=not effects.may_make_mutator)
+    LOG.get().show("value", [Foreign(reason)])
+
+
+def _forget_arrays(values: Sequence[object], reason: str) -> None:
+    """Makes the arrays in these values unknown, with all that share their memory."""
+    arrays = [part for part in parts_of(values) if isinstance(part, np.ndarray)]
     for target in flow.snapshot().targets:
         if isinstance(target, np.ndarray) and any(np.may_share_memory(target, array) for array in arrays):
             rebind(target, Foreign(reason))
-    spoil_all([variables[name] for name in effects.changed], Foreign(reason))
-    aliases = [variables[name] for name in sorted(effects.read)]
-    variables.update({name: Foreign(reason, aliases=aliases) for name in effects.assigned})
-    session.fallible.add(text.location(line))
-    LOG.get().show("value", [Foreign(reason)])
