@@ -171,3 +171,13 @@ def test_an_object_of_constants_is_not_computed_if_it_can_change(job):
 def test_a_call_on_constants_changes_its_argument_once(job):
     code = "from scipy import linalg; b = np.array([8.0]); x = linalg.solve_triangular([[2.0]], b, overwrite_b=True)\n"
     job.assert_same(code + "out = len(df) * x[0] + b[0]")
+
+
+def test_groups_see_a_column_that_is_assigned_later(job):
+    job.assert_same("""
+        groups = df.groupby('sex')
+        earlier = groups.pay
+        df['pay'] = df.pay.clip(upper=75)
+        df['extra'] = df.hours + 1
+        out = groups['pay'].sum() + groups.extra.max() + earlier.max()
+    """)

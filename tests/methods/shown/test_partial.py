@@ -100,15 +100,27 @@ def test_the_self_check_goes_on_with_the_cell_after_an_error(tmp_path):
     assert confirmed_cells(make(tmp_path, *cells, check=True).method) == [4]
 
 
-@pytest.mark.parametrize("change", ["exec('pay.iloc[0] = 0')", "pay.interpolate('cubic', inplace=True)"])
-def test_an_unknown_change_of_a_column_reaches_its_frame_before_pandas_3(tmp_path, change):
-    method = make(tmp_path, f"pay = df['pay']\n{change};", "df.age.sum()", "df.pay.sum()").method
-    assert confirmed_cells(method) == ([3] if pd.__version__.startswith("2.") else [3, 4])
+@pytest.mark.parametrize(
+    "change",
+    ["top = df.iloc[:5]\nexec('top.iloc[0, 4] = 0')", "df['pay'].interpolate('cubic', inplace=True)"],
+)
+def test_an_unknown_change_of_a_view_reaches_its_frame_before_pandas_3(tmp_path, change):
+    method = make(tmp_path, "len(df)", f"{change};", "df.pay.sum()").method
+    assert confirmed_cells(method) == ([2] if pd.__version__.startswith("2.") else [2, 4])
+
+
+def test_a_skipped_change_of_a_frame_reaches_its_groups(tmp_path):
+    cells = ["groups = df.groupby('sex')\ngroups.pay.sum()", "exec('df.pay = 0')", "groups.pay.sum()"]
+    assert confirmed_cells(make(tmp_path, *cells).method) == [2]
 
 
 def test_an_unknown_column_may_add_rows_to_a_new_frame(tmp_path):
     columns = "old = df.pay[df.age > 30]\ncolumns = {'old': old, 'drawn': df.pay.sample(9)}"
-    cells = ["len(pd.DataFrame(columns))", "len(pd.DataFrame(columns, index=old.index))"]
+    cells = [
+        "len(pd.DataFrame(columns))",
+        "len(pd.DataFrame(columns, index=old.index))",
+        "len(pd.DataFrame.from_dict(columns))",
+    ]
     assert confirmed_cells(make(tmp_path, columns, *cells).method) == [4]
 
 

@@ -54,6 +54,7 @@ class GroupBy(Symbolic):
         whole: the table with all columns.
         table: the selected columns.
         is_data: false for rows that were added so that a group without data exists.
+        origin: the script's own frame. pandas selects columns from it as they are then.
     """
 
     whole: Table
@@ -64,9 +65,17 @@ class GroupBy(Symbolic):
     drops_nulls: bool = True
     group_keys: bool = True
     is_data: Col | None = None
+    origin: Table | None = None
 
     def __getitem__(self, key: Any) -> GroupBy:
-        return replace(self, table=self.whole.column(key).but())
+        whole = self._current_whole()
+        return replace(self, whole=whole, table=whole.column(key).but())
+
+    def _current_whole(self) -> Table:
+        """With the columns that were assigned after `groupby`."""
+        if isinstance(self.origin, DataFrame) and self.origin.rows == self.whole.rows:
+            return self.whole.but(columns=self.origin.columns, cols=self.origin.cols)
+        return self.whole
 
     def __getattr__(self, name: str) -> Any:
         if name in REDUCTIONS or name in UNPROVEN:
@@ -86,7 +95,7 @@ class GroupBy(Symbolic):
         return f"pandas.api.typing:{'Series' if isinstance(self.table, Series) else 'DataFrame'}GroupBy"
 
     def attribute(self, name: str) -> Any:
-        is_column = name in self.whole.columns and not hasattr(DataFrameGroupBy, name)
+        is_column = name in self._current_whole().columns and not hasattr(DataFrameGroupBy, name)
         return self[name] if is_column else getattr(self, name)
 
     def __iter__(self) -> Iterator[tuple[Any, Any]]:
@@ -595,7 +604,7 @@ def groupby(
         ]
         table = self.picked(self.ruler().loc[:, left])
         table.__dict__["unselected"] = table.cols
-    found = GroupBy(self.but(), table, keys, as_index, sort, dropna, group_keys)
+    found = GroupBy(self.but(), table, keys, as_index, sort, dropna, group_keys, origin=self)
     if len(keys) == 1 and isinstance(given[0], Grouper) and given[0].freq is not None:
         return found.padded(lambda: every_interval(self, given[0]))
     return found if observed else found.with_every_category()

@@ -223,6 +223,8 @@ def call_stand_in(
         result = function(*given, **named)
         if name == "DataFrame" and isinstance(result, Table):
             _require_known_rows(*given, **named)
+        elif name == "from_dict" and isinstance(result, Table):
+            _require_known_rows(*given[:1] or [named["data"]])
         if (
             isinstance(result, GroupBy)
             and name == "groupby"

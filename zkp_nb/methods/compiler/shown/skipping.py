@@ -7,12 +7,15 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import lru_cache
 from typing import Final
 
 import numpy as np
 
+from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
+from zkp_nb.frontends.pandas.groupby import GroupBy
+from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.methods.compilation import Problem
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.imports import magic_problem
@@ -100,7 +103,7 @@ def _skip(text: SourceText, statements: Sequence[ast.stmt], problem: Problem) ->
     _forget_arrays([variables[name] for name in effects.changed], reason)
     aliases = [variables[name] for name in sorted(effects.read)]
     changed = [*parts_of([variables[name] for name in effects.changed])][1:]
-    spoil_all(changed, Foreign(reason))
+    spoil_all([*changed, *_views_of(changed)], Foreign(reason))
     for part in changed:
         if id(part) in session.shadows:
             session.shadows.clear()
@@ -109,6 +112,17 @@ def _skip(text: SourceText, statements: Sequence[ast.stmt], problem: Problem) ->
     for name in effects.assigned:
         variables[name] = Foreign(reason, aliases=aliases, only_reads=not effects.may_make_mutator)
     LOG.get().show("value", [Foreign(reason)])
+
+
+def _views_of(changed: Sequence[object]) -> Iterator[object]:
+    """The group-bys of these tables. Before pandas 3, any table with one of their columns may share its memory."""
+    tables = [part for part in changed if isinstance(part, Table)]
+    exprs = {col.expr for table in tables for col in table.cols if not COPY_ON_WRITE}
+    for target in flow.snapshot().targets:
+        if isinstance(target, GroupBy) and any(target.origin is table for table in tables):
+            yield target
+        if isinstance(target, Table) and any(col.expr in exprs for col in target.cols):
+            yield target
 
 
 def _forget_arrays(values: Sequence[object], reason: str) -> None:
