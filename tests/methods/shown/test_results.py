@@ -170,7 +170,7 @@ def test_a_result_that_cannot_be_compiled_does_not_refuse_the_others(tmp_path):
     made = make(tmp_path, *cells, without=("cell_4",))
     assert [name for name, status in statuses(made.method).items() if status == "confirmed"] == ["cell_3"]
     assert len(statuses(made.method)) == 5
-    assert any(line.startswith("Not confirmed: cell_5.") and "`exec`" in line for line in made.report)
+    assert any(line.startswith("Not confirmed: cell_5, cell_6.") and "`exec`" in line for line in made.report)
 
 
 def test_a_later_assert_is_a_condition(tmp_path):
