@@ -154,6 +154,22 @@ def test_times_in_nanoseconds_can_be_subtracted(job):
     assert hand_over(method, DUMMY.assign(pay=17 * 10**17 + 9, hours=17 * 10**17))
 
 
+@pytest.mark.parametrize(
+    ("code", "fitting", "overflowing"),
+    [
+        ("out = (df.pay * 2).max()", 2**62 - 1, 2**62),
+        ("out = (df.pay - df.hours).groupby(df.sex).sum()", 2**62 + 5, 1),
+        ("out = len(df[df.pay + df.hours > 9])", 2**62 - 1, 2**62),
+        ("out = (pd.concat([df, df]).pay * 2).max()", 2**62 - 1, 2**62),
+    ],
+)
+def test_large_integers_are_refused_only_if_they_do_overflow(job, code, fitting, overflowing):
+    method = job.make(code).method
+    assert hand_over(method, DUMMY.assign(pay=fitting, hours=2**62))
+    with pytest.raises(MethodError, match="too large"):
+        hand_over(method, DUMMY.assign(pay=overflowing, hours=2**62))
+
+
 def test_integers_whose_sum_overflows_are_refused(job):
     method = job.make("out = df.pay.sum() + df.hours.nunique()").method
     hand_over(method, DUMMY.assign(hours=2**62))

@@ -20,6 +20,7 @@ MAX_SMALL_FACTOR: Final = 1024
 _KEEP_TYPE: Final = ("floor_div", "sign", "map", "pow")
 """In pandas, unlike in DuckDB."""
 _MEASURES_OF_SAME_TYPE: Final = ("sum", "min", "max", "first", "last", "lag")
+_GROWING: Final = ("+", "-", "*", "neg", "abs", "pow", "round")
 
 
 class SourceColumn(NamedTuple):
@@ -36,18 +37,23 @@ _NONE: Final[_Origins] = frozenset()
 
 def number_uses(plans: Iterable[op.Plan], schemas: op.Schemas) -> Mapping[SourceColumn, set[str]]:
     """For each of the columns in `schemas`, the names of the functions and measures that get values of its type."""
-    search = _Search(schemas)
-    for plan in plans:
-        for operator in op.operators_of(plan):
-            search.visit(operator)
-    return search.uses
+    return _Search(plans, schemas).uses
+
+
+def growing_values(plans: Iterable[op.Plan], column: SourceColumn) -> list[tuple[op.Plan, Call | op.Measure]]:
+    """The values that have the type of a column and can be larger than their arguments, each with its operator."""
+    return [pair for pair, origins in _Search(plans, schemas).growing.items() if column in origins]
 
 
 class _Search:
-    def __init__(self, schemas: op.Schemas) -> None:
+    def __init__(self, plans: Iterable[op.Plan], schemas: op.Schemas) -> None:
         self.uses = defaultdict[SourceColumn, set[str]](set)
+        self.growing: dict[tuple[op.Plan, Call | op.Measure], _Origins] = {}
         self._schemas = schemas
         self._columns: dict[op.Plan, _Columns] = {}
+        for plan in plans:
+            for operator in op.operators_of(plan):
+                self.visit(operator)
 
     def visit(self, operator: op.Plan) -> None:
         if operator not in self._columns:
@@ -57,6 +63,12 @@ class _Search:
     def _outputs(self, operator: op.Plan, inputs: Sequence[_Columns]) -> _Columns:
         given = {name: origins for columns in inputs for name, origins in columns.items()}
         origins = self._origins(op.expressions_of(operator), given)
+        for node, read in origins.items():
+            if isinstance(node, Call) and node.function in _GROWING:
+                self.growing[operator, node] = read
+        for measure in operator.measures if isinstance(operator, op.Aggregate | op.Window) else ():
+            if measure.function == "sum" and measure.arg:
+                self.growing[operator, measure] = origins[measure.arg]
         match operator:
             case op.Scan(table=table):
                 return {name: frozenset([SourceColumn(table, name)]) for name in self._schemas.get(table, ())}

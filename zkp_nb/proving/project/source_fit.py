@@ -22,14 +22,17 @@ _TERMS: Final = 5
 
 
 def schema_difference(method: Method, name: str, frame: object) -> str:
-    """Why a frame from the method's reader cannot be this source, as a sentence. Empty if it can."""
-    errors = _schema_errors(method, name, frame, "The table")
+    """Why a frame from the method's reader cannot be this source, as a sentence. Empty if it can.
+
+    It is asked about many generated tables, so it judges an overflow by a bound alone.
+    """
+    errors = _schema_errors(method, name, frame, "The table", is_exact=False)
     return next((error.what for error in errors), "")
 
 
 def check_schema(method: Method, name: str, frame: object, file_name: str) -> None:
     """Raises `MethodError` if a frame from the method's reader cannot be this source."""
-    for error in _schema_errors(method, name, frame, file_name):
+    for error in _schema_errors(method, name, frame, file_name, is_exact=True):
         raise error
 
 
@@ -39,12 +42,14 @@ def check_header(source: MethodSource, frame: object, file_name: str) -> None:
         raise error
 
 
-def _schema_errors(method: Method, name: str, frame: object, file_name: str) -> Iterator[MethodError]:
+def _schema_errors(
+    method: Method, name: str, frame: object, file_name: str, *, is_exact: bool
+) -> Iterator[MethodError]:
     source = method.sources[name]
     yield from _header_errors(source, frame, file_name)
     yield from _type_errors(source, frame, file_name)
     if source.reading:
-        yield from _overflow_errors(method, name, frame, file_name)
+        yield from _overflow_errors(method, name, frame, file_name, is_exact=is_exact)
     if source.is_numbered and not Layout.of(frame).numbered:
         yield MethodError(
             f"{file_name} stores an index other than 0, 1, 2, ..., unlike the dummy data of the method.",
@@ -106,7 +111,9 @@ def _actual_types(source: MethodSource, frame: object) -> Iterator[tuple[str, st
             yield column, dtype_name(series)
 
 
-def _overflow_errors(method: Method, name: str, frame: object, file_name: str) -> Iterator[MethodError]:
+def _overflow_errors(
+    method: Method, name: str, frame: object, file_name: str, *, is_exact: bool
+) -> Iterator[MethodError]:
     for column, series in series_in(frame).items():
         is_integer = "int64" in str(series.dtype).lower()
         if not (is_integer and column in method.sources[name].columns and series.count()):
@@ -123,6 +130,11 @@ def _overflow_errors(method: Method, name: str, frame: object, file_name: str) -
         if "*" in uses:
             growth *= MAX_SMALL_FACTOR
         if ("sum" in uses or growth > 1) and bound * growth >= _INT64_LIMIT:
+            from zkp_nb.proving.project.overflow import fits_int64  # It imports the circuits.
+
+            is_signed = str(series.dtype).lower().startswith("int")
+            if is_exact and is_signed and fits_int64(method, SourceColumn(name, column), frame):
+                continue
             yield MethodError(
                 f"Column {quoted(column)} of {file_name} has integers that are too large to compute with.",
                 why="The script's 64-bit integers could overflow, unlike the numbers of the method.",

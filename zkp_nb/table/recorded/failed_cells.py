@@ -43,6 +43,6 @@ def _digests(reading: SourceReading, workbook: Path) -> dict[str, bytes]:
 def _refusal(place: str) -> TableError:
     return TableError(
         f"{place} has an error such as #N/A, or a formula without a stored result.",
-        why="The method would take it for an empty cell, or for 0.",
-        todo="Open the workbook in a spreadsheet program, recalculate it, correct or clear the errors, and save it.",
+        why="The method would take it for an empty cell.",
+        todo="Open the workbook in a spreadsheet program, correct or clear the errors, and save it.",
     )
