@@ -6,6 +6,7 @@ import openpyxl
 import pandas as pd
 import pyreadstat
 import pytest
+import xlsxwriter
 
 from tests.table import opendocument
 from zkp_nb.errors import ZkpError
@@ -234,26 +235,56 @@ def test_our_reader_takes_no_error_for_zero():
     assert read_file("staff.ods")["pay"].null_count == 1
 
 
-@pytest.mark.parametrize("mode", ["auto", "manual"])
-def test_a_stored_zero_is_no_result_unless_the_writer_supplied_results(mode):
-    xlsxwriter = pytest.importorskip("xlsxwriter")
+def write_formula(cell, formula, mode="auto"):
+    """XlsxWriter stores 0 as its result."""
+    with xlsxwriter.Workbook("staff.xlsx") as book:
+        book.set_calc_mode(mode)
+        sheet = book.add_worksheet()
+        for number, row in enumerate(ROWS):
+            sheet.write_row(number, 0, row)
+        sheet.write_formula("C5", "=2*60", value=120)
+        sheet.write_formula(cell, formula)
 
-    def write(result):
-        with xlsxwriter.Workbook("staff.xlsx") as book:
-            book.set_calc_mode(mode)
-            sheet = book.add_worksheet()
-            for number, row in enumerate(ROWS):
-                sheet.write_row(number, 0, row)
-            sheet.write_formula("C2", "=1-1")
-            sheet.write_formula("C3", "=1+1", value=result)
 
-    write(0)
-    assert rows_by_finding(inspect("staff.xlsx", "pandas.read_excel")) == {"bad": [2, 3]}
-    with pytest.raises(ZkpError, match="no stored result"):
-        read_file("staff.xlsx")
-    write(2)
-    assert not inspect("staff.xlsx", "pandas.read_excel")
-    assert read_file("staff.xlsx")["pay"].to_pylist() == [0, 2, 200, 120]
+def womens_total():
+    women = op.Filter(
+        input=op.Scan(table="staff"), predicate=call("=", SEX, Literal(type="string", value="F"))
+    )
+    total = op.Aggregate(
+        input=women, measures=(op.Measure(name="total", function="sum", arg=Column(name="pay")),)
+    )
+    return op.Project(input=total, columns=(op.Named(name="total", expr=Column(name="total")),))
+
+
+@pytest.mark.parametrize(
+    ("cell", "formula", "mode", "rows"),
+    [
+        ("C2", "=C4*1.1", "auto", [2]),
+        ("C2", "=C4*1.1", "manual", [2]),
+        ("C2", "=1/0", "auto", [2]),
+        ("C2", "=MAX(0,C4-C3)", "auto", []),
+        ("C2", "=OWN_MACRO(C4)", "auto", []),
+        ("C3", "=C4/7", "auto", []),
+        ("C3", "=1/0", "auto", []),
+        ("A2", "=C4", "auto", []),
+    ],
+)
+def test_a_stored_zero_stops_the_handover_only_if_it_makes_a_figure_wrong(cell, formula, mode, rows):
+    write_formula(cell, formula, mode)
+    findings = inspect("staff.xlsx", "pandas.read_excel", plan=womens_total())
+    assert rows_by_finding(findings) == ({"uncalculated:pay": rows} if rows else {})
+
+
+def test_our_reader_takes_a_stored_zero():
+    write_formula("C2", "=1-1")
+    assert read_file("staff.xlsx")["pay"].to_pylist() == [0, 295, 200, 120]
+
+
+@pytest.mark.parametrize(("sex", "expected"), [("F", {"bad": [6]}), ("M", {})])
+def test_an_error_that_is_stored_as_zero_matters_only_in_a_figure(sex, expected):
+    opendocument.write("staff.ods", data=[*ROWS, ["Ed", sex, opendocument.zero_shown_as("#N/A")]])
+    findings = inspect("staff.ods", "pandas.read_excel", plan=womens_total(), engine="calamine")
+    assert rows_by_finding(findings) == expected
 
 
 def test_an_empty_cell_among_booleans_is_named():

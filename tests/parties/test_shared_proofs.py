@@ -68,7 +68,7 @@ def test_one_receipt_confirms_all_outputs(result, capsys):
         expected = PAYROLL[PAYROLL["pay"] > limit].groupby("sex")["pay"].sum()
         assert Path(f"files/above_{limit}.csv").read_text().split() == expected.to_csv().split()
     assert len(result.disclosed.published) == 8
-    assert any("`above_0` publishes 1 cell" in warning for warning in result.disclosed.warnings)
+    assert any("`above_0` has a figure about one person" in warning for warning in result.disclosed.warnings)
     assert run(["check", "many.result", "--method", "many.agreement", "--report", "report.html"]) == 0
     assert zkp.check_result("report.html", "many.agreement").status == "confirmed"
     run(["verify", RECEIPT])

@@ -80,7 +80,7 @@ def test_prove_names_unread_columns_and_warns_even_if_quiet(job, printed):
     short = printed("prove payroll.handover")
     assert re.search("`payroll` has 4 rows.*`name`", short)
     assert "Rough facts about `pay`" in short
-    assert "`total` has" not in short
+    assert "`total` has 2 rows" not in short
     assert "can identify individuals" in printed("prove payroll.handover -q")
 
     full = printed("prove payroll.handover --details")

@@ -51,6 +51,7 @@ FINDING_KINDS: Final = {
     "thousands": "a point or comma in {column} may have been misread",
     "similar-labels": "labels in {column} that differ only in spaces or case were kept apart",
     "different-values": "the method's reader changed some numbers in {column}",
+    "uncalculated": "formulas in {column} that were never calculated were read as 0",
 }
 """The probable misreadings that a custodian can accept, with the words in which a reader is told."""
 

@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from itertools import chain
-from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
@@ -18,7 +17,7 @@ from zkp_nb.formats.handovers import AcceptedFinding
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.heading_rules import READER
 from zkp_nb.parties.custody.files.findings import BadRow, DataRefused, Finding, parse_accepted
-from zkp_nb.parties.custody.files.located import LocatedFile, LocatedTable
+from zkp_nb.parties.custody.files.located import LocatedTable
 from zkp_nb.parties.custody.files.raw import Mask, Positions
 from zkp_nb.parties.custody.files.structure import (
     layout_findings,
@@ -37,7 +36,6 @@ from zkp_nb.parties.custody.label_uses import label_uses
 from zkp_nb.parties.custody.relevance import harmless_findings
 from zkp_nb.proving.project.source_files import ReadTable, read_checked_source, read_tables
 from zkp_nb.table import DataFile, Table
-from zkp_nb.table.readers.sheet_xml import is_xlsx
 
 
 class SourceCells(NamedTuple):
@@ -165,7 +163,7 @@ class Inspection:
             (name, finding)
             for name, source in self.sources.items()
             for finding in source.findings
-            if finding.kind and not finding.is_accepted_by(self._accepted)
+            if (finding.kind or finding.is_correctable) and not finding.is_accepted_by(self._accepted)
         ]
         tables = {name: source.cells for name, source in self.sources.items()}
         for name, finding in harmless_findings(self.method, tables, doubts):
@@ -193,8 +191,16 @@ class Inspection:
             findings += layout_findings(part)
             findings += row_findings(part, known_labels)
             findings += number_findings(part)
-            if not self.sources[name].unfit:  # Otherwise the errors are already listed.
-                findings += _error_cell_findings(part)
+            if (
+                part.raw and part.raw.sheet and not self.sources[name].unfit
+            ):  # Otherwise the errors are listed already.
+                from zkp_nb.parties.custody.files.formulas import (
+                    inspect_formulas,
+                )  # It imports pandas and calamine.
+
+                on_formulas, formula_notes = inspect_formulas(part, part.raw.sheet.name)
+                findings += on_formulas
+                notes += formula_notes
             notes += null_word_notes(part)
             if not part.options.reader:
                 continue  # The reader of `zkp commit` has made its own notes.
@@ -262,17 +268,6 @@ def _text_rows_among(table: LocatedTable, rows: Positions) -> Positions:
     if len(table.parts) > 1 or table.parts[0].options.reader != READER:
         return rows[:0]
     return np.unique(rows[lone_text_rows(table.parts[0])[rows]])
-
-
-def _error_cell_findings(part: LocatedFile) -> list[Finding]:
-    """Errors such as #N/A that were read as empty cells or as 0. Those of .xlsx files are found while reading."""
-    is_workbook = part.raw and part.raw.sheet
-    if not is_workbook or is_xlsx(Path(part.file)):
-        return []
-    from zkp_nb.parties.custody.files.unfit import unfit_cells  # It imports pandas.
-
-    columns = unfit_cells(part, mistyped=())
-    return [finding for column in columns.values() for finding in column.findings]
 
 
 def _sheet_of(table: LocatedTable) -> str:

@@ -23,6 +23,7 @@ from zkp_nb.formats.plan.lineage import lineage_of
 from zkp_nb.methods.evaluation import Tables, bind_frames, evaluate_plan, instantiate
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.table import Table, from_frame
+from zkp_nb.table.cell_texts import cell_texts
 
 SourceFinding: TypeAlias = tuple[str, Finding]
 
@@ -34,9 +35,13 @@ def harmless_findings(
     harmless = [(source, finding) for source, finding in findings if finding.column or finding.is_correctable]
     if not harmless:
         return []
+    attempts = max(len(finding.replacements) or 1 for _, finding in harmless)
     try:
         given = bind_frames(tables)
-        corrected = bind_frames({name: _corrected(name, table, harmless) for name, table in tables.items()})
+        corrected = [
+            bind_frames({name: _corrected(name, table, harmless, attempt) for name, table in tables.items()})
+            for attempt in range(attempts)
+        ]
     except ZkpError:
         return []
     for template in method.outputs.values():
@@ -66,7 +71,7 @@ def _read_columns(template: Template, schemas: op.Schemas) -> set[object]:
     return read
 
 
-def _corrected(name: str, table: Table, findings: Sequence[SourceFinding]) -> Table:
+def _corrected(name: str, table: Table, findings: Sequence[SourceFinding], attempt: int) -> Table:
     columns = {column.name: column for column in table.columns}
     is_kept = np.ones(table.n_rows, np.bool_)
     for finding in (finding for source, finding in findings if source == name):
@@ -77,16 +82,26 @@ def _corrected(name: str, table: Table, findings: Sequence[SourceFinding]) -> Ta
                 finding.respelled.to_numpy(zero_copy_only=False), mask=columns[finding.column].null
             )
             (columns[finding.column],) = from_frame(pa.table({finding.column: labels})).columns
+        if finding.replacements:
+            rows, others = finding.replacements[attempt % len(finding.replacements)]
+            numbers = np.array([float(text or "nan") for text in cell_texts(columns[finding.column])])
+            numbers[rows] = others
+            cells = pa.array(numbers, mask=np.isnan(numbers))
+            (columns[finding.column],) = from_frame(pa.table({finding.column: cells})).columns
     respelled = replace(table, columns=tuple(columns.values()))
     return respelled if is_kept.all() else respelled.take(is_kept)
 
 
-def _has_same_result(template: Template, given: Tables, corrected: Tables) -> bool:
+def _has_same_result(template: Template, given: Tables, corrected: Sequence[Tables]) -> bool:
     if not {*template.sources} <= given.keys():
         return False
     try:
-        before = evaluate_plan(instantiate(template, given), given)
-        after = evaluate_plan(instantiate(template, corrected), corrected)
+        before = _figures(template, given)
+        return all(_figures(template, tables) == before for tables in corrected)
     except ZkpError:
         return False
-    return bool(before.table.equals(after.table))
+
+
+def _figures(template: Template, tables: Tables) -> object:
+    """Without their types, since a corrected column may have more decimals."""
+    return evaluate_plan(instantiate(template, tables), tables).table.to_pydict()

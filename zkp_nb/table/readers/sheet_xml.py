@@ -33,30 +33,23 @@ def cells_of(sheet: ElementTree.Element) -> Iterator[tuple[int, int, ElementTree
             yield row, column, cell
 
 
-def failed_cells_in(
-    workbook: Path, sheet: ElementTree.Element
-) -> Iterator[tuple[int, int, ElementTree.Element]]:
-    """Those of `cells_of` that hold an error, or a formula that was never calculated.
-
-    A program that cannot calculate stores no result, or it stores 0 and asks for a calculation on opening.
-    Its user can supply the results, so a 0 is trusted if another formula of its column has some other result.
-    """
-    cells = [
-        (row, column, cell)
-        for row, column, cell in cells_of(sheet)
-        if cell.get("t") == "e" or cell.find("{*}f") is not None
-    ]
-    calculated = {column for _, column, cell in cells if cell.findtext("{*}v") not in (None, "", "0")}
-    has_placeholders = _awaits_calculation(workbook)
-    for row, column, cell in cells:
-        result = cell.findtext("{*}v")
-        is_missing = not result and cell.get("t") not in ("str", "inlineStr")
-        is_placeholder = has_placeholders and result == "0" and column not in calculated
-        if cell.get("t") == "e" or is_missing or is_placeholder:
+def failed_cells_in(sheet: ElementTree.Element) -> Iterator[tuple[int, int, ElementTree.Element]]:
+    """Those of `cells_of` that hold an error, or a formula without a stored result."""
+    for row, column, cell in cells_of(sheet):
+        has_result = cell.findtext("{*}v") or cell.get("t") in ("str", "inlineStr")
+        if cell.get("t") == "e" or (not has_result and cell.find("{*}f") is not None):
             yield row, column, cell
 
 
-def _awaits_calculation(workbook: Path) -> bool:
+def stored_zeros_in(sheet: ElementTree.Element) -> Iterator[tuple[int, int]]:
+    """Yields the row and column of each formula whose stored result is 0."""
+    for row, column, cell in cells_of(sheet):
+        if cell.find("{*}f") is not None and cell.findtext("{*}v") == "0":
+            yield row, column
+
+
+def awaits_calculation(workbook: Path) -> bool:
+    """Whether its writer left the formulas to a spreadsheet program. Some then store 0 for each."""
     with zipfile.ZipFile(workbook) as archive:
         settings = ElementTree.fromstring(archive.read("xl/workbook.xml")).find("{*}calcPr")
     if settings is None:
@@ -73,7 +66,7 @@ def fill_failed_cells(workbook: Path, copy: Path, number: int) -> bool:
     for name, content in parts.items():
         if name.endswith(".xml") and b"sheetData" in content and _ERROR_OR_FORMULA.search(content):
             sheet = ElementTree.fromstring(content)
-            failed = [cell for _, _, cell in failed_cells_in(workbook, sheet)]
+            failed = [cell for _, _, cell in failed_cells_in(sheet)]
             for cell in failed:
                 cell.set("t", "n")
                 cell[:] = [ElementTree.Element(cell.tag.removesuffix("c") + "v")]

@@ -28,7 +28,13 @@ from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, skip_to_header, to_tabl
 from zkp_nb.table.readers.merged_cells import load_sheet, merged_ranges
 from zkp_nb.table.readers.opendocument import failed_formulas, is_opendocument
 from zkp_nb.table.readers.options import Reading, name_list
-from zkp_nb.table.readers.sheet_xml import cells_of, failed_cells_in, is_xlsx
+from zkp_nb.table.readers.sheet_xml import (
+    awaits_calculation,
+    cells_of,
+    failed_cells_in,
+    is_xlsx,
+    stored_zeros_in,
+)
 from zkp_nb.table.readers.stacking import read_stacked
 from zkp_nb.table.sources.patterns import has_wildcards
 
@@ -194,7 +200,7 @@ def _restore_errors(reading: Reading, sheet: CalamineSheet, values: list[list[An
     if not is_xlsx(workbook):
         return False
     content = _content_to_check(workbook, sheet.name)
-    for row, column, cell in failed_cells_in(workbook, content):
+    for row, column, cell in failed_cells_in(content):
         if cell.get("t") != "e":
             raise TableError(
                 f"A formula in row {row + 1:,} of {reading.file.name!r} has no stored result.",
@@ -202,6 +208,11 @@ def _restore_errors(reading: Reading, sheet: CalamineSheet, values: list[list[An
                 todo="Open the workbook in a spreadsheet program, recalculate all formulas, and save it again.",
             )
         values[row][column] = cell.findtext("{*}v") or "#VALUE!"
+    if awaits_calculation(workbook) and (zero := next(stored_zeros_in(content), None)):
+        reading.notes.append(
+            f"Formulas, as in row {zero[0] + 1:,}, are read as the stored 0, but may never have been calculated. "
+            "Recalculate the workbook in a spreadsheet program, and save it again."
+        )
     for row, column, cell in cells_of(content):
         if cell.findtext("{*}v", "").startswith("-") and isinstance(values[row][column], dt.time):
             raise _early_date(reading, row + 1)
@@ -213,11 +224,17 @@ def failed_cells_of(workbook: Path, sheet: str) -> Iterator[tuple[int, int, str]
     if not is_xlsx(workbook):
         yield from _error_cells(workbook, sheet)
         return
-    for row, column, cell in failed_cells_in(workbook, _content_to_check(workbook, sheet)):
+    for row, column, cell in failed_cells_in(_content_to_check(workbook, sheet)):
         if cell.get("t") == "e":
             yield row, column, cell.findtext("{*}v") or "#VALUE!"
         else:
             yield row, column, f"={cell.findtext('{*}f')}"
+
+
+def stored_zeros_of(workbook: Path, sheet: str) -> Iterator[tuple[int, int]]:
+    """Yields the row and column, from 0, of each formula of an .xlsx file whose stored 0 may be a placeholder."""
+    if awaits_calculation(workbook):
+        yield from stored_zeros_in(_content_to_check(workbook, sheet))
 
 
 def _content_to_check(workbook: Path, sheet: str) -> ElementTree.Element:

@@ -55,9 +55,16 @@ class BadRow(NamedTuple):
         return printable(f"{self.table}, {self.place}: {', '.join(cells)}".removesuffix(": "))
 
 
+class Replacement(NamedTuple):
+    """Other numbers for the rows at some positions of a column. NaN empties a cell."""
+
+    rows: Positions
+    numbers: Sequence[float]
+
+
 @dataclass(frozen=True, eq=False)
 class Finding:
-    """One problem with the data. Only `rows` and `respelled` give values of cells.
+    """One problem with the data. Only `rows` and the corrections give values of cells.
 
     Attributes:
         kind: a key of `FINDING_KINDS` if the custodian can accept it; "" if the data must be corrected.
@@ -66,6 +73,7 @@ class Finding:
         count: the number of those rows.
         surplus_rows: the positions of the rows to delete, if that corrects it.
         respelled: the column with one spelling for each label, if that corrects it.
+        replacements: what its cells hold once it is corrected, or several things that they might hold.
     """
 
     sentence: str
@@ -76,11 +84,12 @@ class Finding:
     count: int = 0
     surplus_rows: Positions | None = field(default=None, repr=False)
     respelled: Texts | None = field(default=None, repr=False)
+    replacements: Sequence[Replacement] = field(default=(), repr=False)
 
     @property
     def is_correctable(self) -> bool:
         """Whether it is known what the table would be without it."""
-        return self.surplus_rows is not None or self.respelled is not None
+        return self.surplus_rows is not None or self.respelled is not None or bool(self.replacements)
 
     @property
     def name(self) -> str:
