@@ -40,7 +40,9 @@ def number_uses(plans: Iterable[op.Plan], schemas: op.Schemas) -> Mapping[Source
     return _Search(plans, schemas).uses
 
 
-def growing_values(plans: Iterable[op.Plan], column: SourceColumn) -> list[tuple[op.Plan, Call | op.Measure]]:
+def growing_values(
+    plans: Iterable[op.Plan], schemas: op.Schemas, column: SourceColumn
+) -> list[tuple[op.Plan, Call | op.Measure]]:
     """The values that have the type of a column and can be larger than their arguments, each with its operator."""
     return [pair for pair, origins in _Search(plans, schemas).growing.items() if column in origins]
 
