@@ -203,8 +203,8 @@ def _figure_lines(audit: Audit) -> Iterator[str]:
         return
     is_draft = audit.status == "confirmed" and is_authors_draft(audit.method)
     heading = "{} (draft):" if is_draft else _TABLE_VERDICTS[audit.status]
-    for table in audit.trace.published.values():
-        name = fence(audit.trace.names[table.id])
+    for table in audit._shown_tables.values():
+        name = fence(audit._shown_names[table.id])
         yield from _table_lines(heading.format(name), table)
 
 

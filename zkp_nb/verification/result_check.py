@@ -32,9 +32,9 @@ from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import is_apple_double
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import Audit, AuditPolicy, Finding, audit
-from zkp_nb.verification.auditing.arrangement import check_fixed_layout
 from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.policy import AnyPolicy
+from zkp_nb.verification.auditing.rules import audit_unpacked_result
 from zkp_nb.verification.edges import order_edges, read_edges
 from zkp_nb.verification.register.carried import carried_history
 from zkp_nb.verification.register.standing import with_standing
@@ -129,10 +129,10 @@ def _audit_bundle(result: AnyBundle, policy: AuditPolicy, given_id: str, verifie
         for name in _foreign_members(bundle, method)[_MAX_FOREIGN_MEMBERS + len(method.sources) :]:
             if name.startswith(f"{FILES}/"):
                 Path(scratch, name).unlink(missing_ok=True)
-        checked = _with_relative_paths(audit(folder, _with_id(policy, given_id), verifier=verifier), folder)
-        layout = check_fixed_layout(checked, is_result_file=True)
+        checked = audit_unpacked_result(folder, _with_id(policy, given_id), verifier)
+        checked = _with_relative_paths(checked, folder)
         members = _check_members(bundle, narrowed(method, checked.left_out))
-        return replace(checked, findings=(*checked.findings, *layout, *members))
+        return replace(checked, findings=(*checked.findings, *members))
 
 
 def _foreign_members(bundle: Bundle, method: Method) -> list[str]:

@@ -25,7 +25,7 @@ from zkp_nb.verification.output_files.grid import Published
 from zkp_nb.verification.output_files.shown import Block, Showing, showings_of
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.published import PublishedTable
-from zkp_nb.verification.shown_values import committed_rows, plain_table, typed_values
+from zkp_nb.verification.shown_values import shown_outputs
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
@@ -90,20 +90,12 @@ class ShownNotebook(NamedTuple):
 def fill_notebook(
     method: Method, trace: Trace, table_ids: Mapping[str, str], *, as_committed: bool = False
 ) -> ShownNotebook | None:
-    """Returns the cells, or None if an output has no published values. This checks no proof.
-
-    Args:
-        table_ids: the table that an audit took for each name of the method.
-        as_committed: spell values by the types that the prover chose, as the reports of earlier releases do.
-    """
-    if any(table_ids.get(name) not in trace.published for name in method.outputs):
+    """Returns the cells, or None if an output has no published values. The arguments are those of `shown_outputs`."""
+    outputs = shown_outputs(method, trace, table_ids, as_committed=as_committed)
+    if len(outputs) < len(method.outputs):
         return None
-    tables = {name: trace.published[table_ids[name]] for name in method.outputs}
-    published = {name: (trace.records[table.id], committed_rows(table)) for name, table in tables.items()}
-    if not as_committed:
-        by_id = {table.id: table for table in trace.tables}
-        published = {name: typed_values(by_id[table.id], trace) for name, table in tables.items()}
-        tables = {name: plain_table(name, table, published) for name, table in tables.items()}
+    tables = {name: output.table for name, output in outputs.items()}
+    published = {name: (output.record, output.rows) for name, output in outputs.items()}
     return notebook_with(method, tables, published)
 
 

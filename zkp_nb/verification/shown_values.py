@@ -1,10 +1,16 @@
-"""The published values of an output, with the types that its plan gives them."""
+"""The outputs of a method as every view shows them, whatever types the prover committed them with.
+
+A proof fixes values, not types: a count of 1 may come as `1`, `1.00` or `true`, and a day as a date or as a midnight.
+So each column is spelled again, from the method and its values alone.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from decimal import Decimal
-from typing import Final
+from functools import cache
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.formats.cells.types import ColumnType
@@ -12,79 +18,125 @@ from zkp_nb.formats.methods.files import FileTable
 from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.formats.plan.truth_values import truth_columns
 from zkp_nb.formats.published import Rows
-from zkp_nb.formats.records import ColumnRecord, DatasetRecord
-from zkp_nb.verification.output_files.grid import Cell, Grid, Published, Time
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.published import PublishedTable
 
-_NUMBER_KINDS: Final = ("int", "decimal", "float64")
+if TYPE_CHECKING:
+    from zkp_nb.formats.methods.document import Method
+
+_NUMBER_KINDS: Final = ("bool", "int", "decimal", "float64")
+_BITS: Final = {"false": "0", "true": "1"}
+_MIDNIGHT: Final = " 00:00:00"
+
+_MAX_ALIGNED_PLACES: Final = 6
+"""As in pandas. A column with more holds unrounded floats, whose zeros would suggest a precision."""
+
+_MAX_ALIGNED_SIZE: Final = 10**38
 
 
-def committed_rows(table: PublishedTable) -> Rows:
-    """Its rows in the order of its record, which has the label columns last."""
-    return tuple(row[table.labels :] + row[: table.labels] for row in table.values)
+class ShownOutput(NamedTuple):
+    """A published table, and a record whose types say how to read its texts. That record is not the committed one."""
+
+    table: PublishedTable
+    record: DatasetRecord
+
+    @property
+    def rows(self) -> Rows:
+        """The values in the order of the record, which has the label columns last."""
+        labels = self.table.labels
+        return tuple(row[labels:] + row[:labels] for row in self.table.values)
 
 
-def typed_values(output: Table, trace: Trace) -> tuple[DatasetRecord, Rows]:
-    """The record and the rows of an output.
+def shown_outputs(
+    method: Method, trace: Trace, table_ids: Mapping[str, str], *, as_committed: bool = False
+) -> dict[str, ShownOutput]:
+    """The outputs that have published values, in the method's order. This checks no proof.
 
-    A prover may commit a count of 1 as `true`, or a flag as 1.00. The copy of the record undoes that, for display.
+    Args:
+        table_ids: the table that an audit took for each name of the method.
+        as_committed: keep the prover's types and labels, as the reports of earlier releases do.
     """
-    committed = committed_rows(trace.published[output.id])
+    tables = {table.id: table for table in trace.tables if table.id in trace.published}
+    layouts: dict[str, FileTable] = {}
+    for layout in (table for file in method.files for table in file.tables):
+        layouts.setdefault(layout.output, layout)
+    outputs = {}
+    for name in method.outputs:
+        if (table := tables.get(table_ids.get(name, ""))) is not None:
+            shown = (
+                _as_committed(table, trace) if as_committed else _respelled(table, trace, layouts.get(name))
+            )
+            outputs[name] = ShownOutput(replace(shown.table, name=name), shown.record)
+    return outputs
+
+
+def possible_spellings(table: Table, trace: Trace) -> list[PublishedTable]:
+    """Tables that together have each column as any method would show it."""
+    layouts = (FileTable(output="", other_numbers="int"), FileTable(output="", other_numbers="float"))
+    return [_respelled(table, trace, layout).table for layout in layouts]
+
+
+def _as_committed(table: Table, trace: Trace) -> ShownOutput:
+    return ShownOutput(trace.published[table.id], table.record)
+
+
+def _respelled(table: Table, trace: Trace, layout: FileTable | None) -> ShownOutput:
+    committed = _as_committed(table, trace)
+    truths = cache(lambda: _truth_columns_of(table, trace))
+    rows = committed.rows
+    columns = []
+    cells = []
+    for place, column in enumerate(committed.record.columns):
+        texts = [text for row in rows if (text := row[place]) is not None]
+        type_ = ColumnType.from_json(column.type)
+        spelled = texts
+        if not texts:  # Nulls fit any type.
+            type_ = ColumnType.integer()
+        elif type_.kind in _NUMBER_KINDS:
+            numbers = [Decimal(_BITS.get(text, text)) for text in texts]
+            if {*numbers} <= {0, 1} and column.name in truths():
+                type_ = ColumnType("bool")
+                spelled = ["true" if number else "false" for number in numbers]
+            else:
+                style = layout.numbers.get(column.name, layout.other_numbers) if layout else "int"
+                type_ = ColumnType("float64")
+                spelled = _number_texts(numbers, least_places=int(style == "float"))
+        elif type_.kind == "timestamp" and all(text.endswith(_MIDNIGHT) for text in texts):
+            type_ = ColumnType("date")
+            spelled = [text.removesuffix(_MIDNIGHT) for text in texts]
+        spellings: dict[str | None, str] = dict(zip(texts, spelled, strict=True))
+        cells.append([spellings.get(row[place]) for row in rows])
+        columns.append(column.model_copy(update={"type": type_.to_json()}))
+    record = committed.record.model_copy(update={"columns": tuple(columns)})
+    labels = min(len(layout.index), len(columns)) if layout else committed.table.labels
+    shown = PublishedTable._from_rows(record, tuple(zip(*cells, strict=True)), labels)
+    return ShownOutput(replace(shown, id=table.id), record)
+
+
+def _number_texts(numbers: Sequence[Decimal], least_places: int) -> list[str]:
+    """Exact texts, all with the same number of places if a few are enough."""
+    places = max([least_places, *map(_places_of, numbers)])
+    if places <= _MAX_ALIGNED_PLACES and all(abs(number) < _MAX_ALIGNED_SIZE for number in numbers):
+        return [f"{number:.{places}f}" for number in numbers]
+    return [*map(_shortest_text, numbers)]
+
+
+def _shortest_text(number: Decimal) -> str:
+    text = repr(float(number))
+    return text if Decimal(text) == number else f"{number:.{_places_of(number)}f}"
+
+
+def _places_of(number: Decimal) -> int:
+    return len(f"{number:f}".partition(".")[2].rstrip("0"))
+
+
+def _truth_columns_of(output: Table, trace: Trace) -> set[str]:
     statement = output.steps[-1].statement if output.steps else None
     if type(statement) is not PlanStatement:  # The check of the method fails it.
-        return output.record, committed
-    truths = _truths_of(statement, trace)
-    rows = [[*row] for row in committed]
-    columns = [*output.record.columns]
-    for number, column in enumerate(output.record.columns):
-        is_truth = column.name in truths
-        if column.type["kind"] in (_NUMBER_KINDS if is_truth else ("bool",)):
-            columns[number] = _retyped(column, is_truth)
-            for row in rows:
-                row[number] = _respelled(row[number], is_truth)
-    return output.record.model_copy(update={"columns": tuple(columns)}), tuple(map(tuple, rows))
-
-
-def plain_table(name: str, table: PublishedTable, published: Published) -> PublishedTable:
-    """The table with texts that follow from its values, whatever types the prover committed them with."""
-    layout = FileTable(output=name, other_numbers="nullable int")
-    grid = Grid(layout, published, "pandas")
-    order = range(-table.labels, len(table.columns) - table.labels)
-    values = tuple(tuple(_plain_text(row[place]) for place in order) for row in grid.rows)
-    return replace(table, values=values)
-
-
-def _plain_text(cell: Cell) -> str | None:
-    match cell:
-        case None:
-            return None
-        case bool():
-            return str(cell).lower()
-        case Decimal():
-            whole, _, fraction = f"{cell:f}".partition(".")
-            return f"{whole}.{fraction.rstrip('0') or '0'}"
-        case Time():
-            return cell.text
-    return str(cell)
-
-
-def _truths_of(statement: PlanStatement, trace: Trace) -> set[str]:
+        return set()
     tables = {
         name: {column.name: column.type["kind"] == "bool" for column in trace.records[source].data_columns}
         for name, source in zip(tables_of(statement.plan), statement.inputs, strict=True)
     }
     return truth_columns(statement.plan, tables)
-
-
-def _retyped(column: ColumnRecord, is_truth: bool) -> ColumnRecord:
-    type_ = ColumnType("bool") if is_truth else ColumnType.integer()
-    return column.model_copy(update={"type": type_.to_json()})
-
-
-def _respelled(text: str | None, is_truth: bool) -> str | None:
-    if text is None:
-        return None
-    if is_truth:
-        return "true" if Decimal(text) else "false"
-    return "1" if text == "true" else "0"

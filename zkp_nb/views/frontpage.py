@@ -275,8 +275,8 @@ def published_values(audit: Audit, *, is_readers_check: bool = True) -> Content:
         blocks.append(
             element(
                 "div",
-                element("p", element("b", output.name), mark),
-                first_values(trace.published[output.id]),
+                element("p", element("b", audit._shown_names[output.id]), mark),
+                first_values(audit._shown_tables[output.id]),
                 [element("p", prose(rule.detail)) for rule in rules],
                 element("p", element("span", prose(caveat), class_="zkp-caveat")) if caveat else None,
             )

@@ -186,7 +186,7 @@ def _how_to_check(audit: Audit) -> Content:
 def all_published(audit: Audit) -> Content:
     """Returns every published value."""
     tables = (
-        [element("h3", output.name), all_values(audit.trace.published[output.id])]
+        [element("h3", audit._shown_names[output.id]), all_values(audit._shown_tables[output.id])]
         for output in published_tables(audit)
     )
     return [

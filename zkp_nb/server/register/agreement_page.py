@@ -112,7 +112,7 @@ class AgreementPage:
         public = narrowed(method, audit.left_out).outputs
         gap = quiet([GAP_SENTENCES["unaccepted"]])
         return [
-            [element("h3", name), all_values(audit.trace.published[table]) if name in public else gap]
+            [element("h3", name), all_values(audit._shown_tables[table]) if name in public else gap]
             for name, table in audit.method_tables.items()
             if name in method.outputs
         ]

@@ -61,6 +61,7 @@ class FileCheck:
         allows_unchecked: bool,
         verifier: Verifier,
         method: Method | None = None,
+        result_folder: Path | None = None,
     ) -> None:
         self._trace, self._agreed, self._verifier = trace, agreed, verifier
         self._allows_unchecked = allows_unchecked
@@ -88,7 +89,7 @@ class FileCheck:
             # Imported on first use: building the classes of plans takes time.
             from zkp_nb.verification.auditing import output_files
 
-            self._outputs = output_files.OutputFiles(trace, method, agreed or {}, self._values)
+            self._outputs = output_files.OutputFiles(trace, method, agreed or {}, self._values, result_folder)
 
     def findings(self, paths: Sequence[Path]) -> Iterator[Finding]:
         """One for each file that belongs to a receipt, and one for each kind of the rest."""

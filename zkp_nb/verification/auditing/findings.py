@@ -23,6 +23,7 @@ from zkp_nb.verification.standard.recognition import recognise
 
 if TYPE_CHECKING:
     from zkp_nb.formats.history import History
+    from zkp_nb.verification.published import PublishedTable
     from zkp_nb.verification.shown_cells import ShownNotebook
 
 Rule: TypeAlias = Literal[
@@ -258,6 +259,26 @@ class Audit:
         return recognise(self.method) if self.method and self.status != "failed" else None
 
     @cached_property
+    def _outputs(self) -> Mapping[str, PublishedTable]:
+        """The method's outputs in its order and spelling, by name. A failed audit has none, nor has version 1."""
+        if self.method is None or self.method.version == 1 or self.status == "failed":
+            return {}
+        from zkp_nb.verification.shown_values import shown_outputs
+
+        outputs = shown_outputs(self.method, self.trace, self.method_tables)
+        return {name: output.table for name, output in outputs.items()}
+
+    @cached_property
+    def _shown_tables(self) -> Mapping[str, PublishedTable]:
+        """The published tables by id. Views read these, since `trace.published` has the prover's spelling."""
+        return {table.id: table for table in self._outputs.values()} or self.trace.published
+
+    @cached_property
+    def _shown_names(self) -> Mapping[str, str]:
+        """The name of each table, by id. A prover can add a version to the one in an output's record."""
+        return {**self.trace.names, **{table.id: name for name, table in self._outputs.items()}}
+
+    @cached_property
     def _shown(self) -> ShownNotebook | None:
         """The method's notebook with the published values. None if it has no notebook, or if the audit failed."""
         if self.method is None or self.method.notebook is None or self.status == "failed":
@@ -343,9 +364,9 @@ class Audit:
             from zkp_nb.verification.shown_text import notebook_lines
 
             yield from notebook_lines(self._shown, self._mark)
-        for table in () if self._shown else self.trace.published.values():
+        for table in () if self._shown else self._shown_tables.values():
             caveat = _CAVEATS[self.status]
-            yield printable(f"• published  {fence(self.trace.names[table.id])}{caveat}:")
+            yield printable(f"• published  {fence(self._shown_names[table.id])}{caveat}:")
             yield from (_INDENT + line for line in table.lines())
         yield from self._result_lines()
         if self.method and self.status != "failed":
@@ -374,6 +395,7 @@ class Audit:
 
     def to_json(self) -> dict[str, Any]:
         """Returns the audit as JSON values, as `zkp audit --json` prints it."""
+        outputs = {name: table.to_json() for name, table in self._outputs.items()}
         return {
             "ok": self.ok,
             "status": self.status,
@@ -382,6 +404,7 @@ class Audit:
             **({"method": {"name": self.method.name, "id": self.method.id}} if self.method else {}),
             **({"standard": self.standard.to_json()} if self.standard else {}),
             "published": [table.to_json() for table in self.trace.published.values()],
+            **({"outputs": outputs} if outputs else {}),
             "findings": [asdict(finding) | {"steps": [*finding.steps]} for finding in self.findings],
             "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in self.unaccounted],
             "handovers": [statement.model_dump() for statement in self.handovers.values()],

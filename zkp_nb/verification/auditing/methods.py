@@ -21,8 +21,8 @@ from zkp_nb.formats.methods.steps import condition_sentences, first_difference
 from zkp_nb.formats.methods.template import Template, stated_categories
 from zkp_nb.formats.plan.operators import Plan, Project, tables_of, with_renamed_tables
 from zkp_nb.formats.plan.positions import top_sort
-from zkp_nb.formats.published import Rows
-from zkp_nb.verification.auditing.arrangement import arrangement_fault
+from zkp_nb.formats.published import PublishedValues
+from zkp_nb.verification.auditing.arrangement import Arrangement
 from zkp_nb.verification.auditing.endorsements import Endorsement, time_text
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.auditing.output_rules import is_among
@@ -41,6 +41,7 @@ _OTHER_STEPS: Final = (
     "Its code differs, or it was published without the method under another version of pandas or zkp-nb."
 )
 _RUN_AGAIN: Final = "Ask the sender to run `zkp run --method FILE`."
+_PROVE_AGAIN: Final = "Ask for the file that `zkp prove` writes."
 _NO_CUSTODIAN: Final = Unconfirmed(
     "the data", "Agree on a method that names the custodian who must sign the data."
 )
@@ -82,15 +83,24 @@ class MethodCheck:
 
     Args:
         table_called: the table that a name of the policy means. It raises `ZkpError` if there is none, or several.
+        is_result_file: the receipts came in one, so no script has laid out their tables.
 
     Attributes:
         passed: ids of the outputs that are what the method gives.
     """
 
     def __init__(
-        self, method: Method, policy: AuditPolicy, trace: Trace, table_called: Callable[[str], Table]
+        self,
+        method: Method,
+        policy: AuditPolicy,
+        trace: Trace,
+        table_called: Callable[[str], Table],
+        *,
+        is_result_file: bool = False,
     ) -> None:
         self._method, self._policy, self._trace, self._table_called = method, policy, trace, table_called
+        self._is_result_file = is_result_file
+        self._with_open_ties: list[str] = []
         self.passed: set[str] = set()
 
     def findings(self, required: Collection[ProvenanceEdge]) -> Iterator[Finding]:
@@ -110,6 +120,12 @@ class MethodCheck:
             if finding.ok:
                 self.passed.add(tables[name].id)
             yield finding
+        if self._with_open_ties:
+            detail = (
+                f"NOT checked: the order of tied rows in {listed(first_few(self._with_open_ties, 6))}, "
+                "which the sender could choose. Do not rely on the position of a row."
+            )
+            yield Finding("unchecked", True, detail)
         yield from self._check_no_extra_statements({table.id for table in tables.values()}, required)
 
     def _check_source(self, name: str, source: MethodSource, table: Table) -> Iterator[Finding]:
@@ -163,7 +179,6 @@ class MethodCheck:
         actual = with_renamed_tables(plan, {own: names.get(dataset, own) for own, dataset in scanned})
         columns = [column.name for column in table.record.columns]
         template = self._method.outputs[output]
-        agreed: Plan
         try:
             agreed = template.instance(stated_categories(actual), columns)
         except MethodError:
@@ -183,12 +198,15 @@ class MethodCheck:
             return failure(f"Its columns are called {listed(map(quoted, columns))}, and not {expected}.")
         if (sort := top_sort(actual)) and statement.ordered_by < len(sort.keys):
             return failure("The order of its rows is not proven.")
-        if self._method.version > 1 and (
-            fault := arrangement_fault(
-                self._method, output, stated_categories(actual), table.record, self._rows_of(table)
+        if self._method.version > 1:
+            copies = self._published_copies.get(table.id, [])
+            arrangement = Arrangement(
+                self._method, output, agreed, statement, self._trace.records, copies, self._is_result_file
             )
-        ):
-            return failure(f"{fault} {_RUN_AGAIN}")
+            if fault := arrangement.fault():
+                return failure(f"{fault} {_PROVE_AGAIN if self._is_result_file else _RUN_AGAIN}")
+            if arrangement.has_open_ties:
+                self._with_open_ties.append(fence(output))
         if edge.weakness and self._method.version > 1:
             return failure(edge.weakness)
         if edge.weakness and not self._policy.allow.weak:
@@ -212,17 +230,13 @@ class MethodCheck:
             steps=tuple(added),
         )
 
-    def _rows_of(self, table: Table) -> Rows:
-        """Its published values. The check of files reports if there are none."""
-        return self._published_rows.get(table.id, ())
-
     @cached_property
-    def _published_rows(self) -> dict[str, Rows]:
-        rows: dict[str, Rows] = {}
+    def _published_copies(self) -> dict[str, list[PublishedValues]]:
+        copies: dict[str, list[PublishedValues]] = {}
         for file in (receipt.file for receipt in self._trace.receipts):
             for table, values in file.values_by_table().items() if file else ():
-                rows.setdefault(table, values.rows)
-        return rows
+                copies.setdefault(table, []).append(values)
+        return copies
 
     def _is_refinement(
         self, statement: PlanStatement, actual: Plan, agreed: Plan, sources: Mapping[str, Table]

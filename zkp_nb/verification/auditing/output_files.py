@@ -35,6 +35,7 @@ class OutputFiles:
     Args:
         agreed: the ids of the tables that a method or a required rule covers, by name.
         values: the published ones, by id.
+        result_folder: where a result file was unpacked. Each of its files has one place and one content.
 
     Attributes:
         hiding: ids of the outputs of a rule or of padded sources. Any freedom in their files could disclose a value.
@@ -47,7 +48,9 @@ class OutputFiles:
         method: Method | None,
         agreed: Mapping[str, str],
         values: Mapping[str, PublishedValues],
+        result_folder: Path | None = None,
     ) -> None:
+        self._result_folder = result_folder
         self._records, self._agreed, self._values = trace.records, agreed, values
         self._files = (
             with_default_files(method.files, method.outputs) if method and method.version > 1 else []
@@ -78,6 +81,8 @@ class OutputFiles:
             ImportError: as `file_bytes`.
         """
         files = [file for file in self._files if file.name == path.name and self._has_values(file)]
+        if self._result_folder:
+            files = [file for file in files if self._result_folder / file.path == path] or files
         if len(files) == 1:
             self._seen.add(files[0].path)
         findings = {file.path: self._check_file(path, file) for file in files}
@@ -157,8 +162,9 @@ class OutputFiles:
         tables = {table.output: self._outputs[table.output] for table in file.tables}
         values = {name: (self._records[table], self._values[table].rows) for name, table in tables.items()}
         called = listed(map(fence, tables))
+        is_exact = bool(self._result_folder) or not self.hiding.isdisjoint(tables.values())
         try:
-            check_output_file(path, file, values, exact=not self.hiding.isdisjoint(tables.values()))
+            check_output_file(path, file, values, exact=is_exact)
         except ZkpError as error:
             return Finding("file", False, f"{path} does not hold {called}. {error.what}")
         rounding = "".join(rounding_note(record) for record, _ in values.values())

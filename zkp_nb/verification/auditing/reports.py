@@ -17,6 +17,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.util.files import beginning
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.findings import Finding
+from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.published import PublishedTable
 
@@ -41,7 +42,7 @@ def check_report(
     for part in html.split(_TABLE_START)[1:]:
         label, _, markup = part.partition(b"</table>")[0].decode(errors="replace").partition('">')
         name = unescape(label)
-        matches = {table.id for table in tables if printable(table.name) == name and _shows(markup, table)}
+        matches = {table.id for table in tables if _is_called(table, name) and _shows(markup, table, trace)}
         if not matches:
             return failure(f"it shows other values of {fence(name)} than its receipts prove")
         shown |= matches
@@ -77,7 +78,12 @@ def _shows_proven_figures(html: bytes, method: Method, trace: Trace, table_ids: 
     return any(shown is not None and texts == [*figure_texts(shown)] for shown in notebooks)
 
 
-def _shows(markup: str, table: PublishedTable) -> bool:
+def _is_called(table: PublishedTable, name: str) -> bool:
+    """Under a method, a name is shown without its version."""
+    return name in (printable(table.name), printable(split_version(table.name)[0]))
+
+
+def _shows(markup: str, table: PublishedTable, trace: Trace) -> bool:
     """Whether an HTML table is nothing but the first rows of some of the columns, under their names."""
     rows = [
         [None if text == "<i>null</i>" else unescape(text) for text in _CELL.findall(row)]
@@ -85,6 +91,18 @@ def _shows(markup: str, table: PublishedTable) -> bool:
     ]
     if _FRAME.sub("", _CELL.sub("", markup)) or len({*map(len, rows)}) != 1:
         return False
-    proven: list[Sequence[str | None]] = [table.columns, *table.values[: len(rows) - 1]]
+    unmatched = {*zip(*rows, strict=True)} - _columns_of(table, len(rows) - 1)
+    if unmatched:
+        # Imported on first use: building the classes of plans takes time.
+        from zkp_nb.verification.shown_values import possible_spellings
+
+        # A report that was written under a method may be checked without it.
+        for spelled in possible_spellings(trace.table(table.id), trace):
+            unmatched -= _columns_of(spelled, len(rows) - 1)
+    return not unmatched
+
+
+def _columns_of(table: PublishedTable, height: int) -> set[tuple[str | None, ...]]:
+    proven: list[Sequence[str | None]] = [table.columns, *table.values[:height]]
     texts = ([text and printable(text) for text in row] for row in proven)
-    return {*zip(*rows, strict=True)} <= {*zip(*texts, strict=True)}
+    return {*zip(*texts, strict=True)}

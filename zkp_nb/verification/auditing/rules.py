@@ -114,17 +114,19 @@ def audit(
     provenance = trace(receipts, verifier=verifier)
     if not provenance.receipts:
         raise ReceiptError("There are no receipts to audit.")
-    checked = _Auditor(provenance, read, verifier).audit(paths)
-    if not (checked.method and checked.method.notebook):
-        return checked
-    # Imported on first use: building the classes of plans takes time.
-    from zkp_nb.verification.auditing.arrangement import check_fixed_layout
+    return _Auditor(provenance, read, verifier).audit(paths)
 
-    return replace(checked, findings=(*checked.findings, *check_fixed_layout(checked, is_result_file=False)))
+
+def audit_unpacked_result(folder: Path, policy: AuditPolicy, verifier: Verifier) -> Audit:
+    """As `audit`, for the files of a result. These must be exactly as `zkp prove` writes them."""
+    return _Auditor(trace(folder, verifier=verifier), policy, verifier, folder).audit([folder])
 
 
 class _Auditor:
-    def __init__(self, trace: Trace, policy: AuditPolicy, verifier: Verifier) -> None:
+    def __init__(
+        self, trace: Trace, policy: AuditPolicy, verifier: Verifier, result_folder: Path | None = None
+    ) -> None:
+        self._result_folder = result_folder
         self._trace, self._policy, self._verifier = trace, policy, verifier
         self._files = {each.name: each.file for each in trace.receipts if each.file}
         self._graph = FlowGraph(trace)
@@ -242,7 +244,13 @@ class _Auditor:
             # Imported on first use: building the classes of plans takes time.
             from zkp_nb.verification.auditing.methods import MethodCheck, check_approval
 
-            check = MethodCheck(rule.file, self._policy, self._trace, self._find_table)
+            check = MethodCheck(
+                rule.file,
+                self._policy,
+                self._trace,
+                self._find_table,
+                is_result_file=bool(self._result_folder),
+            )
             yield from (*check_approval(rule, self._of_method), *check.findings(required))
             self._approved |= check.passed
             self._of_agreed_method = check.passed
@@ -266,7 +274,7 @@ class _Auditor:
         is_strict = rule or self._policy.output_rule
         method = rule.file if rule else None
         return FileCheck(
-            self._trace, agreed if is_strict else None, allowed, self._verifier, method
+            self._trace, agreed if is_strict else None, allowed, self._verifier, method, self._result_folder
         ).findings(paths)
 
     def _check_splits(self) -> Iterator[Finding]:

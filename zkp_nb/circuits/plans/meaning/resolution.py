@@ -109,6 +109,12 @@ def null_columns(plan: Plan, tables: Mapping[str, DatasetRecord]) -> set[int]:
     return {at for at, type_ in enumerate(columns.values()) if type_.kind is Kind.NULL}
 
 
+def zoned_columns(plan: Plan, tables: Mapping[str, DatasetRecord]) -> set[int]:
+    """The numbers of the output columns that hold times with a zone."""
+    columns = _Resolver(_input_types(plan, tables)).resolve(plan)[1]
+    return {at for at, type_ in enumerate(columns.values()) if type_.kind is Kind.TIME and type_.zone}
+
+
 def _input_types(plan: Plan, tables: Mapping[str, DatasetRecord]) -> dict[str, Columns]:
     types = {
         table: {
