@@ -1,6 +1,7 @@
 """An analyst makes valid proofs of the agreed plans, but changes how the result would be shown."""
 
 import shutil
+from dataclasses import fields
 from pathlib import Path
 
 import pandas as pd
@@ -9,24 +10,43 @@ import pytest
 
 import zkp_nb as zkp
 from tests.parties.conftest import members_of, party, repack
+from tests.parties.forging import views_of
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.methods.files import FileTable, OutputFile
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.methods import committed_outputs
 from zkp_nb.parties import result as analyst
+from zkp_nb.proving.project import outputs
 from zkp_nb.proving.project.outputs import OutputStep
-from zkp_nb.verification.shown_text import CONFIRMED, notebook_lines
 
 SCRIPT = """\
 import pandas as pd
-staff = pd.read_csv("staff.csv")
+staff = pd.read_csv("staff.csv", parse_dates=["day"])
 print("Pay, hours:", staff.groupby("sex")[["pay", "hours"]].sum().values)
 print("Sites:", staff.site.nunique(), "Large:", len(staff) > 20)
+staff.groupby("hours").site.count().sort_values().to_csv("ranked.csv")
+staff.groupby("hours", as_index=False).size().sort_values("size")[["hours"]].to_csv("ranks.csv", index=False)
+pd.crosstab(staff.sex, staff.site).plot.bar()
+days = staff.assign(start=staff.day.dt.tz_localize("Europe/Paris")).groupby("sex")[["day", "start"]].min()
+days.to_csv("days.csv")
 staff.groupby("sex").hours.sum().to_csv("hours.csv")
 """
-STAFF = pd.DataFrame({"sex": [*"FM"] * 15, "pay": range(100, 130), "hours": [30, 35, 40] * 10, "site": 1})
+STAFF = pd.DataFrame(
+    {"sex": [*"FM"] * 15, "pay": range(100, 130), "hours": [30, 35, 40] * 10, "site": 1, "day": "2026-03-01"}
+)
 
 
-def shown(checked):
-    return [*notebook_lines(checked._shown, CONFIRMED)]
+def with_open_choices(method):
+    """The method without the tie-breaks that the compiler adds, and with `hours` unsorted and in a second file."""
+    plans = {name: without_tie_breaks(method.outputs[name].plan) for name in ("ranked", "ranks")}
+    hours = method.outputs["hours"].plan
+    plans["hours"] = hours.model_copy(update={"input": top_sort(hours).input})
+    second = OutputFile(path="plain/hours.csv", format="csv", tables=(FileTable(output="hours"),))
+    templates = {**method.outputs, **{name: Template(plan=plan) for name, plan in plans.items()}}
+    return method._with_fields(outputs=templates, files=(*method.files, second))
 
 
 @pytest.fixture(scope="module")
@@ -38,12 +58,13 @@ def proven(finished_job, tmp_path_factory):
         Path("staff.py").write_text(SCRIPT)
         STAFF.to_csv("staff.csv", index=False)
         with party("union"):
+            method = zkp.make_method("staff.py", custodians=finished_job.key, shown=True, check=False)
             terms = {"by": "Union", "custodians": finished_job.key, "setup": "total.agreement"}
-            zkp.agree("staff.py", shown=True, check=False, **terms)
+            zkp.agree(with_open_choices(method), out="staff", **terms)
         with party("custodian"):
             zkp.make_handover("staff.csv", "staff.agreement")
         with party("analyst"):
-            zkp.prove_result("staff.handover")
+            zkp.prove_result("staff.handover", out="staff")
     return folder
 
 
@@ -59,58 +80,111 @@ def honest(proven, finished_job, tmp_path, monkeypatch):
         yield checked
 
 
-def prove_again():
-    return zkp.check_result(zkp.prove_result("staff.handover", out="forged"), "staff.agreement")
+def prove_again(monkeypatch, change):
+    """The check of a result whose prover changes each table, given with its name, before committing it."""
+    use_result = OutputStep.use_result
+    monkeypatch.setattr(
+        OutputStep, "use_result", lambda step, table: use_result(step, change(step._name, table))
+    )
+    checked = zkp.check_result(zkp.prove_result("staff.handover", out="forged"), "staff.agreement")
+    assert all(receipt.verdict.ok for receipt in checked.trace.receipts)
+    return checked
 
 
-def test_columns_cannot_change_places(honest, monkeypatch):
+def check_with(members):
+    return zkp.check_result(repack(shutil.copy("staff.result", "forged.result"), members), "staff.agreement")
+
+
+def test_valid_proofs_of_other_arrangements(honest, monkeypatch):
     instantiate = committed_outputs.instantiate_outputs
 
-    def swapped_plans(templates, tables, columns):
-        names = [column.name for column in instantiate(templates, tables, columns)["line_3"].columns]
-        return instantiate(templates, tables, columns | {"line_3": names[1::-1] + names[2:]})
+    def other_plans(templates, tables, columns):
+        names = [column.name for column in templates["line_3"].plan.columns]
+        return instantiate(
+            templates, tables, columns | {"line_3": names[1::-1] + names[2:], "line_7": ["1.0"]}
+        )
 
-    monkeypatch.setattr(committed_outputs, "instantiate_outputs", swapped_plans)
-    checked = prove_again()
-    assert checked.status == "failed"
-    assert "`line_3` does not have the method's headings" in checked.failures[0].detail
+    def rearranged(name, table):
+        if name == "days":
+            return table.set_column(1, "start", table["day"])
+        return table[::-1] if name in ("ranked", "ranks", "hours") else table
 
-
-def test_no_receipt_chooses_its_labels(honest):
-    receipts = {name: data for name, data in members_of("staff.result").items() if name.endswith(".zkp")}
-    tried = 0
-    for name, data in receipts.items():
-        file = ReceiptFile.parse(data)
-        tables = [*file.values_by_table().values()]
-        for place, values in enumerate(tables):
-            changed = [*tables]
-            changed[place] = values.model_copy(update={"labels": values.labels + 1})
-            forged = file.with_output_values(changed) if len(tables) > 1 else file.with_values(*changed)
-            repack(shutil.copy("staff.result", "forged.result"), {name: forged.to_bytes()})
-            checked = zkp.check_result("forged.result", "staff.agreement")
-            assert any("number of row labels" in failure.detail for failure in checked.failures)
-            tried += 1
-    assert tried == 3
+    monkeypatch.setattr(committed_outputs, "instantiate_outputs", other_plans)
+    checked = prove_again(monkeypatch, rearranged)
+    assert {failure.detail.split("`")[1]: failure.detail.split(". ")[1] for failure in checked.failures} == {
+        "line_3": "Its columns are not in the method's order, or not in its spelling",
+        "ranked": "Its rows are not in the order of their values",
+        "line_7": "Its columns are not in the method's order, or not in its spelling",
+        "days": "Its times do not have the method's time zone",
+        "hours": "Its rows are not in the order of their values",
+    }
+    # Its sort key is not published, so an honest order could look the same.
+    assert "NOT checked: the order of tied rows in `ranks`," in str(checked)
+    assert "NOT checked" not in str(honest)
 
 
-def test_other_column_types_show_the_same_notebook(honest, monkeypatch):
-    use_result = OutputStep.use_result
+def test_an_output_in_two_files_has_one_layout(honest):
+    members = members_of("staff.result")
 
+    def with_labels(count, *names):
+        file = ReceiptFile.parse(members[names[0]])
+        forged = file.with_values(file.published.model_copy(update={"labels": count}))
+        return check_with(dict.fromkeys(names, forged.to_bytes()))
+
+    assert views_of(with_labels(0, "files/hours.csv.zkp", "files/plain/hours.csv.zkp")) == views_of(honest)
+    assert "number of row labels" in with_labels(2, "files/plain/hours.csv.zkp").failures[0].detail
+    swapped = {
+        "files/hours.csv": members["files/plain/hours.csv"],
+        "files/plain/hours.csv": members["files/hours.csv"],
+    }
+    assert check_with(swapped).status == "failed"
+
+
+def test_other_column_types_show_the_same_figures(honest, monkeypatch):
     def retyped(column):
         if pa.types.is_boolean(column.type):
             return column.cast(pa.int64())
         if column.to_pylist() == [1]:
             return column.cast(pa.bool_())
-        return column.cast(pa.decimal128(22, 2)) if pa.types.is_integer(column.type) else column
+        if pa.types.is_timestamp(column.type) and not column.type.tz:
+            return column.cast(pa.date32())
+        return column
 
-    def use_retyped(step, result):
-        use_result(step, pa.table([*map(retyped, result.columns)], names=result.column_names))
+    def other_type(type_):
+        if type_.kind == "int":
+            return ColumnType.decimal(2, 32, signed=False)
+        if type_.kind == "timestamp":
+            return ColumnType.timestamp("ms", type_.zone)
+        return ColumnType.packed(62) if type_.kind == "text" else type_
 
-    monkeypatch.setattr(OutputStep, "use_result", use_retyped)
-    checked = prove_again()
-    assert checked.trace.published[checked.method_tables["line_4"]].values == (("true", "1"),)
-    assert shown(checked) == shown(honest)
-    assert "> Sites: «1» Large: «True»" in shown(checked)
+    def with_other_types(*args):
+        table = with_strict_types(*args)
+        return table.aligned({name: other_type(type_) for name, type_ in table.types().items()})
+
+    with_strict_types = outputs.with_strict_types
+    monkeypatch.setattr(outputs, "with_strict_types", with_other_types)
+    checked = prove_again(
+        monkeypatch, lambda _, table: pa.table([*map(retyped, table.columns)], names=table.column_names)
+    )
+    assert checked.trace.published[checked.method_tables["line_4"]].values == (("true", "1.00"),)
+    views = views_of(checked)
+    assert views == views_of(honest)
+    assert "> Sites: «1» Large: «True»" in views["terminal"]
+    assert any(passage.blocks[0].chart for passage in checked._shown.passages() if passage.kind == "chart")
+
+    changed = {
+        key for pair in zip(types_of(honest), types_of(checked), strict=True) for key, _ in pair[0] ^ pair[1]
+    }
+    # A strict plan has no proof with a rounded type, or with another zone.
+    assert changed == {field.name for field in fields(ColumnType)} - {"rounded", "zone"}
+
+    report = zkp.report("forged.result", "report.html", method="staff.agreement")
+    assert [finding.ok for finding in zkp.audit(report.path).findings if finding.rule == "file"] == [True]
+
+
+def types_of(checked):
+    records = (checked.trace.records[checked.method_tables[name]] for name in checked.method.outputs)
+    return [column.type.items() for record in records for column in record.columns]
 
 
 def test_only_a_few_foreign_receipts_are_verified(honest):

@@ -1,0 +1,129 @@
+"""Each field of a result is changed, before or after proving. The reader refuses it, or sees the same figures."""
+
+import shutil
+from functools import reduce
+
+import pytest
+
+import zkp_nb as zkp
+from tests.parties.conftest import members_of, party, repack
+from tests.parties.forging import edits_of, views_of, with_changed
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.formats.bundles import MANIFEST, Manifest
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import DatasetRecord, ProofEntry
+from zkp_nb.methods import proving
+from zkp_nb.proving.planner.fitting import Planned
+from zkp_nb.proving.project import committing, recorder
+
+RECEIPT = "files/total.csv.zkp"
+
+MAKERS = {
+    DatasetRecord: (committing, "DatasetRecord"),
+    PlanStatement: (Planned, "statement"),
+    ProofEntry: (recorder, "proof_entry"),
+}
+"""Where a prover makes each document that it then proves and logs."""
+
+FREE_FIELDS = {
+    DatasetRecord: {"name", "created", "labels", "source", "reading"},
+    PlanStatement: {"max_proof", "hides_magnitudes", "scans"},
+    ProofEntry: {"prover", "unordered"},
+}
+"""Changing these leaves a valid proof, so the tests do reach the views."""
+
+CHANGED_ELSEWHERE = {"columns", "statement"}
+"""`test_forged_layouts` changes the columns with their cells, and a statement is changed field by field."""
+
+
+class Proven(Exception):
+    """Takes a receipt from the prover before it checks its own result."""
+
+
+@pytest.fixture
+def honest(job):
+    with party("union"):
+        yield views_of(zkp.check_result("total.result", "total.agreement"))
+
+
+def prove_with_changed(fields_by_model):
+    """The result of a prover who changes these fields. Its own log runs the verifier, and may raise `ZkpError`."""
+
+    def changing(make, fields):
+        def make_changed(*args, **options):
+            document = make(*args, **options)
+            is_witness = isinstance(document, DatasetRecord) and document.made_for_a_proof
+            return document if is_witness else reduce(with_changed, fields, document)
+
+        return make_changed
+
+    def take(_, receipt):
+        raise Proven(receipt.file.to_bytes())
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(proving._Writer, "add", take)
+        patch.setattr(proving.FinishedReceipts, "keep", lambda *_: None)
+        for model, fields in fields_by_model.items():
+            patch.setattr(*MAKERS[model], changing(getattr(*MAKERS[model]), fields))
+        with pytest.raises(Proven) as proven:
+            zkp.prove_result("payroll.handover", out="forged")
+    return with_member(RECEIPT, *proven.value.args)
+
+
+def is_accepted(result, honest, change):
+    """Fails if a confirmed result looks different."""
+    try:
+        checked = zkp.check_result(result, "total.agreement")
+    except zkp.ZkpError:
+        return False
+    if checked.status != "confirmed":
+        return False
+    assert views_of(checked) == honest, change
+    return True
+
+
+def with_member(name, content):
+    return repack(shutil.copy("total.result", "forged.result"), {name: content})
+
+
+@pytest.mark.filterwarnings("ignore:Pydantic serializer warnings")  # Some edits are malformed.
+def test_each_field_of_a_finished_result(honest):
+    members = members_of("total.result")
+    edits = [(path, RECEIPT, file.to_bytes()) for path, file in edits_of(ReceiptFile.parse(members[RECEIPT]))]
+    manifests = edits_of(Manifest.model_validate_json(members[MANIFEST]))
+    edits += [(f"manifest.{path}", MANIFEST, manifest.canonical()) for path, manifest in manifests]
+    edits += [(name, name, content + b"7") for name, content in members.items()]
+    accepted = {
+        path for path, name, content in edits if is_accepted(with_member(name, content), honest, path)
+    }
+    assert accepted == {"created", "datasets", "stamps", "manifest.tables"}
+
+
+def test_a_prover_changes_all_free_fields(honest):
+    forged = prove_with_changed(FREE_FIELDS)
+    assert b"total, version 2" in members_of(forged)[RECEIPT]
+    assert is_accepted(forged, honest, "all")
+    report = zkp.report(forged, "report.html", method="total.agreement")
+    assert zkp.check_result([report.path], "total.agreement").status == "confirmed"
+
+
+@pytest.mark.slow("methods")
+@pytest.mark.parametrize("model", MAKERS, ids=lambda model: model.__name__)
+def test_each_field_that_a_prover_fills(model, honest):
+    accepted = set()
+    for field in sorted(model.model_fields.keys() - CHANGED_ELSEWHERE):
+        try:
+            forged = prove_with_changed({model: [field]})
+        except zkp.ZkpError:
+            continue
+        if is_accepted(forged, honest, field):
+            accepted.add(field)
+    assert accepted >= FREE_FIELDS[model]
+
+
+@pytest.mark.parametrize(
+    "content", ["sex;pay\nF;4100\nM;4900\n", "pay,sex\n4100,F\n4900,M\n", "sex,pay\nF,4.1e3\nM,4900\n"]
+)
+def test_a_file_cannot_hold_the_same_values_in_another_form(honest, content):
+    checked = zkp.check_result(with_member("files/total.csv", content), "total.agreement")
+    assert [failure.rule for failure in checked.failures] == ["file"]
