@@ -1,6 +1,5 @@
 """What readers get from an author who also holds the data."""
 
-import hashlib
 import re
 from pathlib import Path
 
@@ -64,19 +63,12 @@ def test_a_page_confirms_nothing_before_its_check(published, finished_job):
 
 
 @pytest.mark.slow("page")
-def test_the_served_page_is_small_and_its_archives_can_be_kept(server):
+def test_the_served_page_is_compressed_and_can_be_kept(server):
     page = server.anyone.get("/register/check")
-    assert page.num_bytes_downloaded < 40_000 < len(page.content)
+    assert page.num_bytes_downloaded < 0.8 * len(page.content)
     plain = server.anyone.get("/register/check", headers={"Accept-Encoding": "gzip;q=0"})
     assert plain.num_bytes_downloaded == len(page.content)
     assert (
         server.anyone.get("/register/check", headers={"If-None-Match": page.headers["ETag"]}).status_code
         == 304
     )
-    digests = re.findall(r'href="check/(\w+)\.tgz"', page.text)
-    assert len(digests) == 2
-    for digest in digests:
-        archive = server.anyone.get(f"/register/check/{digest}.tgz")
-        assert hashlib.sha256(archive.content).hexdigest() == digest
-        assert "immutable" in archive.headers["Cache-Control"]
-    assert server.anyone.get("/register/check/0.tgz").status_code == 404

@@ -42,6 +42,15 @@ def test_from_the_first_page_to_a_verdict(job, server, page, tmp_path):
     assert check(page, doctored, method_id=job.id) == ["failed"]
 
 
+def test_a_saved_copy_works_offline(job, server, browser, tmp_path):
+    saved = tmp_path / "saved.html"
+    saved.write_bytes(server.anyone.get("/register/check").content)
+    with browser.new_page(offline=True) as tab:
+        tab.set_default_timeout(PATIENCE)
+        tab.goto(saved.as_uri())
+        assert check(tab, tmp_path / "job/second.result", method_id=job.id) == ["confirmed"]
+
+
 def test_a_link_carries_the_id_in_a_private_register(job, server, page, request):
     server.client.put("/api/v1/register", json={"public": False})
     request.addfinalizer(lambda: server.client.put("/api/v1/register", json={"public": True}))

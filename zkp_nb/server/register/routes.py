@@ -23,7 +23,7 @@ from zkp_nb.server.register.access import ReadableRegister, count_anonymous, tok
 from zkp_nb.server.register.agreement_page import AgreementPage
 from zkp_nb.server.register.layout import page_response
 from zkp_nb.server.register.list_page import Search, list_html
-from zkp_nb.server.register.verifier_page import archive_response, verifier_response
+from zkp_nb.server.register.verifier_page import verifier_response
 from zkp_nb.verification.result_check import parse_id
 from zkp_nb.views.markup import element, prose, to_html
 
@@ -97,13 +97,6 @@ async def show_verifier(request: Request) -> Response:
     """The verifier page. It holds nothing from the register, so it needs no token."""
     await count_anonymous(request)
     return await node_of(request).work(verifier_response, request.headers)
-
-
-@router.get("/register/check/{digest}.tgz")
-async def download_verifier_archive(request: Request, digest: str) -> Response:
-    """A part of the verifier page."""
-    await count_anonymous(request)
-    return await node_of(request).work(archive_response, digest)
 
 
 @router.get("/register/{reference}")

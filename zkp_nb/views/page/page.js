@@ -55,24 +55,7 @@ function decoded(base64) {
   return data;
 }
 
-// A register serves the archives apart from the page, so that browsers can keep them.
-async function fetchArchive(link) {
-  if (!register) throw new Error("this copy works only in its register. “zkp page” writes one that works offline.");
-  const response = await fetch(new URL(link.getAttribute("href"), register));
-  if (!response.ok) throw new Error(`the register answers with the status ${response.status}. Reload the page.`);
-  return [link.dataset.archive, new Uint8Array(await response.arrayBuffer())];
-}
-
-async function start() {
-  try {
-    const fetched = await Promise.all([...document.querySelectorAll("a[data-archive]")].map(fetchArchive));
-    return await ask("start", Object.fromEntries([...held("part"), ...fetched]));
-  } catch (error) {
-    return { error: error.message };
-  }
-}
-
-let queue = start().then(({ error }) => {
+let queue = ask("start", Object.fromEntries(held("part"))).then(({ error }) => {
   announce(error === undefined ? "" : `The verifier does not start in this browser: ${error}`);
   document.body.dataset.ready = String(error === undefined);
 });

@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 import hashlib
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from html import escape
 from importlib.resources import files
 from pathlib import Path
@@ -67,30 +67,17 @@ def write_page(path: Path, receipts: Iterable[tuple[str, bytes]] = ()) -> tuple[
     return save(path, ".html", html, "The page"), hashlib.sha256(html).hexdigest()
 
 
-def page_archives() -> dict[str, bytes]:
-    """Returns the verifier as .tar.gz archives, by their names. They are nearly all of a page's size."""
-    runtime = read_bundle() or assemble(_fetched)
-    return {"runtime": runtime.archive, "zkp_nb": _own_archive(runtime)}
-
-
 def page_html(
     receipts: Iterable[tuple[str, bytes]] = (),
     *,
     result: HeldResult | None = None,
-    addresses: Mapping[str, str] | None = None,
+    is_served: bool = False,
 ) -> str:
-    """Returns the text of the page; see `write_page`.
-
-    Args:
-        addresses: where a register serves each of `page_archives`. Such a page may contact that server.
-    """
+    """Returns the text of the page; see `write_page`. One that a register serves may contact that server."""
     here = files(__package__)
     static = files("zkp_nb.views") / "static"
-    is_served = addresses is not None
-    if addresses is None:
-        held = [_data("part", name, data) for name, data in page_archives().items()]
-    else:
-        held = [f'<a hidden data-archive="{name}" href="{path}"></a>' for name, path in addresses.items()]
+    runtime = read_bundle() or assemble(_fetched)
+    held = [_data("part", "runtime", runtime.archive), _data("part", "zkp_nb", _own_archive(runtime))]
     if result:
         held.append(_data("result", result.name, result.content))
     script = (here / "page.js").read_text("utf-8")
