@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Mapping
+from functools import partial
 from typing import Final
 
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -18,71 +20,73 @@ _HARMLESS: Final = re.compile(
     |(get_legend|legend|legend_|_legend|[xy]axis|get_[xy]axis)\.(remove|set_(visible|bbox_to_anchor|frame_on|loc))
     |set_(aspect|axis_o(n|ff)|axisbelow|box_aspect|dpi|fig(height|width)|frame_on|position|titles|\w*layout\w*)
     |add_legend|align_\w*labels|autofmt_xdate|autoscale\w*|axis|box|despine|draw|io(n|ff)|label_outer|locator_params
+    |set_[xy]lim  # A chart is drawn whole.
     |margins|minorticks_o(n|ff)|pause|savefig|subplots_adjust|ticklabel_format|tight_layout""",
     re.VERBOSE,
 )
-_ANNOTATIONS: Final = re.compile(
-    r"annotate|arrow|ax[hv](line|span)|axline|[hv]lines|(fig)?text|table|add_(artist|patch)|refline|sup[xy]label"
-)
-_TITLES: Final = {
-    "set_title": "chart",
-    "title.set_text": "chart",
-    "get_legend.set_title": "series",
-    "legend.set_title": "series",
-    "legend_.set_title": "series",
-    "_legend.set_title": "series",
-    **{
-        name: axis
-        for axis in "xy"
-        for name in (f"set_{axis}label", f"set_{axis}labels", f"{axis}axis.set_label_text")
-    },
-}
 
 
 def change_axes(axes: Axes, method: str, arguments: Arguments) -> None:
     """Applies a method such as `set_title` or `yaxis.grid`. Raises `Unsupported` if its effect is not known."""
-    method = re.sub(r"^([xy])axis\.set_(ticks|ticklabels)$", r"set_\1\2", method)
-    if method in _TITLES:
-        named = (arguments.options.get(name) for name in ("label", "xlabel", "ylabel", "title"))
-        text = next((text for text in (*arguments.args, *named) if text is not None), None)
-        axes.change(_TITLES[method], "title", text_pieces(text))
-    elif method == "set" or method.endswith(".set"):
-        for name, value in arguments.options.items():
-            change_axes(axes, f"{method}_{name}", Arguments([value], {}))
-    elif method == "set_axis_labels":
-        arguments.bind("x_var y_var")
-        for axis in "xy":
-            if arguments.has(f"{axis}_var"):
-                axes.change(axis, "title", text_pieces(arguments.take(f"{axis}_var")))
-    elif match := re.fullmatch(r"(?:set|invert)_([xy])(axis|lim|scale|ticks|ticklabels)", method):
-        _change_axis(axes, match[1], match[2], arguments)
-    elif method == "legend":
-        _change_legend(axes, arguments)
-    elif method == "bar_label" and not (arguments.args[1:] or arguments.has("labels")):
-        axes.change("chart", "has_value_labels", True)
-    elif method == "bar_label" or _ANNOTATIONS.fullmatch(method):
-        axes.change("chart", "omitted", "annotations")
-        axes.has_other_artists |= method not in ("bar_label", "text", "annotate")
-    elif re.search(r"\.set_(major|minor)_formatter$", method):
-        axes.change("chart", "omitted", "tick formats")
-    elif not _HARMLESS.fullmatch(method):
+    for pattern, handler in _HANDLERS.items():
+        if match := re.fullmatch(pattern, method):
+            handler(axes, arguments, *filter(None, match.groups()))
+            return
+    if not _HARMLESS.fullmatch(method):
         raise Unsupported(f"`{method}` may change what the chart shows.", todo="Leave it out.")
 
 
-def _change_axis(axes: Axes, axis: str, name: str, arguments: Arguments) -> None:
-    if name == "axis":
-        axes.change(axis, "inverts", True)
-    elif name == "scale":
-        arguments.bind("value")
-        axes.change(axis, "is_log", arguments.choice("value", "linear", "log") == "log")
-    elif name != "lim":  # A chart is drawn whole.
-        arguments.bind("ticks labels" if name == "ticks" else "labels")
-        if arguments.flag("minor"):
-            return
-        if arguments.has("ticks"):
-            axes.change(axis, "is_aligned", are_places(arguments.take("ticks")))
-        if arguments.has("labels"):
-            axes.change(axis, "labels", tick_labels(arguments.take("labels")))
+def _set_properties(axes: Axes, arguments: Arguments, method: str) -> None:
+    for name, value in arguments.options.items():
+        change_axes(axes, f"{method}_{name}", Arguments([value], {}))
+
+
+def _set_title(axes: Axes, arguments: Arguments, target: str) -> None:
+    named = (arguments.options.get(name) for name in ("label", "xlabel", "ylabel", "title"))
+    text = next((text for text in (*arguments.args, *named) if text is not None), None)
+    axes.change(target, "title", text_pieces(text))
+
+
+def _set_axis_titles(axes: Axes, arguments: Arguments) -> None:
+    arguments.bind("x_var y_var")
+    for axis in "xy":
+        if arguments.has(f"{axis}_var"):
+            axes.change(axis, "title", text_pieces(arguments.take(f"{axis}_var")))
+
+
+def _invert(axes: Axes, _: Arguments, axis: str) -> None:
+    axes.change(axis, "inverts", True)
+
+
+def _set_scale(axes: Axes, arguments: Arguments, axis: str) -> None:
+    arguments.bind("value")
+    axes.change(axis, "is_log", arguments.choice("value", "linear", "log") == "log")
+
+
+def _set_ticks(axes: Axes, arguments: Arguments, axis: str, name: str) -> None:
+    arguments.bind("ticks labels" if name == "ticks" else "labels")
+    if arguments.flag("minor"):
+        return
+    if arguments.has("ticks"):
+        axes.change(axis, "is_aligned", are_places(arguments.take("ticks")))
+    if arguments.has("labels"):
+        axes.change(axis, "labels", tick_labels(arguments.take("labels")))
+
+
+def _label_bars(axes: Axes, arguments: Arguments) -> None:
+    if arguments.args[1:] or arguments.has("labels"):
+        _omit(axes, arguments)
+    else:
+        axes.change("chart", "has_value_labels", True)
+
+
+def _omit(axes: Axes, _: Arguments, part: str = "annotations") -> None:
+    axes.change("chart", "omitted", part)
+
+
+def _add_artist(axes: Axes, arguments: Arguments) -> None:
+    _omit(axes, arguments)
+    axes.has_other_artists = True
 
 
 def _change_legend(axes: Axes, arguments: Arguments) -> None:
@@ -93,3 +97,21 @@ def _change_legend(axes: Axes, arguments: Arguments) -> None:
     # Without a certain order of the handles, the series keep their proven labels.
     is_plain = not (axes.has_other_artists or arguments.has("handles"))
     axes.change("series", "legend", ([*axes.layers], labels) if is_plain else None)
+
+
+_HANDLERS: Final[Mapping[str, Callable[..., None]]] = {
+    r"(set|.*\.set)": _set_properties,
+    r"set_title|title\.set_text": partial(_set_title, target="chart"),
+    r"(?:get_legend|legend_?|_legend)\.set_title": partial(_set_title, target="series"),
+    r"set_([xy])labels?|([xy])axis\.set_label_text": _set_title,
+    r"set_axis_labels": _set_axis_titles,
+    r"invert_([xy])axis": _invert,
+    r"set_([xy])scale": _set_scale,
+    r"(?:set_([xy])|([xy])axis\.set_)(ticks|ticklabels)": _set_ticks,
+    r"legend": _change_legend,
+    r"bar_label": _label_bars,
+    r"annotate|text": _omit,
+    r"arrow|ax[hv]?line|ax[hv]span|[hv]lines|figtext|table|add_artist|add_patch|refline|sup[xy]label": _add_artist,
+    r".*\.set_(?:major|minor)_formatter": partial(_omit, part="tick formats"),
+}
+"""By the pattern of a method. A handler gets the axes, the arguments, and the groups that have matched."""
