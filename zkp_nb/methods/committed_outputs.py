@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headings import names_in_pandas
@@ -24,6 +25,7 @@ from zkp_nb.methods.evaluation import (
 from zkp_nb.methods.output_files import files_of
 from zkp_nb.methods.output_rules import with_checks
 from zkp_nb.methods.published import published_rows
+from zkp_nb.methods.shown.bin_edges import bin_errors
 from zkp_nb.methods.sources import MethodSources
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.small_cells import support_plan, warnings_about
@@ -41,7 +43,7 @@ class CommittedOutput(NamedTuple):
     Attributes:
         claim: its plan has the checks of the output rule, if there is one, and `guards` among them.
         labels: how many of its last columns label the rows.
-        warnings: of cells that rest on few rows, unless the handover was reviewed.
+        warnings: of cells that rest on few rows, and of wrong bins, unless the handover was reviewed.
     """
 
     step: OutputStep
@@ -76,6 +78,7 @@ def commit_outputs(
         {plan: plan for plan in (*plans.values(), *supports.values()) if plan.columns}, tables
     )
     guards = _guards_across_outputs(method, plans, tables)
+    wrong_bins = {} if is_reviewed else bin_errors(method, plans, tables)
     outputs = {}
     for name, plan in plans.items():
         result = _unless_failed(results[plan], method, name)
@@ -86,6 +89,11 @@ def commit_outputs(
         counts = _count_small_cells(results.get(supports[name])) if name in supports else None
         rows = published_rows(table.table, name)
         warnings = () if is_reviewed else warnings_about(name, counts)
+        if error := wrong_bins.get(name):
+            # Nothing can be left out now, and a job that an earlier release agreed must go on.
+            if method.version > 3:
+                raise unmet_condition_error(name, error.what)
+            warnings = [*warnings, f"{fence(name)} is not the histogram that the script draws. {error.what}"]
         outputs[name] = CommittedOutput(steps[name], result, claim, own_guards, rows, labels[name], warnings)
     return outputs
 

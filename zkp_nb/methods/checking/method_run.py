@@ -21,6 +21,7 @@ from zkp_nb.methods.evaluation import (
     unwrap,
 )
 from zkp_nb.methods.running.written import Frame
+from zkp_nb.methods.shown.bin_edges import bin_errors
 from zkp_nb.proving.project.source_fit import schema_difference
 from zkp_nb.table.index import index_columns
 from zkp_nb.table.recorded.columns import committable_part
@@ -63,6 +64,13 @@ class MethodRun:
         except ZkpError as error:
             return isinstance(error, ConditionFailed)
         return False
+
+    def check_bins(self, output: str) -> None:
+        """Raises `ConditionFailed` for a histogram that a handover of these tables would leave out."""
+        plan = self.result_of(output).plan
+        assert plan
+        if errors := bin_errors(self._method, {output: plan}, self._tables):
+            raise errors[output]
 
     def mismatch_with(self, output: str, frame: Frame) -> Mismatch | None:
         """How the script's frame differs from an output. Raises as `evaluate`."""

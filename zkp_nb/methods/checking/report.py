@@ -26,7 +26,7 @@ class Outcome(Enum):
     SAME = "same"
     DIFFERENT = "different"
     TIE = "rounding errors may decide a tie"
-    UNREAD = "its chart cannot be read, or has a value on the edge of a bin"
+    UNREAD = "its chart cannot be read"
     CONDITION = "a condition of the method fails"
     UNPROVABLE = "the method has no proof"
     ACCIDENT = "the script stops early"

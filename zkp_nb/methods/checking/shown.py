@@ -212,6 +212,8 @@ class ShownFrames:
             failure for place, failure in self._run.statements.items() if place.cell in cells
         )
         is_ordered = len({*own.ranks}) == len(own.rows) and not self._shown.method.rule
+        if any(real.drawing and real.drawing.has_tie for _, real in pairs):
+            self._method_run.check_bins(part.output)
         drawn: list[Sequence[Cell]] = []
         for values, real in pairs:
             assert real.drawing

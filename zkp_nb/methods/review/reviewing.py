@@ -33,6 +33,7 @@ from zkp_nb.methods.review.findings import (
 from zkp_nb.methods.review.people import People, find_people
 from zkp_nb.methods.review.steps import Tracer
 from zkp_nb.methods.review.witness import TracedLowering
+from zkp_nb.methods.shown.bin_edges import bin_errors
 from zkp_nb.methods.shown.rows import distinct_rows
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
@@ -119,6 +120,7 @@ class Reviewer:
                 self.errors[name] = reading
             else:
                 self.evaluated[name] = reading
+        self.errors |= bin_errors(method, {name: plans[name, ""] for name in self.evaluated}, tables)
 
     def review(self) -> Review:
         """The findings, in the order of the results."""

@@ -58,15 +58,11 @@ def drawn_rows(
     if drawing.problem:
         raise ShownDifferently(f"the library's chart cannot be compared, as {drawing.problem}")
     chart = _with_proven_labels(description, table)
-    try:
-        pairs = [*pair_points(chart, drawing)]
-        rows = _with_numbers(chart, table, pairs)
-    except ShownDifferently:
-        if not drawing.has_tie:
-            raise
-        rows = []
+    pairs = [*pair_points(chart, drawing)]
+    rows = _with_numbers(chart, table, pairs)
+    # Many rows can have that value, so this must not pass for a tie.
     if drawing.has_tie and rows != [[*row] for row in table.rows]:
-        raise NotComparable("a value lies on the edge of a bin, where rounding errors decide on its side")
+        raise ShownDifferently("the library puts a value on the edge of a bin into another bin")
     if not rows or not pairs:
         return rows
     _check_form(chart, drawing, pairs)

@@ -28,7 +28,6 @@ def check_table(table: ChartTable, drawing: Drawing) -> None:
         totals = {column: sum(cells[key] for key in cells if key[1] == column) for _, column in cells}
         cells = {key: cell / (totals[key[1]] or 1) for key, cell in cells.items()}
     undrawn = {number for (number, _), cell in cells.items() if cell}
-    error = NotComparable if drawing.has_tie else ShownDifferently
     has_series = len({text_of(point.series) for point in drawing.points}) > 1
     for point in drawing.points:
         rows = {
@@ -47,13 +46,13 @@ def check_table(table: ChartTable, drawing: Drawing) -> None:
                 (key for key, cell in cells.items() if key[0] in rows and is_close(cell, value)), None
             )
             if place is None:
-                raise error(
+                raise ShownDifferently(
                     f"the library draws {value:g} at {text_of(point.label)!r}, and the table does not have that"
                 )
             del cells[place]
             undrawn.discard(place[0])
     if undrawn:
-        raise error(f"the library does not draw row {min(undrawn) + 1} of the table")
+        raise ShownDifferently(f"the library does not draw row {min(undrawn) + 1} of the table")
 
 
 def _has_labels(

@@ -15,6 +15,7 @@ from zkp_nb.methods.compiler.charts.arguments import constant_list, refuse_optio
 from zkp_nb.methods.compiler.charts.canvas import Plot
 from zkp_nb.methods.compiler.charts.statistics import count_rows, transform, with_values
 from zkp_nb.methods.compiler.charts.variables import Key, Variables, as_number
+from zkp_nb.methods.shown.bin_edges import BIN_START
 
 _MAX_LOG_ROWS: Final = 25
 _DECIMALS: Final = 6
@@ -89,6 +90,7 @@ def _equal_bins(variables: Variables, values: Series, bins: object) -> Histogram
             refuse_option("bins")
         least = least - is_flat * 0.5
         span = span + is_flat
+    # `bin_errors` finds this formula in the plan.
     counts, numbers = _count_bins(variables, ((values - least) * count // span).clip(upper=count - 1))
     starts = least + numbers * span / count
     ends = least + (numbers + 1) * span / count
@@ -127,7 +129,7 @@ def _count_bins(variables: Variables, numbers: Series) -> tuple[Variables, Serie
 
 
 def _with_edges(counts: Variables, starts: Series, ends: Series) -> Variables:
-    start = Key("position", "bin from", starts.round(_DECIMALS).col)
+    start = Key("position", BIN_START, starts.round(_DECIMALS).col)
     return replace(counts, keys=[*counts.keys, start, Key("end", "bin to", ends.round(_DECIMALS).col)])
 
 
