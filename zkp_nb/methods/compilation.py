@@ -100,6 +100,7 @@ class CompiledResult:
         omitted: the problems of the lines of its text that are left out. The other lines are confirmed.
         changed_at: the last later statement that changes its chart.
         is_new_chart: a method of version 3 may have no result for it.
+        drawn_sources: those whose data its chart is given, unless that is a new one.
     """
 
     result: ShownResult
@@ -112,6 +113,7 @@ class CompiledResult:
     omitted: tuple[Problem, ...] = ()
     changed_at: Location | None = None
     is_new_chart: bool = False
+    drawn_sources: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

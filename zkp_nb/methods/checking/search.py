@@ -30,6 +30,7 @@ from zkp_nb.methods.checking.variants import Variant
 from zkp_nb.methods.compilation import Compilation
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.methods.script import Script, read_source
+from zkp_nb.methods.shown.empty_method import NOTHING_CONFIRMED, is_empty_method
 from zkp_nb.progress import Progress
 from zkp_nb.util.shared_work import sharing_work
 
@@ -71,6 +72,8 @@ def check_method(
         ZkpError: the script cannot be read, or has a magic whose effect is unknown.
     """
     method = without_blanks(method)
+    if is_empty_method(method):
+        return CheckReport(notes=(NOTHING_CONFIRMED,))
     compilation = compilation or Compilation()
     script = replace(script, answers=compilation.answers)
     if not (script.is_module or script.is_query or method.notebook):

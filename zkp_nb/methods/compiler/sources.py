@@ -230,6 +230,7 @@ def _plans_of(compilation: Compilation) -> list[object]:
 
 def _with_final_names(compilation: Compilation) -> Compilation:
     read = {name for output in compilation.outputs if output.template for name in output.template.sources}
+    read.update(*(result.drawn_sources for result in compilation.shown if result.problems))
     files = {name: file for name, file in compilation.sources.items() if name in read}
     tables = [(file.path, file.reading.part if file.reading else "") for file in files.values()]
     names, sources = dict(zip(files, source_names(tables), strict=True)), {}
@@ -241,4 +242,8 @@ def _with_final_names(compilation: Compilation) -> Compilation:
     outputs = (
         replace(it, template=it.template and it.template.with_sources(names)) for it in compilation.outputs
     )
-    return replace(compilation, sources=sources, outputs=tuple(outputs))
+    shown = (
+        replace(result, drawn_sources=tuple(names[name] for name in result.drawn_sources if name in names))
+        for result in compilation.shown
+    )
+    return replace(compilation, sources=sources, outputs=tuple(outputs), shown=tuple(shown))

@@ -19,6 +19,7 @@ from zkp_nb.methods.marks.rerun import compare_run, tie_sentence
 from zkp_nb.methods.public_files import with_public_files_of
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.methods.script import Script, ShownOptions
+from zkp_nb.methods.shown.empty_method import NOTHING_CONFIRMED, is_empty_method
 from zkp_nb.table.recorded.libraries import frame_in
 from zkp_nb.util.scratch import confidential_folder
 
@@ -35,6 +36,8 @@ def compare_script(method: Method, path: str, tables: Mapping[str, object]) -> l
         raise MethodError(
             "Only a Python script or a notebook can be compared.", todo="Prove without the script."
         )
+    if is_empty_method(method):
+        return [NOTHING_CONFIRMED]
     compilation = compilation_of(script)
     frames = {name: frame for name, table in tables.items() if (frame := frame_in(table)) is not None}
     with confidential_folder() as scratch, closing(Worker(scratch)) as worker:

@@ -18,6 +18,7 @@ from zkp_nb.methods.output_rules import with_rule
 from zkp_nb.methods.public_files import public_file_advice
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.shown.cells import notebook_of
+from zkp_nb.methods.shown.empty_method import NOTHING_CONFIRMED, placeholder_outputs
 from zkp_nb.methods.shown.selection import FAILS_ON_DUMMY, ShownSelection
 from zkp_nb.methods.sizing.setup import oversized_outputs
 from zkp_nb.progress import Progress
@@ -36,7 +37,7 @@ class ShownMaker:
     rule: OutputRule | None
 
     def make(self, *, check: bool, progress: Progress | None, rows: int | None) -> MadeMethod:
-        """Raises `ScriptRefused` if no result is left."""
+        """Raises `ScriptRefused` if no result is left, and no chart of the data was left out."""
         method = self.assemble()
         if rows and check:
             oversized = oversized_outputs(method, dummy_tables(method, self.compilation, self.renames), rows)
@@ -48,7 +49,7 @@ class ShownMaker:
             if not (self.rule and rehearsal.differences):
                 break
         report = CheckReport()
-        if check:
+        if check and self.selection.outputs:
             report = check_method(method, self.script, self.compilation, self.renames, progress)
             method = self._without(
                 method, report, "Its compiled steps did not match the script on test data."
@@ -60,14 +61,17 @@ class ShownMaker:
     def assemble(self) -> Method:
         """The method of the results that are selected now. Raises as `make`."""
         selection = self.selection
-        if not selection.outputs or selection.refused_files:
+        outputs = selection.outputs or placeholder_outputs(
+            compiled for compiled in selection.results if compiled.result.name in selection.details
+        )
+        if not outputs or selection.refused_files:
             raise ScriptRefused(
                 f"{self.script.path} has no method.",
                 [*(f"✗ {problem}" for problem in self.compilation.problems), *self._left_out_lines()],
                 todo="Change the script, so that it shows or writes an aggregate that can be compiled."
                 + public_file_advice(self.script, self.compilation),
             )
-        method = assemble_method(self.title, self.compilation, selection.outputs, self.renames, self.signers)
+        method = assemble_method(self.title, self.compilation, outputs, self.renames, self.signers)
         fields = {name: getattr(method, name) for name in Method.model_fields}
         fields |= {
             "notebook": notebook_of(self.script, selection.results),
@@ -80,10 +84,10 @@ class ShownMaker:
 
     def _without(self, method: Method, report: CheckReport, reason: str) -> Method:
         causes = {difference.output: next(difference.lines()) for difference in report.differences}
-        if "" in causes:
+        if "" in causes or (causes and not self.selection.outputs):
             raise ScriptRefused(
                 f"{self.script.path} has no method.",
-                [f"✗ {causes['']}"],
+                [f"✗ {causes[min(causes)]}"],
                 todo="Change the script, or leave out a result with --without NAME.",
             )
         self.selection.drop(causes, reason)
@@ -106,7 +110,9 @@ class ShownMaker:
             f"{count_of(counts['confirmed'], 'shown result')} will be confirmed, {counts['withheld']} withheld "
             f"and {counts['unconfirmed']} not confirmed. All Markdown and all fixed text that is shown become public."
         )
-        if compared := [outcomes[Outcome.SAME] for outcomes in report.outcomes.values()]:
+        if not self.selection.outputs:
+            yield f"Warning: {NOTHING_CONFIRMED}"
+        elif compared := [outcomes[Outcome.SAME] for outcomes in report.outcomes.values()]:
             yield (
                 "Each output agrees with the script on the dummy data and on at least "
                 f"{count_of(min(compared), 'generated table')}."

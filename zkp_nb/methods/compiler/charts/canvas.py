@@ -65,7 +65,7 @@ class Layer:
     """A plot, with the settings that its axes got before they were shown.
 
     Attributes:
-        is_new: as `CompiledResult.is_new_chart`.
+        is_new, sources: as `is_new_chart` and `drawn_sources` of `CompiledResult`.
     """
 
     plot: Plot | Unknown
@@ -75,6 +75,7 @@ class Layer:
     is_in_loop: bool = field(default_factory=lambda: loop_depth() > 0)
     is_changed: bool = False
     is_new: bool = False
+    sources: tuple[str, ...] = ()
 
 
 @dataclass(eq=False)

@@ -8,10 +8,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Final, NamedTuple
 
+from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler.charts import matplotlib_plots, plotly_plots, seaborn_plots
@@ -213,7 +216,7 @@ def _call_pandas(owner: object, path: tuple[str, ...], arguments: Arguments) -> 
     is_frame = isinstance(owner, Table) and owner.ndim == 2
     is_grouped = arguments.has("by") or bool(arguments.args[1:])
     axes = _target_axes(arguments, has_own_figure=is_frame and (path != ("boxplot",) or is_grouped))
-    _draw(partial(pandas_plot, owner, path), arguments, axes, has_data=True)
+    _draw(partial(pandas_plot, owner, path), arguments, axes, owner=owner)
     return None if is_frame and path == ("hist",) else axes
 
 
@@ -222,10 +225,11 @@ def _draw(
     arguments: Arguments,
     axes: Axes,
     *,
-    has_data: bool = False,
+    owner: object = None,
     is_new: bool = False,
 ) -> None:
-    if not has_data and is_constant([arguments.args, arguments.options]):
+    given = [*arguments.args, *arguments.options.values()]
+    if owner is None and is_constant(given):
         axes.has_other_artists = True
         axes.change("chart", "omitted", "annotations")
         return
@@ -241,7 +245,19 @@ def _draw(
     unknowns = [piece for piece in attempt(compute) if isinstance(piece, Unknown)]
     layer = axes.add(unknowns[0] if unknowns else plots[0])
     layer.is_new = is_new
+    layer.sources = () if is_new else _sources_of([owner, given])
     LOG.get().show("chart", unknowns, layer=layer)
+
+
+def _sources_of(given: object) -> tuple[str, ...]:
+    """The sources of the tables among some arguments. Other known data may come from any."""
+    data = [part for part in parts_of(given) if isinstance(part, Symbolic) and not isinstance(part, Unknown)]
+    sources = tuple(current().files.schemas) if data else ()
+    if len(sources) > 1:
+        with suppress(ZkpError):
+            plans = (part.rows.result([]).plan for part in data if isinstance(part, Table))
+            return tuple(source for plan in plans for source in tables_of(plan)) or sources
+    return sources
 
 
 def _change(
@@ -386,6 +402,6 @@ def _show_altair(chain: Chain) -> None:
             lambda _, axes: altair_plot(chain, axes),
             Arguments((), {}),
             Axes(Figure()),
-            has_data=True,
+            owner=chain,
             is_new=True,
         )

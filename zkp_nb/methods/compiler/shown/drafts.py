@@ -149,9 +149,9 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
     is_once = call.guard is True and is_reached is True and not call.loops
     file = shown.file.name if shown.file else ""
     result = ShownResult(name=name, kind=shown.site.kind, status="unconfirmed", file=file)
-    compiled = CompiledResult(
-        result, shown.site, is_once, file=shown.file, is_new_chart=bool(shown.layer and shown.layer.is_new)
-    )
+    compiled = CompiledResult(result, shown.site, is_once, file=shown.file)
+    if shown.layer:
+        compiled = replace(compiled, is_new_chart=shown.layer.is_new, drawn_sources=shown.layer.sources)
     if shown.site.kind in ("text", "value"):
         pieces, omitted = without_unknown_lines(shown.pieces, partial(_problems_of, call))
         shown = replace(shown, pieces=pieces)
