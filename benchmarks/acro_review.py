@@ -52,6 +52,12 @@ def compare(frame: pd.DataFrame, calls: list[str]) -> None:
     """Prints both verdicts on each table."""
     frame.to_csv("data.csv", index=False)
     frame = pd.read_csv("data.csv")
+    # In the dummy data, all combinations of categories occur.
+    dummy = {
+        name: frame[name].sample(frac=1, random_state=seed, ignore_index=True)
+        for seed, name in enumerate(frame)
+    }
+    pd.DataFrame(dummy).to_csv("data.csv", index=False)
     sources = ["import pandas as pd\ndf = pd.read_csv('data.csv')", *(f"pd.{call}" for call in calls)]
     cells = [{"cell_type": "code", "source": source} for source in sources]
     Path("job.ipynb").write_text(json.dumps({"cells": cells}))

@@ -1,5 +1,9 @@
-"""No name and no single person's pay is published without a finding. The search for them uses only pandas."""
+"""No name and no single person's pay is published without a finding. The search for them uses only pandas.
 
+The median of ten or more people counts as their statistic, even if it equals the pay of one of them.
+"""
+
+import re
 from itertools import combinations
 
 import numpy as np
@@ -8,7 +12,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+import zkp_nb as zkp
 from tests.methods.shown.notebooks import make
+from tests.register.conftest import member_of, running_node
 from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.methods.review import review_method
 from zkp_nb.parties.custody.decision import Decision, optional_results
@@ -30,6 +36,9 @@ CELLS = [
     "df.pay.sum() - df[df.title != 'chief'].pay.sum()",
     "df.pay.where(df.title == 'chief', 0).sum()",
     "df.groupby('month').pay.sum()",
+    "df.groupby('sex').pay.median()",
+    "df.groupby('title').pay.median()",
+    "df.groupby('who').pay.median()",
 ]
 
 
@@ -51,12 +60,8 @@ def method(tmp_path_factory):
     return method
 
 
-@st.composite
-def payrolls(draw):
-    random = np.random.default_rng(draw(st.integers(0, 2**32)))
-    count = draw(st.integers(24, 60))
-    chiefs = draw(st.sampled_from([1, 2, 12]))
-    months = draw(st.sampled_from([1, 3, 12]))
+def generate_payroll(seed, count, chiefs, months):
+    random = np.random.default_rng(seed)
     rows = [
         (f"Name{person}x", "FM"[person % 2], "chief" if person < chiefs else "clerk", month)
         for person in range(count)
@@ -68,8 +73,31 @@ def payrolls(draw):
     return table.iloc[random.permutation(len(table))].reset_index(drop=True)
 
 
+def personal_values(payroll, cells):
+    numbers = {cell for cell in cells if isinstance(cell, int | float) and cell > 10**6}
+    derived = [*numbers, *(abs(first - second) for first, second in combinations(numbers, 2))]
+    groups = [group for key in ("sex", "title") for _, group in payroll.groupby(key)]
+    medians = {group.pay.median() for group in groups if group.who.nunique() >= 10}
+    pay = payroll.groupby("who").pay
+    own = {*payroll.pay, *pay.sum(), *pay.mean(), *pay.median()} - medians
+    return {*map(round, derived)} & {*map(round, own)}
+
+
+def numbers_in(text):
+    return [*map(float, re.findall(r"\b\d{7,13}(?:\.\d+)?\b", re.sub(r",(?=\d{3}\b)", "", text)))]
+
+
+PAYROLLS = st.builds(
+    generate_payroll,
+    seed=st.integers(0, 2**32),
+    count=st.integers(24, 60),
+    chiefs=st.sampled_from([1, 2, 3, 12]),
+    months=st.sampled_from([1, 3, 12]),
+)
+
+
 @settings(max_examples=36)
-@given(payroll=payrolls())
+@given(payroll=PAYROLLS)
 def test_nothing_personal_is_published_without_a_finding(method, payroll):
     review = review_method(method, {"staff": payroll})
     decision = Decision(method, review.findings, optional_results(method, ["staff"], ()))
@@ -78,16 +106,42 @@ def test_nothing_personal_is_published_without_a_finding(method, payroll):
         outputs = narrowed(method, dict.fromkeys(results, "choice")).outputs
         return {cell for name in outputs for row in review.results[name].rows for cell in row}
 
-    def personal_values(cells):
-        numbers = [cell for cell in cells if isinstance(cell, int | float) and cell > 10**6]
-        derived = [*numbers, *(abs(first - second) for first, second in combinations(numbers, 2))]
-        pay = payroll.groupby("who").pay
-        return {*map(round, derived)} & {*map(round, [*payroll.pay, *pay.sum(), *pay.mean()])}
-
     assert cells_without(()) >= {*payroll.who}
     assert cells_without(decision.left_out).isdisjoint(payroll.who)
-    assert personal_values(cells_without(decision.left_out))
+    assert personal_values(payroll, cells_without(decision.left_out))
     # These are the results that a register's public page shows.
     flagged = [finding.result for finding in decision.findings]
-    assert not personal_values(cells_without(flagged))
+    assert not personal_values(payroll, cells_without(flagged))
     assert "cell_2" not in flagged
+
+
+@pytest.mark.slow("methods")
+def test_nothing_personal_reaches_an_open_register(method, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "cache"))
+    with running_node(tmp_path / "node") as server, member_of(server, "all parties"):
+        server.client.put("/api/v1/register", json={"public": True}).raise_for_status()
+        key = zkp.create_key("payroll@example.org")
+        terms = {"organisation": "Acme", "period": "2026", "ledger": server.url, "rows": 500}
+        agreement = zkp.agree(method.with_custodians({"staff": (key,)}), by="Union", custodians=key, **terms)
+        page = agreement.method.page
+        for seed, (chiefs, months) in enumerate([(1, 1), (3, 12), (12, 3)]):
+            payroll = generate_payroll(seed, 30, chiefs, months)
+            handover = zkp.make_handover(payroll, agreement, correction="Another payroll" if seed else None)
+            checked = zkp.check_result(zkp.prove_result(handover), agreement.id, online=True)
+            assert checked.status == "confirmed"
+
+            flagged = {finding.result: "choice" for finding in handover.preview.findings}
+            unflagged = narrowed(method, flagged).outputs
+            tables = {table.name: str(table.values) for table in checked.trace.published.values()}
+            assert personal_values(payroll, numbers_in(str(tables)))
+            assert not personal_values(payroll, numbers_in(" ".join(tables[name] for name in unflagged)))
+
+            private = server.client.get(page).text
+            public = "".join(server.anyone.get(url).text for url in ("/register/", page, f"{page}/history"))
+            assert personal_values(payroll, numbers_in(private))
+            assert not personal_values(payroll, numbers_in(public))
+            assert payroll.pay[payroll.sex == "F"].sum() in numbers_in(public)
+            assert server.anyone.get(f"{page}/latest.result").status_code == 401
+            everything = f"{tables} {checked.to_json()} {private} {public}"
+            assert not any(name in everything for name in payroll.who)

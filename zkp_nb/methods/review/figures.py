@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Final, NamedTuple
@@ -49,6 +49,7 @@ class Figures:
         people: 0 for a constant or an empty cell.
         row_people: how many people each row is about.
         is_blank: the cell is empty or a constant, in a column that can hold figures.
+        is_of_nobody: the cell is a figure, such as a count of 0, to which nobody contributes.
     """
 
     result: Result
@@ -56,6 +57,7 @@ class Figures:
     people: Places
     row_people: Places
     is_blank: Mask
+    is_of_nobody: Mask
 
     def has_names(self) -> bool:
         """Whether a cell names someone."""
@@ -84,6 +86,11 @@ class Figures:
         is_figure = is_small & ~self._is_label
         is_covered = (is_figure | self.is_blank).any(axis=1, keepdims=True)
         return np.asarray((is_figure & (roles != Role.EXTREME)) | (is_small & ~is_covered))
+
+    def empty_cells(self, fixed_columns: Container[str]) -> Mask:
+        """The cells of a cross table that show that nobody of a group is in some category."""
+        is_category = np.array([name not in fixed_columns for name in self.result.columns])
+        return np.asarray(self.is_of_nobody & is_category & (self.row_people > 0)[:, np.newaxis])
 
     def extremes(self, threshold: int) -> Mask:
         """The least and greatest values that fewer people share."""
@@ -134,11 +141,16 @@ def trace_figures(tracer: Tracer, lowered: LoweredPlan, result: Result) -> Figur
     rows = np.array(live_rows(lowered)[0], np.int64)
     columns = []
     is_constant = []
-    for column in lowered.plan.columns:
+    is_of_nobody = []
+    for number, column in enumerate(lowered.plan.columns):
         origins = CONSTANT if column.name in _LAYOUT_COLUMNS else step.origins(column.expr)
         has_value = is_present(lowered.relation, column.expr)[rows]
         columns.append(origins.take(np.where(has_value, rows, -1)).spread(len(rows)))
         is_constant.append(origins is CONSTANT)
+        # A suppressed cell is a constant, which has the role of a label. So is the 0 that fills a gap.
+        traced = origins.take(rows)
+        is_zero = np.array([row[number] == 0 for row in result.cells], np.bool_)
+        is_of_nobody.append((traced.sets == EMPTY) & ((traced.roles != Role.LABEL) | is_zero))
     cells = Origins(
         np.column_stack([origins.sets for origins in columns]),
         np.column_stack([origins.roles for origins in columns]),
@@ -150,4 +162,5 @@ def trace_figures(tracer: Tracer, lowered: LoweredPlan, result: Result) -> Figur
         people=tracer.sets.count_people(cells.sets),
         row_people=tracer.sets.count_people(step.rows.take(rows).sets),
         is_blank=(cells.sets == EMPTY) & ~np.array(is_constant),
+        is_of_nobody=np.column_stack(is_of_nobody),
     )

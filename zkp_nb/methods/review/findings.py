@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import Final, Literal, TypeAlias
@@ -63,8 +63,10 @@ def listing_finding(result: str, tables: Sequence[Figures], *, is_suspect: bool)
     return None
 
 
-def figure_findings(result: str, tables: Sequence[Figures], threshold: int) -> Iterator[ReviewFinding]:
-    """Yields the findings on small groups and extremes."""
+def figure_findings(
+    result: str, tables: Sequence[Figures], threshold: int, empty_cells: Iterable[str]
+) -> Iterator[ReviewFinding]:
+    """Yields the findings on small groups and extremes, given the places of the empty cells of cross tables."""
 
     def find(test: Callable[[Figures, int], Mask]) -> tuple[list[int], tuple[str, ...]]:
         masks = [(table, test(table, threshold)) for table in tables]
@@ -83,6 +85,11 @@ def figure_findings(result: str, tables: Sequence[Figures], threshold: int) -> I
         yield ReviewFinding(
             "small-group", result, f"{fence(result)} has {figures}.", places, is_personal=1 in people
         )
+    elif places := tuple(islice(empty_cells, _MAX_PLACES)):
+        sentence = (
+            f"{fence(result)} has a cell with nobody in it, which tells something about everyone in its row."
+        )
+        yield ReviewFinding("small-group", result, sentence, places, is_personal=False)
 
     holders, places = find(Figures.extremes)
     dominated, dominated_places = find(Figures.dominated_cells)

@@ -191,7 +191,15 @@ class Reviewer:
         elif len(tables) < len(outputs) or not all(headings):
             yield unreviewed_finding(result, self._missing_sources(outputs), is_suspect=is_suspect)
         else:
-            yield from figure_findings(result, tables, self._threshold)
+            yield from figure_findings(result, tables, self._threshold, self._empty_cells(outputs, traced))
+
+    def _empty_cells(self, outputs: Sequence[str], traced: Mapping[str, Figures]) -> Iterator[str]:
+        """Yields their places. An output rule has its own terms for them."""
+        for name in outputs:
+            template = self._method.outputs[name]
+            if template.categories and not self._method.rule:
+                fixed_columns = {column.name for column in template.plan.columns}
+                yield from traced[name].places(traced[name].empty_cells(fixed_columns))
 
 
 def hides_groups(method: Method, tables: Tables) -> bool:
