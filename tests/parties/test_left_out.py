@@ -166,6 +166,9 @@ def test_a_handover_without_any_result_goes_on_and_confirms_no_figure(job, capsy
         Path("r.ipynb").read_text("utf-8"),
     ):
         assert "It covers 0 of the 1 agreed results" in text
+        assert "No figures" in text
+        assert "✓ Confirmed" not in text
+        assert "Confirmed." not in text
         assert "author vouches" not in text
         assert not any(name in text for name in REAL.name)
     assert zkp.check_result("r.html", agreement.id).left_out == {"cell_2": "single-people"}

@@ -18,9 +18,7 @@ WRITTEN = [
 SHOWN = ["df.groupby('sex').pay.sum()", "df.pay.max()", "df.groupby('name').pay.sum()"]
 
 
-@pytest.mark.parametrize("cells", [SHOWN, WRITTEN], ids=["shown", "written"])
-def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, cells):
-    real = staff(42, seed=3).assign(pay=lambda table: table.pay * 1001)
+def file_result_of(job, server, cells, real):
     write_notebook(Path(), cells)
     with member_of(server, "union"):
         terms = {
@@ -35,8 +33,31 @@ def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, c
     with member_of(server, "analyst"):
         result = zkp.prove_result(handover)
     assert zkp.check_result(result, agreement.id, online=True).status == "confirmed"
+    return agreement
 
-    page = agreement.method.page
+
+def test_a_program_without_a_token_downloads_a_result_that_gives_nobody_away(job, server):
+    real = staff(12, seed=3).assign(sex=[*"FM"] * 6, pay=lambda table: table.pay * 1001)
+    agreement = file_result_of(job, server, WRITTEN[:1], real)
+    public = server.anyone.get(agreement.method.page).text.replace(",", "")
+    assert str(real.pay[real.sex == "F"].sum()) not in public
+    download = server.anyone.get(f"{agreement.method.page}/2.result").content
+    assert zkp.check_result(download, agreement.id, online=True).status == "confirmed"
+
+
+@pytest.mark.slow("methods")
+def test_a_result_without_any_figure_is_filed(job, server):
+    agreement = file_result_of(job, server, SHOWN[2:], staff(42, seed=3))
+    assert "It covers 0 of the 1 agreed results" in server.anyone.get(agreement.method.page).text
+    download = server.anyone.get(f"{agreement.method.page}/2.result").content
+    for online in True, False:
+        assert zkp.check_result(download, agreement.id, online=online).summary.startswith("No figures")
+
+
+@pytest.mark.parametrize("cells", [SHOWN, WRITTEN], ids=["shown", "written"])
+def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, cells):
+    real = staff(42, seed=3).assign(pay=lambda table: table.pay * 1001)
+    page = file_result_of(job, server, cells, real).method.page
     private = server.client.get(page).text.replace(",", "")
     public = server.anyone.get(page).text.replace(",", "")
     assert str(real.pay.max()) in private

@@ -110,6 +110,8 @@ def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool =
 
 
 def _reservation(audit: Audit, is_waived: bool) -> str:
+    if audit._has_no_figures:
+        return "waived"
     if is_authors_draft(audit.method):
         return "draft"
     if author_vouches(audit):

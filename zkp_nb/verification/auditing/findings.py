@@ -253,6 +253,10 @@ class Audit:
             return ""
         return coverage_sentence(self.left_out, len(outputs_by_result(self.method)))
 
+    @property
+    def _has_no_figures(self) -> bool:
+        return bool(self.method and self.left_out.keys() >= outputs_by_result(self.method).keys())
+
     @cached_property
     def standard(self) -> StandardMethod | None:
         """The standard method that the results follow, with its settings. None for any other, or a failed audit."""
@@ -336,7 +340,9 @@ class Audit:
             fence(statement.reason) for statement in self.handovers.values() if statement.reason
         )
         correction = f"The data are a correction: {listed(reasons)}." if reasons else ""
-        if self.status == "confirmed" and is_authors_draft(self.method):
+        if self.status == "confirmed" and self._has_no_figures:
+            verdict = verdict.replace("Confirmed", "No figures", 1)
+        elif self.status == "confirmed" and is_authors_draft(self.method):
             verdict = f"{verdict.replace('Confirmed', 'Draft', 1).rstrip()} {AUTHOR_MADE_SETUP}"
         own_data = AUTHOR_VOUCHES if author_vouches(self) else ""
         has_blanks = self.method and self.method.rule and self.method.rule.blank
