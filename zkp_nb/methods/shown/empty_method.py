@@ -17,6 +17,7 @@ from zkp_nb.formats.plan.expressions import Literal
 from zkp_nb.methods.compilation import CompiledOutput, CompiledResult
 
 NOTHING_CONFIRMED: Final = "No result can be confirmed, so readers will get no figure."
+_ZERO: Final = op.Named(name="confirmed results", expr=Literal(type="number", value="0"))
 
 
 def placeholder_outputs(results: Iterable[CompiledResult]) -> list[CompiledOutput]:
@@ -35,9 +36,8 @@ def placeholder_outputs(results: Iterable[CompiledResult]) -> list[CompiledOutpu
 
 def is_empty_method(method: Method) -> bool:
     """Whether it has only placeholders, so that there is nothing to compare with its script."""
-    placeholders = [*map(_placeholder, method.sources)]
     results = method.notebook.results() if method.notebook else ()
-    has_no_figure = all(template.plan in placeholders for template in method.outputs.values())
+    has_no_figure = all(template.plan.columns == (_ZERO,) for template in method.outputs.values())
     return has_no_figure and not any(result.outputs for result in results)
 
 
@@ -45,5 +45,4 @@ def _placeholder(source: str) -> op.Project:
     one_row = op.Aggregate(
         input=op.Scan(table=source), measures=(op.Measure(name="count", function="count"),)
     )
-    column = op.Named(name="confirmed results", expr=Literal(type="number", value="0"))
-    return op.Project(input=one_row, columns=(column,))
+    return op.Project(input=one_row, columns=(_ZERO,))

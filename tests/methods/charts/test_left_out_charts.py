@@ -1,0 +1,84 @@
+"""A chart that may not be the library's is left out, and its job goes on."""
+
+from pathlib import Path
+
+import numpy as np
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.methods.shown.notebooks import make, staff, statuses, write_notebook
+from zkp_nb.methods.checking import check_method
+from zkp_nb.methods.evaluation import bind_frames, evaluate_plan
+from zkp_nb.methods.review.reviewing import review_method
+from zkp_nb.methods.script import Script
+from zkp_nb.methods.shown.bin_edges import bin_errors
+
+TENTHS = staff(132).assign(pay=np.arange(132) % 11 / 10)
+"""numpy puts 0.3, 0.6 and 0.7 below their edges."""
+
+UNKNOWN_CHART = "df.groupby('desk').pay.mean().plot.bar(table=True);"
+
+
+def test_exactly_the_histograms_that_differ_from_numpys_are_found(tmp_path):
+    method = make(tmp_path, "df.pay.hist(bins=30)").method
+    plan = method.outputs["cell_2"].plan
+    random = np.random.default_rng(0)
+    outcomes = set()
+    for divisor in (1, 10, 100, 7) * 4:
+        pay = (np.arange(random.integers(2, 70)) + random.integers(-20, 20)) / divisor
+        tables = bind_frames({"staff": pd.DataFrame({"pay": pay})})
+        counts, edges = np.histogram(pay, 30)
+        expected = np.column_stack([counts, edges[:-1]])[counts > 0]
+        own = evaluate_plan(plan, tables).frame[["count", "bin from"]]
+        differs = own.shape != expected.shape or not np.allclose(own, expected, atol=1e-5)
+        assert bool(bin_errors(method, {"cell_2": plan}, tables)) == differs, pay
+        outcomes.add(differs)
+    assert outcomes == {True, False}
+
+
+@pytest.mark.slow("methods")
+def test_the_review_finds_other_bins_in_each_form_of_histogram(tmp_path):
+    wrong = [
+        "df.pay.hist()",
+        "df[['age', 'pay']].hist(density=True)",
+        "import seaborn as sns\nsns.histplot(df, x='pay', hue='sex', bins=10, stat='percent')",
+        "for _, rows in df.groupby('sex'):\n    rows.pay.hist()",
+        "sns.histplot(pd.concat([df, df]), x='pay')",
+    ]
+    right = ["df.pay.hist(bins=2)", "df.pay.hist(range=(0, 1))", "sns.histplot(df.age, discrete=True)"]
+    method = make(tmp_path, *wrong, *right).method
+    findings = review_method(method, {"staff": TENTHS}).findings
+    failed = [finding.result for finding in findings if "edge of a bin" in str(finding)]
+    assert failed == [*statuses(method)][: len(wrong)]
+
+
+@pytest.mark.slow("methods")
+def test_the_self_check_takes_no_other_bin_for_a_tie(tmp_path):
+    made = make(tmp_path, "df.pay.hist()", "df.pay.hist(range=(0, 1))", dummy=TENTHS, check=True)
+    assert [*statuses(made.method).values()] == ["unconfirmed", "confirmed"]
+    assert "edge of a bin" in " ".join(made.report)
+
+
+@pytest.mark.parametrize("rule", [None, "acro", "acro,blank"])
+def test_a_notebook_whose_only_chart_is_left_out_has_a_method(tmp_path, rule):
+    staff().to_csv(tmp_path / "other.csv")
+    made = make(tmp_path, "other = pd.read_csv('other.csv')", UNKNOWN_CHART, check=True, rule=rule)
+    assert statuses(made.method) == {"cell_3": "unconfirmed"}
+    assert [*made.method.sources] == ["staff"]
+    assert "readers will get no figure" in made.report[-1]
+    assert not check_method(made.method, Script("job.ipynb", tmp_path)).differences
+
+
+@pytest.mark.slow("methods")
+@pytest.mark.parametrize("cells", [[UNKNOWN_CHART], ["df.pay.hist()", "len(df)"]], ids=["only", "bins"])
+def test_the_job_goes_on(tmp_path, monkeypatch, cells):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / "keys"))
+    write_notebook(Path(), cells)
+    key = zkp.create_key("custodian@example.org")
+    agreement = zkp.agree("job.ipynb", by="Reader", custodians=key, rows=200, check=False)
+    TENTHS.to_csv("staff.csv", index=False)
+    result = zkp.prove_result(zkp.make_handover("staff.csv", agreement))
+    assert zkp.check_result(result, agreement.id).status == "confirmed"
+    assert "cell_2" not in result.tables
