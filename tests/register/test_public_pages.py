@@ -45,6 +45,11 @@ def test_a_program_without_a_token_downloads_a_result_that_gives_nobody_away(job
     assert zkp.check_result(download, agreement.id, online=True).status == "confirmed"
 
 
+def test_a_few_results_on_many_rows_are_proven_for_the_servers_log(job, server):
+    agreement = file_result_of(job, server, ["df.pay.sum()", "df.age.sum()"], staff(1001))
+    assert server.anyone.get(f"{agreement.method.page}/2.result").is_success
+
+
 @pytest.mark.slow("methods")
 def test_a_result_without_any_figure_is_filed(job, server):
     agreement = file_result_of(job, server, SHOWN[2:], staff(42, seed=3))

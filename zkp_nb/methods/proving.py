@@ -13,6 +13,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.published import Rows
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.ledger import Ledger
 from zkp_nb.methods.committed_outputs import CommittedOutput, commit_outputs
 from zkp_nb.methods.output_files import files_of, path_in, write_output_file
 from zkp_nb.methods.publishing import hides_values
@@ -67,7 +68,7 @@ def prove_outputs(
                 writer.add(receipt)
             waiting = {name: output for name, output in outputs.items() if name not in writer.values}
             source_rows = max(table.n_rows for table in sources.tables.values())
-            shares = can_share_proofs(method, source_rows)
+            shares = settings.publishes_values() and can_share_proofs(method, source_rows)
             if announce and writer.values:
                 announce(f"Resuming with the proofs of {len(writer.values)} of {len(outputs)} results.")
             if announce and waiting:
@@ -95,7 +96,8 @@ def _proving_for(project: Project, method: Method) -> Iterator[None]:
         padding_for(method, project.workspace.gate),
         project.workspace.tables.step_scope(),
         settings.strict_plans(),
-        settings.publishing_values(),
+        # A server verifies a proof without the values, so the proof must not rely on them.
+        settings.publishing_values() if isinstance(project.ledger, Ledger) else nullcontext(),
         # The prover's choices could tell what a custodian's padding or a suppressed cell hides.
         settings.withholding_choices() if hides_values(project, method) else nullcontext(),
     ):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack, closing
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
@@ -25,6 +25,7 @@ from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.proving import prove_outputs
 from zkp_nb.methods.resuming import FinishedReceipts
+from zkp_nb.methods.shared_proofs import MIN_OUTPUTS
 from zkp_nb.methods.sources import adopted_frames, handed_over_part, save_unread_sources
 from zkp_nb.parties.custody.handover import adopt_file
 from zkp_nb.parties.encryption import open_handover
@@ -33,6 +34,7 @@ from zkp_nb.parties.setups import under_setup
 from zkp_nb.parties.sizes import check_unpacked_size
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
+from zkp_nb.util.connection import current_connection, using_connection
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.util.text import printable
@@ -105,7 +107,7 @@ def prove_result(
         stack.enter_context(
             under_setup(bundles[0].extract(SETUP, scratch), method, progress, bundles[0].name)
         )
-        project = stack.enter_context(closing(Project.open(scratch / "project")))
+        project = stack.enter_context(closing(_open_project(scratch / "project", method)))
         statements = _adopt_sources(project, method, bundles, scratch)
         if filed:
             filed.check_current(statement_ids(statements))
@@ -136,6 +138,15 @@ def prove_result(
         checked._shown,
         comparison,
     )
+
+
+def _open_project(folder: Path, method: Method) -> Project:
+    """A server's log takes no shared proof, and a register needs only the finished result."""
+    connection = current_connection()
+    if method.ledger and len(method.outputs) >= MIN_OUTPUTS and connection.prover != "remote":
+        connection = replace(connection, server="")
+    with using_connection(connection):
+        return Project.open(folder)
 
 
 def _compare_script(

@@ -81,7 +81,7 @@ def check_output_rule(
             f"The output rule does not cover {count_of(len(further), 'statement')}. Leave those receipts out."
         )
         yield Finding("output", False, detail, steps=tuple(further))
-    elif not derived:
+    elif not derived and (method is None or method.outputs):
         yield Finding("output", False, "The policy has an output rule, and the receipts have no output.")
 
 
