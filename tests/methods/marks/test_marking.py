@@ -3,6 +3,7 @@
 import socket
 from contextlib import closing
 
+import nbclient
 import nbformat
 import pandas as pd
 import pytest
@@ -90,6 +91,25 @@ def test_a_result_that_differs_from_its_cell_is_left_out(tmp_path, editing):
     assert states(mark_notebook(path, editing=editing._replace(edited=[2, 3])))[2] == "pending"
 
 
+def test_a_cell_with_other_headings_or_a_further_row_is_different(tmp_path, editing):
+    edits = {
+        "sums.rename(columns={'pay': 'bonus'})": "sums",
+        "print(sums.set_axis(['age', 'pay'], axis=1))": "print(sums)",
+        "sums.pay.rename('bonus')": "sums.pay",
+        "sums": "sums.head(2)",
+        "print(sums.pay)": "print(sums.pay.tail(2))",
+    }
+    by_year = "print(pd.crosstab(staff.sex, pd.to_datetime(staff.hired).dt.year))"
+    unchanged = f"{by_year}\n{by_year}\nprint(sums.pay)\nprint('Table  3')"
+    sums = "sums = staff.groupby('desk')[['pay', 'age']].sum()"
+    path = run_notebook(tmp_path, [f"{READ}\n{sums}", *edits, unchanged])
+    edit_cells(path, dict(enumerate(edits.values(), 2)))
+    marks = mark_notebook(path, editing=editing).marks
+    assert [mark.state for mark in marks] == ["different"] * 5 + ["confirmable"] * 3, marks
+    assert "headings `bonus age desk`, but the method gives `pay age`" in marks[0].detail
+    assert "The cell shows `sport" in marks[3].detail
+
+
 def test_a_matching_output_is_not_enough_if_the_plain_run_ends_early(tmp_path, editing):
     path = run_notebook(tmp_path, [READ, "pass", "len(staff)"])
     edit_cells(path, {2: "import _thread\n_thread.exit();"})
@@ -158,6 +178,27 @@ def test_a_notebook_without_aggregates_has_marks_but_no_method(tmp_path, editing
 def test_a_file_that_is_no_notebook_is_refused(tmp_path, content):
     with pytest.raises(ZkpError, match="is not a notebook"):
         mark_notebook(tmp_path / "pay.ipynb", content=content)
+
+
+@pytest.mark.slow("methods")
+def test_a_chart_is_compared_with_the_picture_in_its_cell(tmp_path, editing):
+    cells = [
+        f"%matplotlib inline\n{READ}\nmeans = staff.groupby('sex', as_index=False).pay.mean()",
+        "import matplotlib.pyplot as plt\nplt.bar(means.sex, means.pay)\nplt.tight_layout()\nplt.show()",
+        "import plotly.express as px\npx.bar(means, x='sex', y='pay').show('plotly_mimetype')",
+        "import altair as alt\nalt.Chart(means).mark_bar().encode(x='sex', y='pay')",
+        "import seaborn as sns\nsns.barplot(staff, x='sex', y='pay')",
+        "means.plot.barh(x='sex')",
+    ]
+    staff_table().to_csv(tmp_path / "staff.csv", index=False)
+    notebook = nbformat.v4.new_notebook(cells=[*map(nbformat.v4.new_code_cell, cells)])
+    nbformat.write(nbclient.execute(notebook, cwd=tmp_path), path := tmp_path / "pay.ipynb")
+    marks = mark_notebook(path, editing=editing).marks
+    assert [(mark.state, mark.detail) for mark in marks] == [("confirmable", "")] * 5
+    staff_table()[20:].to_csv(tmp_path / "staff.csv", index=False)
+    marks = mark_notebook(path, editing=editing).marks
+    assert [mark.cell for mark in marks if mark.state == "different"] == [2, 3, 4, 6]
+    assert "may be out of date" in marks[3].detail
 
 
 @pytest.mark.slow("methods")

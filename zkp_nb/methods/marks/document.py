@@ -17,12 +17,20 @@ def _join_lines(text: object) -> object:
 _Text: TypeAlias = Annotated[str, BeforeValidator(_join_lines)]
 
 
+class PlotlyFigure(BaseModel):
+    """The traces of a figure."""
+
+    data: list[dict[str, object]] = []
+
+
 class DisplayData(BaseModel):
-    """The textual forms of a displayed value."""
+    """The forms of a displayed value."""
 
     plain: _Text = Field("", alias="text/plain")
     html: _Text = Field("", alias="text/html")
     markdown: _Text = Field("", alias="text/markdown")
+    png: _Text = Field("", alias="image/png")
+    plotly: PlotlyFigure = Field(PlotlyFigure(), alias="application/vnd.plotly.v1+json")
 
 
 class Output(BaseModel):

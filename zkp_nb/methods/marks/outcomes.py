@@ -10,11 +10,13 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.methods.notebook import ShownResult
 from zkp_nb.methods.checking.method_run import MethodRun
+from zkp_nb.methods.checking.shown import ShownResults
 from zkp_nb.methods.compilation import Compilation, CompiledResult
 from zkp_nb.methods.marks.document import Document, Output
 from zkp_nb.methods.marks.mark import State
-from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_with_run, tie_sentence
+from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_run, run_again, tie_sentence
 from zkp_nb.methods.marks.saved_outputs import SavedOutputs
+from zkp_nb.methods.marks.saved_pictures import OTHER_PICTURE, picture_difference, saved_pictures
 from zkp_nb.methods.published import published_rows
 from zkp_nb.methods.review import ReviewFinding
 from zkp_nb.methods.running.runs import Worker
@@ -24,6 +26,7 @@ from zkp_nb.table import from_frame
 from zkp_nb.verification.output_files.shown import showings_of
 
 _RUN_AGAIN: Final = "It is not published. Run all cells from the top."
+_CLEAR_CHART: Final = "If only its style differs, clear the output of this cell."
 _NO_PEOPLE: Final = (
     "If the rows are not about people, add a cell with `%load_ext zkp_nb` and `%zkp_marks --person none`."
 )
@@ -50,7 +53,21 @@ def compare_results(
     frames = {name: source.frame for name, source in compilation.sources.items() if source.frame is not None}
     method_run = MethodRun(method, frames)
     first_edited = min(edited, default=sys.maxsize)
-    by_output = compare_with_run(method, script, compilation, method_run, worker, first_edited - 1)
+    charts: dict[int, list[ShownResult]] = {}
+    for compiled in results:
+        if compiled.result.kind == "chart":
+            charts.setdefault((compiled.changed_at or compiled.site.statement).cell, []).append(
+                compiled.result
+            )
+    pictures = {
+        number: saved_pictures(cell.outputs)
+        for number, cell in document.code_cells.items()
+        if any(chart.outputs for chart in charts.get(number, ()))
+    }
+    pictured = [*filter(pictures.get, pictures)]
+    shown = ShownResults(method, compilation)
+    run = run_again(script, shown, worker, first_edited - 1, pictured)
+    by_output = compare_run(method, shown, run, method_run)
     comparisons = {
         compiled.result.name: _combine([by_output[output_name(path)] for path in compiled.outputs])
         for compiled in results
@@ -60,6 +77,13 @@ def compare_results(
         if cell.outputs:
             own = [compiled.result for compiled in results if compiled.site.statement.cell == number]
             saved |= _compare_cell(own, cell.outputs, method, method_run, comparisons)
+    for number, drawn in run.shown.rendered.pictures.items():
+        is_repeatable = number not in run.shown.rendered.unrepeatable and _is_determined(
+            charts[number], method_run
+        )
+        difference = picture_difference(pictures[number], drawn, is_repeatable=is_repeatable)
+        if difference is not None:
+            saved |= {chart.name: difference for chart in charts[number]}
 
     def decide(name: str, cell: int) -> Outcome:
         comparison = comparisons[name]
@@ -70,7 +94,8 @@ def compare_results(
                 "pending", "Run this cell." if cell == first_edited else "Run the cells up to here."
             )
         if saved.get(name):
-            return Outcome("different", f"{saved[name]} {_RUN_AGAIN}")
+            advice = f"{_RUN_AGAIN} {_CLEAR_CHART}" if saved[name] == OTHER_PICTURE else _RUN_AGAIN
+            return Outcome("different", f"{saved[name]} {advice}")
         if comparison.failure:
             return Outcome(
                 "unconfirmed", f"It cannot be compared with a run from the top, because {comparison.failure}."
@@ -107,6 +132,15 @@ def apply_findings(
     return changed
 
 
+def _is_determined(charts: Sequence[ShownResult], method_run: MethodRun) -> bool:
+    """A chart that is not compiled may be random, and a worker sorts tied rows differently from a kernel."""
+    try:
+        ranks = [method_run.result_of(output).ranks for chart in charts for output in chart.outputs]
+    except ZkpError:
+        return False
+    return all(chart.outputs for chart in charts) and all(len({*own}) == len(own) for own in ranks)
+
+
 def _combine(comparisons: Sequence[Comparison]) -> Comparison:
     ties: list[Tie] = [tie for comparison in comparisons for tie in comparison.ties]
     problems = (comparison for comparison in comparisons if comparison.difference or comparison.failure)
@@ -121,7 +155,8 @@ def _compare_cell(
     comparisons: Mapping[str, Comparison],
 ) -> dict[str, str]:
     """For each printed or displayed result, how the cell's outputs differ from it, or ""."""
-    results = [result for result in results if result.outputs and result.kind in ("text", "value")]
+    texts = [result for result in results if result.kind in ("text", "value")]
+    results = [result for result in texts if result.outputs]
     differences = {result.name: "" for result in results}
     saved = SavedOutputs(outputs, {table.output: table for file in method.files for table in file.tables})
     try:
@@ -134,4 +169,7 @@ def _compare_cell(
             differences[name] = differences[name] or saved.difference_from(showing, comparisons[name].ties)
     except ZkpError as error:
         return dict.fromkeys(differences, error.what)
+    # Otherwise a further row may belong to another result.
+    if not any(differences.values()) and all(result.status in ("confirmed", "constant") for result in texts):
+        differences.update(saved.further_rows())
     return differences

@@ -5,9 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from html.parser import HTMLParser
-from itertools import zip_longest
+from itertools import groupby, zip_longest
+from typing import Final
 
 from zkp_nb.methods.marks.document import Output
+
+_CELL_END: Final = "\N{UNIT SEPARATOR}"
+"""Follows each cell of an HTML table. Python takes it for white space."""
 
 
 def output_lines(outputs: Sequence[Output]) -> list[str]:
@@ -18,9 +22,25 @@ def output_lines(outputs: Sequence[Output]) -> list[str]:
             texts.append(output.text)
         elif data := output.data:
             is_source = data.plain == "<IPython.core.display.HTML object>"  # A method shows its source text.
-            html = data.html if is_source else _HtmlText(data.html).text.strip()
+            html = data.html if is_source else _HtmlText(data.html).text.strip(" \n")
             texts.append(f"\n{data.markdown or html or data.plain}\n")
     return [*_unwrap_tables("".join(texts).splitlines())]
+
+
+def find_tables(lines: Sequence[str]) -> Iterator[range]:
+    """Yields the line numbers of each HTML table, and of each run of padded lines that have one width."""
+
+    def shape_of(line: str) -> str | int | None:
+        if _CELL_END in line:
+            return "html"
+        return len(line) if "  " in line or "|" in line else None
+
+    start = 0
+    for shape, run in groupby(lines, shape_of):
+        numbers = range(start, start + len([*run]))
+        if shape:
+            yield numbers
+        start = numbers.stop
 
 
 class _HtmlText(HTMLParser):
@@ -32,7 +52,10 @@ class _HtmlText(HTMLParser):
         self.text = "".join(self._pieces)
 
     def handle_endtag(self, tag: str) -> None:
-        self._pieces.append(" " if tag in ("td", "th") else "\n")
+        if tag in ("td", "th"):
+            self._pieces.append(_CELL_END)
+        elif tag not in ("thead", "tbody"):
+            self._pieces.append("\n")
 
     def handle_data(self, data: str) -> None:
         if self.lasttag not in ("style", "script"):

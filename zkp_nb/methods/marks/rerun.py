@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from decimal import Decimal, InvalidOperation
 from typing import Final, NamedTuple
 
@@ -13,7 +13,6 @@ from zkp_nb.methods.checking.comparison import Mismatch, find_mismatches, with_t
 from zkp_nb.methods.checking.method_run import MethodRun
 from zkp_nb.methods.checking.shown import ShownFrames, ShownResults
 from zkp_nb.methods.checking.shown_frames import NotComparable, ShownDifferently
-from zkp_nb.methods.compilation import Compilation
 from zkp_nb.methods.running.runs import Request, Run, Worker
 from zkp_nb.methods.running.shown_records import ShownRequest
 from zkp_nb.methods.running.written import Frame
@@ -39,21 +38,20 @@ class Comparison(NamedTuple):
     failure: str = ""
 
 
-def compare_with_run(
-    method: Method,
+def run_again(
     script: Script,
-    compilation: Compilation,
-    method_run: MethodRun,
+    shown: ShownResults,
     worker: Worker,
-    last_cell: int = sys.maxsize,
-) -> dict[str, Comparison]:
-    """Runs a script on the files in its folder, up to a cell, and compares each output of the method."""
-    shown = ShownResults(method, compilation)
+    last_cell: int,
+    pictured: Iterable[int],
+) -> Run:
+    """Runs a script on the files in its folder, up to a cell, and renders the charts of some cells."""
     end = Location(read_source(script.folder / script.path, script.folder).name, sys.maxsize, last_cell)
     request = shown.request() or ShownRequest(end)
-    request = request._replace(last=end if request.last.cell > last_cell else request.last, is_repeat=True)
-    run = worker.run(Request(script, files=method.files, shown=request), _TIME_LIMIT)
-    return compare_run(method, shown, run, method_run)
+    request = request._replace(
+        last=end if request.last.cell > last_cell else request.last, is_repeat=True, pictured=tuple(pictured)
+    )
+    return worker.run(Request(script, files=shown.method.files, shown=request), _TIME_LIMIT)
 
 
 def compare_run(

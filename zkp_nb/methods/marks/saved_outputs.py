@@ -3,14 +3,16 @@
 Libraries lay out the same figures in many ways, so both sides are reduced to words and numbers. Those of each line
 or table row of the method must stand on one line of the cell, in their order. Nothing in the cell is matched twice.
 For example, the row `F  41.50` is found in `│ "F" ┆ 41.5 │`, but not in `M  41.5` or in `F  41.52`.
+Where the rows are found in one table of the cell, that table must also have the headings, and no further row.
 """
 
 from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
+from itertools import groupby
 from textwrap import shorten
 from typing import Final, NamedTuple, TypeAlias
 
@@ -18,7 +20,7 @@ from zkp_nb.formats.methods.files import FileTable
 from zkp_nb.formats.methods.notebook import TablePart
 from zkp_nb.methods.compilation import OMITTED_LINE
 from zkp_nb.methods.marks.document import Output
-from zkp_nb.methods.marks.output_text import output_lines
+from zkp_nb.methods.marks.output_text import find_tables, output_lines
 from zkp_nb.methods.marks.rerun import Tie
 from zkp_nb.verification.output_files.shown import Showing
 from zkp_nb.verification.output_files.shown_tables import ShownTable
@@ -61,37 +63,86 @@ class SavedOutputs:
 
     def __init__(self, outputs: Sequence[Output], layouts: Mapping[str, FileTable]) -> None:
         self._layouts = layouts
-        self._lines = [line for line in output_lines(outputs) if line.strip()]
-        self._unmatched = [*map(_tokenize, self._lines)]
+        self._lines = output_lines(outputs)
+        self._tokens = [*map(_tokenize, self._lines)]
+        self._unmatched = [*self._tokens]
         self._position = 0
+        self._tables = [*find_tables(self._lines)]
+        self._owners: dict[range, str] = {}
+        self._headings: set[int] = set()
 
     def difference_from(self, showing: Showing, ties: Sequence[Tie]) -> str:
-        """A sentence on the first of its lines that the cell lacks, or ""."""
-        missing = [line.text for line in self._expected_lines(showing) if not self._match(line, ties)]
+        """A sentence on the first of its lines or headings that the cell lacks, or ""."""
+        differences = []
+        text = ""
+        for part, block in zip(showing.result.parts, showing.blocks, strict=True):
+            if isinstance(part, TablePart) and isinstance(block, ShownTable) and not block.is_inline:
+                differences.append(self._compare_lines(_text_lines(text), ties))
+                differences.append(self._compare_table(showing.result.name, part, block, ties))
+                text = ""
+            else:
+                text += block if isinstance(block, str) else block.text
+        differences.append(self._compare_lines(_text_lines(text), ties))
+        return next(filter(None, differences), "")
+
+    def further_rows(self) -> Iterator[tuple[str, str]]:
+        """After all results are matched: yields each whose table has a further row in the cell, with a sentence."""
+        for lines, result in self._owners.items():
+            for number in lines:
+                tokens = self._tokens[number]
+                is_unmatched = self._unmatched[number] == tokens and number not in self._headings
+                if is_unmatched and any(isinstance(token, Decimal) for token in tokens):
+                    yield (
+                        result,
+                        f"The cell shows {_quote(self._lines[number])}, which the method does not give.",
+                    )
+                    break
+
+    def _compare_lines(self, lines: Iterable[_Expected], ties: Sequence[Tie]) -> str:
+        missing = [line.text for line in lines if not self._match(line, ties)]
         if not missing:
             return ""
         wanted = {*_tokenize(missing[0])}
         scores = {number: len(wanted & {*tokens}) for number, tokens in enumerate(self._unmatched) if tokens}
-        expected = shorten(missing[0], _QUOTE_WIDTH, placeholder=" …")
         if len(scores) != 1 and not any(scores.values()):
-            return f"The method gives `{expected}`, which the cell does not show."
-        nearest = shorten(self._lines[max(scores, key=scores.__getitem__)], _QUOTE_WIDTH, placeholder=" …")
-        return f"The cell shows `{nearest}`, but the method gives `{expected}`."
+            return f"The method gives {_quote(missing[0])}, which the cell does not show."
+        nearest = self._lines[max(scores, key=scores.__getitem__)]
+        return f"The cell shows {_quote(nearest)}, but the method gives {_quote(missing[0])}."
 
-    def _expected_lines(self, showing: Showing) -> Iterator[_Expected]:
-        text = ""
-        for part, block in zip(showing.result.parts, showing.blocks, strict=True):
-            if isinstance(part, TablePart) and isinstance(block, ShownTable) and not block.is_inline:
-                yield from _text_lines(text)
-                text = ""
-                # pandas leaves out outer labels that repeat, and the numbers of tied rows are arbitrary.
-                layout = self._layouts.get(part.output)
-                start = block.labels if layout and layout.row_numbers else max(block.labels - 1, 0)
-                rows = (" ".join(map(_uncut_part, row[start:])) for row in block.rows)
-                yield from (_Expected(row, is_markdown=block.style == "markdown") for row in rows)
-            else:
-                text += block if isinstance(block, str) else block.text
-        yield from _text_lines(text)
+    def _compare_table(self, result: str, part: TablePart, table: ShownTable, ties: Sequence[Tie]) -> str:
+        # pandas leaves out outer labels that repeat, and the numbers of tied rows are arbitrary.
+        layout = self._layouts.get(part.output)
+        start = table.labels if layout and layout.row_numbers else max(table.labels - 1, 0)
+        texts = (" ".join(map(_uncut_part, row[start:])) for row in table.rows)
+        rows = (_Expected(text, is_markdown=table.style == "markdown") for text in texts)
+        before = [*self._unmatched]
+        if difference := self._compare_lines(rows, ties):
+            return difference
+        matched = [number for number, tokens in enumerate(before) if tokens != self._unmatched[number]]
+        for lines in self._tables:
+            if matched and matched[0] in lines and matched[-1] in lines:
+                if not table.footer:  # The cell may have shortened it less.
+                    self._owners[lines] = result
+                return self._compare_headings(table, lines, matched[0])
+        return ""
+
+    def _compare_headings(self, table: ShownTable, lines: range, first_row: int) -> str:
+        above = [number for number in range(lines.start, first_row) if self._tokens[number]]
+        words = {token for row in table.header for cell in row for token in _tokenize(cell)}
+        self._headings.update(number for number in above if words.intersection(self._tokens[number]))
+        shown = "  ".join(self._lines[number] for number in above)
+        if "std_err" in words:  # A method has its own headings for the summary of a model.
+            self._headings.update(above)
+            return ""
+        if table.style == "series":  # pandas prints its name below it.
+            shown = "".join(line for line in self._lines[lines.stop : lines.stop + 1] if "Name: " in line)
+        if not shown or "│" in shown:  # polars breaks the words of a printed heading.
+            return ""
+        for row in table.header:
+            names = " ".join(_uncut_part(name) for name, _ in groupby(row[table.labels :]))
+            if _without(_tokenize(shown), _tokenize(names), ()) is None:
+                return f"The cell has the headings {_quote(shown)}, but the method gives {_quote(names)}."
+        return ""
 
     def _match(self, expected: _Expected, ties: Sequence[Tie]) -> bool:
         tokens = _tokenize(expected.text)
@@ -116,6 +167,10 @@ class SavedOutputs:
             self._position = min(rests, key=lambda number: len(rests[number]))
             self._unmatched[self._position] = rests[self._position]
         return bool(rests)
+
+
+def _quote(line: str) -> str:
+    return f"`{shorten(line, _QUOTE_WIDTH, placeholder=' …')}`"
 
 
 def _text_lines(text: str) -> Iterator[_Expected]:

@@ -26,6 +26,7 @@ from zkp_nb.formats.methods.notebook import Kind
 from zkp_nb.methods.compilation import ShownSite
 from zkp_nb.methods.running.drawings.recorder import DrawingRecorder, altair_drawing
 from zkp_nb.methods.running.drawings.records import Drawing
+from zkp_nb.methods.running.pictures import PictureRecorder
 from zkp_nb.methods.running.runs import Failure
 from zkp_nb.methods.running.shown_records import TABLE, RealShowing, ShownRequest, ShownRun
 from zkp_nb.methods.running.shown_values import TableTexts, as_data
@@ -80,7 +81,7 @@ class ShownCapture:
         is_local: Callable[[str], bool],
         describe: Callable[[BaseException], Failure],
     ) -> None:
-        self.run = ShownRun(has_drawings=request.draws)
+        self.run = ShownRun(has_drawings=request.draws, rendered=PictureRecorder(request.pictured))
         self._folder = folder
         self._request = request
         self._last = request.last
@@ -106,9 +107,11 @@ class ShownCapture:
             patch.object(builtins, MARKS, self, create=True),
             patch.object(builtins, "display", display, create=True),
             self._texts.installed(),
+            self.run.rendered.installed(),
         ):
             yield
             self._drawings.finish()
+            self.run.rendered.add_open_figures(self._statement.cell)
 
     def compile(self, file: str) -> CodeType:
         """The marked code of one of the script's files."""
@@ -138,6 +141,7 @@ class ShownCapture:
         earlier = self._statement
         self._statement = self._caller()
         if self._statement.cell != earlier.cell:
+            self.run.rendered.add_open_figures(earlier.cell)
             self._drawings.close_figures()
         if (self._statement.cell, self._statement.line) > (self._last.cell, self._last.line):
             raise SystemExit
@@ -201,6 +205,7 @@ class ShownCapture:
         self.run.showings.setdefault(site, []).append(RealShowing(TABLE, (), drawing))
 
     def _display(self, location: Location, value: object) -> None:
+        self.run.rendered.add(self._statement.cell, value)
         library = type(value).__module__.partition(".")[0]
         if library == "altair" and self._request.draws:
             self._record_chart(location, altair_drawing(value))
@@ -264,6 +269,7 @@ class ShownCapture:
             return None
         if not self._request.draws:
             return None if is_discarded else draw(*args, **options)
+        self.run.rendered.before_call(self._statement.cell, draw, name)
         self._drawings.before_call(draw, name)
         is_pandas = isinstance(owner, pd.plotting.PlotAccessor | pd.DataFrame | pd.Series)
         is_chart = is_pandas or name in CHART_FUNCTIONS or name in PLOT_METHODS

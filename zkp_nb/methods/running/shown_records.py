@@ -10,6 +10,7 @@ import pandas as pd
 
 from zkp_nb.methods.compilation import ShownSite
 from zkp_nb.methods.running.drawings.records import Drawing
+from zkp_nb.methods.running.pictures import PictureRecorder
 from zkp_nb.methods.script import Location
 
 if TYPE_CHECKING:
@@ -26,12 +27,14 @@ class ShownRequest(NamedTuple):
         draws: whether to make all plotting calls, and read their charts. They take most of a notebook's time.
         is_repeat: the user has run it on the same data. It then has no network, and goes on after any error.
         failing: statements of a notebook that raise. As in Jupyter, each ends only its cell.
+        pictured: the cells whose charts to render.
     """
 
     last: Location
     draws: bool = False
     is_repeat: bool = False
     failing: tuple[Location, ...] = ()
+    pictured: tuple[int, ...] = ()
 
 
 class RealShowing(NamedTuple):
@@ -59,3 +62,4 @@ class ShownRun:
     showings: dict[ShownSite, list[RealShowing]] = field(default_factory=dict)
     statements: dict[Location, Failure | None] = field(default_factory=dict)
     has_drawings: bool = False
+    rendered: PictureRecorder = field(default_factory=PictureRecorder)
