@@ -25,11 +25,16 @@ from IPython.display import display
 from zkp_nb.errors import ProvingInterrupted, StatementError, ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.accessors import ZkpAccessor
-from zkp_nb.notebook.code.claimtext import read_claim, read_scales, read_widths, split_words, unquoted
+from zkp_nb.notebook.code.claimtext import (
+    read_arguments,
+    read_claim,
+    read_scales,
+    read_widths,
+    unquoted,
+)
 from zkp_nb.notebook.code.frametext import is_claim, public_name, read_frames, variables_in
-from zkp_nb.notebook.marks.comm import page
 from zkp_nb.notebook.marks.frames import remember_frame
-from zkp_nb.notebook.marks.front_end import has_extension, saved_notebook
+from zkp_nb.notebook.marks.magics import zkp_marks, zkp_publish
 from zkp_nb.notebook.scheduling import DEFAULT_BUDGET
 from zkp_nb.notebook.sql.running import sql
 from zkp_nb.notebook.tracking import TrackingStatus, tracker
@@ -44,7 +49,6 @@ from zkp_nb.views.cards import LogView
 from zkp_nb.views.graphview import GraphView
 
 if TYPE_CHECKING:
-    from zkp_nb.notebook.marks.table import MarksTable
     from zkp_nb.notebook.reporting import Report
 
 Shown = TypeVar("Shown")
@@ -114,7 +118,7 @@ class ZkpMagics(Magics):
             >>> dataset.name, dataset.n_rows
             ('loans', 3)
         """
-        given = _read(self.zkp_commit, line)
+        given = read_arguments(self.zkp_commit, line)
         texts = read_frames(given.frames)
         if given.name and len(texts) > 1:
             raise ZkpError(
@@ -165,7 +169,7 @@ class ZkpMagics(Magics):
             >>> receipt.exact
             True
         """
-        given = _read(self.zkp_prove, line)
+        given = read_arguments(self.zkp_prove, line)
         typed = [word for word in given.words if is_claim(word, self._shell.user_ns)]
         names = read_frames([word for word in given.words if word not in typed])
         wanted = [read_claim(word, self._evaluate) for word in typed]
@@ -219,7 +223,7 @@ class ZkpMagics(Magics):
             >>> verdict.ok
             True
         """
-        given = _read(self.zkp_verify, line)
+        given = read_arguments(self.zkp_verify, line)
         found = self._shell.user_ns.get(given.receipt)
         if is_followed(found):
             return self._shown(ZkpAccessor(found).verify(verifier=given.verifier))
@@ -249,7 +253,7 @@ class ZkpMagics(Magics):
             >>> print(log)
             0  ● `loans` is committed: 3 rows, 1 column. [committed]
         """
-        given = _read(self.zkp_log, line)
+        given = read_arguments(self.zkp_log, line)
         if given.limit < 1:
             raise ZkpError("The number of entries to show must be at least 1.")
         return self._shown(LogView(session.project().log(given.limit)))
@@ -280,7 +284,7 @@ class ZkpMagics(Magics):
             >>> %zkp_track off
             Tracking is off: 1 committed.
         """
-        given = _read(self.zkp_track, line)
+        given = read_arguments(self.zkp_track, line)
         if given.skip_displayed and given.switch != "on":
             raise ZkpError(
                 "--skip-displayed is an option of `on`.", todo="Write %zkp_track on --skip-displayed."
@@ -323,7 +327,7 @@ class ZkpMagics(Magics):
             0   40
             1   65
         """
-        name = _read(self.zkp_sql, line).result
+        name = read_arguments(self.zkp_sql, line).result
         if name is not None and not name.isidentifier():
             raise ZkpError(f"{name} is not a valid variable name.", todo="Write %%zkp_sql result.")
         result = sql(cell)
@@ -345,7 +349,7 @@ class ZkpMagics(Magics):
             >>> print(graph)
             ● loans [committed] Nothing is said about its origin.
         """
-        given = _read(self.zkp_graph, line)
+        given = read_arguments(self.zkp_graph, line)
         return self._shown(session.graph(None if given.frame is None else self._variable(given.frame)))
 
     @no_var_expand
@@ -369,7 +373,7 @@ class ZkpMagics(Magics):
         """
         from zkp_nb.notebook.reporting import report
 
-        given = _read(self.zkp_report, line)
+        given = read_arguments(self.zkp_report, line)
         options = (given.out, given.policy, given.method, given.title)
         out, policy, method, title = (option and unquoted(option) for option in options)
         names = [*given.about]
@@ -392,95 +396,13 @@ class ZkpMagics(Magics):
             >>> %zkp_begin
             A method of this notebook begins with this cell.
         """
-        _read(self.zkp_begin, line)
+        read_arguments(self.zkp_begin, line)
         print(
             "A method of this notebook begins with this cell."
         )  # cell_script.py finds the mark in the code.
 
-    @no_var_expand
-    @magic_arguments()
-    @argument("switch", nargs="?", choices=("on", "off", "table"), default="on")
-    @argument(
-        "--public",
-        action="append",
-        default=[],
-        type=unquoted,
-        metavar="FILE",
-        help="a small file that readers may see",
-    )
-    @argument(
-        "--person",
-        action="append",
-        default=[],
-        type=unquoted,
-        metavar="COLUMN",
-        help="identifies a person; or each-row, or none",
-    )
-    @argument("--notebook", type=unquoted, metavar="FILE", help="the saved notebook, for the table")
-    @argument("-q", "--quiet", action="store_true", help="no progress bar")
-    @line_magic
-    def zkp_marks(self, line: str) -> MarksTable | None:
-        """Marks each result: it can be confirmed, it is withheld, or it cannot be confirmed, and why.
-
-        The cells are RUN again in another process. Without the Jupyter extension, it returns the marks of the saved
-        notebook as a table. While this line is in the notebook, `--public` and `--person` also apply to publishing.
-
-        Examples:
-            >>> %zkp_marks off
-            Marks are off.
-        """
-        given = _read(self.zkp_marks, line)
-        is_live = has_extension(self._shell) and given.switch != "table" and not given.notebook
-        if is_live:
-            page.open(given.switch)
-        if given.switch == "off":
-            print("Marks are off.")
-            return None
-        if is_live:
-            print("Marks are on. `%zkp_marks table` lists them.")
-            return None
-        from zkp_nb.notebook.marks.table import mark_saved_notebook
-
-        path = saved_notebook(self._shell, given.notebook)
-        return self._shown(mark_saved_notebook(path, given.public, given.person, quiet=given.quiet))
-
-    @no_var_expand
-    @magic_arguments()
-    @argument("--by", type=unquoted, metavar="NAME", help="your public name")
-    @argument(
-        "--setup", choices=("public", "draft"), help="the trusted setup; the public one may be downloaded"
-    )
-    @argument(
-        "--without", action="append", default=[], metavar="RESULT", help="leave out a result, such as cell_4"
-    )
-    @argument("--with-code", action="store_true", help="publish the code too")
-    @argument("--propose", action="store_true", help="write a proposal for a reader and a custodian instead")
-    @argument("--notebook", type=unquoted, metavar="FILE", help="the saved notebook; by default this one")
-    @argument("--out", type=unquoted, metavar="FILE", help="by default beside the notebook")
-    @argument("-y", "--yes", action="store_true", help="ask nothing, and accept all warnings")
-    @argument("-q", "--quiet", action="store_true", help="no progress bar")
-    @line_magic
-    def zkp_publish(self, line: str) -> None:
-        """Shows what will become public, asks, and then writes the proven result and a page for readers.
-
-        Without options, it opens the dialog of the Jupyter extension. Otherwise it uses the notebook as last saved.
-
-        Examples:
-            >>> import nbformat
-            >>> pd.DataFrame({"age": range(20, 60)}).to_csv("loans.csv")
-            >>> cell = nbformat.v4.new_code_cell("import pandas as pd; pd.read_csv('loans.csv').age.mean()")
-            >>> nbformat.write(nbformat.v4.new_notebook(cells=[cell]), "ages.ipynb")
-            >>> %zkp_publish --notebook ages.ipynb --propose
-            This uses ages.ipynb as last saved.
-            Wrote the proposal ages.method. ...
-        """
-        given = _read(self.zkp_publish, line)
-        if has_extension(self._shell) and not any(vars(given).values()):
-            page.open("publish")
-            return
-        from zkp_nb.notebook.marks.text_dialog import publish_saved_notebook
-
-        publish_saved_notebook(self._shell, given)
+    zkp_marks = line_magic(zkp_marks)
+    zkp_publish = line_magic(zkp_publish)
 
     @property
     def _shell(self) -> Any:
@@ -532,12 +454,6 @@ def _shared_out(declared: dict[str, int], frames: Sequence[object]) -> list[dict
     ]
     known = set[str]().union(*names)
     return [{name: it for name, it in declared.items() if name in own or name not in known} for own in names]
-
-
-def _read(magic: Callable[[str], object], line: str) -> Any:
-    """Parses a magic's line. IPython's own splitter would split `mean("x", "y")` at the space."""
-    parser: Any = magic.parser  # type: ignore[attr-defined]
-    return parser.parse_intermixed_args(split_words(line))
 
 
 def _value_is_dropped(shell: Any) -> bool:

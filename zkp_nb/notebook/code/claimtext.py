@@ -172,3 +172,9 @@ def _signature(make: Callable[..., Any]) -> str:
     signature = inspect.signature(make)
     plain = [each.replace(annotation=inspect.Parameter.empty) for each in signature.parameters.values()]
     return str(signature.replace(parameters=plain, return_annotation=inspect.Signature.empty))
+
+
+def read_arguments(magic: Callable[[str], object], line: str) -> Any:
+    """Parses a magic's line. IPython's own splitter would split `mean("x", "y")` at the space."""
+    parser: Any = magic.parser  # type: ignore[attr-defined]
+    return parser.parse_intermixed_args(split_words(line))

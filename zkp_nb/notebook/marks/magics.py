@@ -1,0 +1,108 @@
+"""`%zkp_marks` and `%zkp_publish`, which become methods of `ZkpMagics`."""
+
+# IPython's decorators carry no types.
+# mypy: disable-error-code="untyped-decorator,no-untyped-call"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Protocol
+
+from IPython.core.magic import no_var_expand
+from IPython.core.magic_arguments import argument, magic_arguments
+
+from zkp_nb.notebook.code.claimtext import read_arguments, unquoted
+from zkp_nb.notebook.marks.comm import page
+from zkp_nb.notebook.marks.front_end import has_extension, saved_notebook
+
+if TYPE_CHECKING:
+    from zkp_nb.notebook.marks.table import MarksTable
+
+
+class _Magics(Protocol):
+    @property
+    def _shell(self) -> Any: ...
+
+    def _shown(self, result: MarksTable) -> MarksTable: ...
+
+
+@no_var_expand
+@magic_arguments()
+@argument("switch", nargs="?", choices=("on", "off", "table"), default="on")
+@argument(
+    "--public",
+    action="append",
+    default=[],
+    type=unquoted,
+    metavar="FILE",
+    help="a small file that readers may see",
+)
+@argument(
+    "--person",
+    action="append",
+    default=[],
+    type=unquoted,
+    metavar="COLUMN",
+    help="identifies a person; or each-row, or none",
+)
+@argument("--notebook", type=unquoted, metavar="FILE", help="the saved notebook, for the table")
+@argument("-q", "--quiet", action="store_true", help="no progress bar")
+def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
+    """Marks each result: it can be confirmed, it is withheld, or it cannot be confirmed, and why.
+
+    The cells are RUN again in another process. Without the Jupyter extension, it returns the marks of the saved
+    notebook as a table. While this line is in the notebook, `--public` and `--person` also apply to publishing.
+
+    Examples:
+        >>> %zkp_marks off
+        Marks are off.
+    """
+    given = read_arguments(zkp_marks, line)
+    is_live = has_extension(magics._shell) and given.switch != "table" and not given.notebook
+    if is_live:
+        page.open(given.switch)
+    if given.switch == "off":
+        print("Marks are off.")
+        return None
+    if is_live:
+        print("Marks are on. `%zkp_marks table` lists them.")
+        return None
+    from zkp_nb.notebook.marks.table import mark_saved_notebook
+
+    path = saved_notebook(magics._shell, given.notebook)
+    return magics._shown(mark_saved_notebook(path, given.public, given.person, quiet=given.quiet))
+
+
+@no_var_expand
+@magic_arguments()
+@argument("--by", type=unquoted, metavar="NAME", help="your public name")
+@argument("--setup", choices=("public", "draft"), help="the trusted setup; the public one may be downloaded")
+@argument(
+    "--without", action="append", default=[], metavar="RESULT", help="leave out a result, such as cell_4"
+)
+@argument("--with-code", action="store_true", help="publish the code too")
+@argument("--propose", action="store_true", help="write a proposal for a reader and a custodian instead")
+@argument("--notebook", type=unquoted, metavar="FILE", help="the saved notebook; by default this one")
+@argument("--out", type=unquoted, metavar="FILE", help="by default beside the notebook")
+@argument("-y", "--yes", action="store_true", help="ask nothing, and accept all warnings")
+@argument("-q", "--quiet", action="store_true", help="no progress bar")
+def zkp_publish(magics: _Magics, line: str) -> None:
+    """Shows what will become public, asks, and then writes the proven result and a page for readers.
+
+    Without options, it opens the dialog of the Jupyter extension. Otherwise it uses the notebook as last saved.
+
+    Examples:
+        >>> import nbformat
+        >>> pd.DataFrame({"age": range(20, 60)}).to_csv("loans.csv")
+        >>> cell = nbformat.v4.new_code_cell("import pandas as pd; pd.read_csv('loans.csv').age.mean()")
+        >>> nbformat.write(nbformat.v4.new_notebook(cells=[cell]), "ages.ipynb")
+        >>> %zkp_publish --notebook ages.ipynb --propose
+        This uses ages.ipynb as last saved.
+        Wrote the proposal ages.method. ...
+    """
+    given = read_arguments(zkp_publish, line)
+    if has_extension(magics._shell) and not any(vars(given).values()):
+        page.open("publish")
+        return
+    from zkp_nb.notebook.marks.text_dialog import publish_saved_notebook
+
+    publish_saved_notebook(magics._shell, given)
