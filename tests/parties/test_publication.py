@@ -2,7 +2,9 @@
 
 import shutil
 from contextlib import closing, nullcontext
+from dataclasses import replace
 from pathlib import Path
+from unittest.mock import patch
 
 import pandas as pd
 import pytest
@@ -10,12 +12,15 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from tests.parties.conftest import members_of, party
+from tests.parties.powers_of_two import write_ptau
 from tests.register.conftest import TOKEN, member_of, running_node
 from zkp_nb import cli
 from zkp_nb.errors import MethodError, SetupError, TableError
+from zkp_nb.notebook import session
 from zkp_nb.parties.publication.asking import publish_after_asking
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.verification.public_ceremonies import POINTS, PSE
 from zkp_nb.verification.shown_text import figure_texts
 
 CELLS = [
@@ -68,6 +73,14 @@ def test_only_the_reviewed_figures_reach_a_reader(publication):
     assert str(publication.notebook.parent).encode() not in content
 
 
+@pytest.mark.slow("methods")
+def test_readers_learn_of_the_accepted_findings_on_a_file(tmp_path):
+    pd.DataFrame({"sex": ["F", "M"] * 30 + ["f "], "pay": range(61)}).to_csv("staff.csv", index=False)
+    published = publish(prepare(run_notebook(tmp_path, CELLS[:3])))
+    (statement,) = zkp.check_result(published.result, published.method.agreement_id).handovers.values()
+    assert [finding.column for finding in statement.accepted] == ["sex"]
+
+
 def test_a_warning_needs_the_authors_word(publication):
     assert [finding.name for finding in publication.review.findings] == ["extreme:cell_5"]
     assert ask(publication, lambda _: False)[0] is None
@@ -104,6 +117,41 @@ def test_a_missing_public_setup_is_not_replaced_by_a_draft(publication):
     with pytest.raises(SetupError, match="or publish a draft"):
         publish(publication, setup="public", out=Path("pay"))
     assert not Path("pay.result").exists()
+
+
+@pytest.mark.slow("methods")
+def test_with_the_public_setup_the_result_is_no_draft(publication, tmp_path, monkeypatch):
+    """The genuine file is too large to keep, so one of its size stands in, with its point on the list."""
+    write_ptau(tmp_path / "ppot_0080_16.ptau", 16)
+    twice_the_generator = "830644e72e131a029b85045b68181585d97816a916871ca8d3c208c16d87cfd3"
+    monkeypatch.setitem(POINTS, bytes.fromhex(twice_the_generator), PSE)
+    published, _ = ask(publication, lambda _: True)
+    assert replace(publication).download_bytes == 0
+    with party("reader"):
+        checked = zkp.check_result(published.result, published.method.agreement_id)
+    assert checked.method.setup.is_public
+    assert checked.ok
+    assert "draft" not in checked.summary.lower()
+    assert "vouches" in checked.summary
+    assert [*figure_texts(checked._shown)] == FIGURES
+
+
+@pytest.mark.slow("methods")
+def test_the_cluster_of_the_session_proves_under_the_setup_of_the_result(publication):
+    from dask.distributed import Client
+
+    with (
+        Client(processes=False, dashboard_address="127.0.0.1:0") as client,
+        closing(session),
+        patch.object(zkp.Distributed, "prove", autospec=True, side_effect=zkp.Distributed.prove) as prove,
+    ):
+        zkp.set_prover(zkp.Distributed(client)).commit(STAFF, "under_another_setup")
+        prove.reset_mock()
+        published = publish(replace(publication, connection=session.open_connection()), out=Path("pay"))
+        assert {call.args[0].client for call in prove.call_args_list} == {client}
+        assert client.status == "running"
+    checked = zkp.check_result(published.result, published.method.agreement_id)
+    assert [*figure_texts(checked._shown)] == FIGURES
 
 
 @pytest.mark.slow("methods")

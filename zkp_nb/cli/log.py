@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
@@ -14,6 +13,7 @@ import click
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, project_option, say, tell
 from zkp_nb.errors import LedgerError, ZkpError
+from zkp_nb.util.connection import current_connection
 from zkp_nb.views.words import SHAPES, grade_of_line
 
 if TYPE_CHECKING:
@@ -48,13 +48,14 @@ def log(limit: int, audited: Sequence[Path], as_json: bool, folder: Path) -> Non
     """
     from zkp_nb.proving.project import is_project
 
-    server = os.environ.get("ZKP_NB_SERVER")
+    connection = current_connection()
+    server = connection.server
     if audited and (as_json or not server):
         raise click.UsageError("--audit needs the ledger's address in ZKP_NB_SERVER, and excludes --json.")
     if server:
         from zkp_nb.ledger.remote import RemoteLedger
 
-        with closing(RemoteLedger(server, os.environ.get("ZKP_NB_TOKEN") or None)) as ledger:
+        with closing(RemoteLedger(server, connection.token)) as ledger:
             if audited:
                 _audit(ledger, audited)
             else:

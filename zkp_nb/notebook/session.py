@@ -6,7 +6,6 @@ The project is the folder `.zkp` of the working directory, or `$ZKP_NB_PROJECT`.
 from __future__ import annotations
 
 import linecache
-import os
 import re
 import sys
 import threading
@@ -48,6 +47,8 @@ from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.parent_resolution import Tracked
 from zkp_nb.proving.project.queries import Query
 from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.util.connection import Connection, current_connection
+from zkp_nb.util.modules import imported
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import AnyReceipt
@@ -58,7 +59,6 @@ if TYPE_CHECKING:
     from zkp_nb.notebook.tracking import Tracker
     from zkp_nb.proving import Prover
     from zkp_nb.proving.project.derivations import Derivation
-    from zkp_nb.util.connection import Connection
 
 _projects: dict[Path, Project] = {}
 
@@ -138,8 +138,9 @@ def set_prover(prover: Prover) -> Project:
         ...     pd.DataFrame({"id": range(50_000)}).zkp.commit("loans").n_rows
         50000
     """
-    if server := os.environ.get("ZKP_NB_SERVER"):
-        return connect(server, os.environ.get("ZKP_NB_TOKEN") or None, prover=prover)
+    connection = current_connection()
+    if connection.server:
+        return connect(connection.server, connection.token, prover=prover)
     return _switched_to(Project(project_folder(), prover))
 
 
@@ -245,10 +246,16 @@ def server_url() -> str:
     return getattr(opened.ledger, "url", "") if opened else ""
 
 
-def open_connection() -> Connection | None:
-    """The server and the prover of this session's project, if that is open."""
+def open_connection() -> Connection:
+    """The server and the prover of this session's project, or of the environment if none is open."""
     opened = _projects.get(project_folder())
-    return opened._connection if opened else None
+    if opened is None:
+        return current_connection()
+    connection = opened._connection or current_connection()
+    distributed = imported("zkp_nb.proving.distributed")
+    if distributed and isinstance(opened._prover, distributed.Distributed):
+        return replace(connection, dask_client=opened._prover.client)
+    return connection
 
 
 def log_size() -> int:

@@ -7,15 +7,24 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from distributed import Client
 
 
 @dataclass(frozen=True)
 class Connection:
-    """A server's address, or "" for none, with the values of `$ZKP_NB_TOKEN` and `$ZKP_NB_PROVER`."""
+    """A server's address, or "" for none, with the values of `$ZKP_NB_TOKEN` and `$ZKP_NB_PROVER`.
+
+    Attributes:
+        dask_client: replaces `prover`. A prover is bound to one setup, so each project makes its own on this client.
+    """
 
     server: str = ""
     token: str | None = field(default=None, repr=False)
     prover: str = "local"
+    dask_client: Client | None = field(default=None, repr=False)
 
 
 _chosen: ContextVar[Connection | None] = ContextVar("connection", default=None)

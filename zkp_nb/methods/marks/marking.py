@@ -14,13 +14,14 @@ from zkp_nb.methods.assembling import ScriptRefused, method_notes
 from zkp_nb.methods.checking.rehearsal import dummy_tables
 from zkp_nb.methods.compilation import ADD_DUMMY_DATA, Compilation, CompiledResult, Problem
 from zkp_nb.methods.compiler import compile_script
-from zkp_nb.methods.evaluation import Tables
+from zkp_nb.methods.evaluation import Tables, bind_frames
 from zkp_nb.methods.marks.analysis import extract_analysis
 from zkp_nb.methods.marks.document import Document, read_document
 from zkp_nb.methods.marks.mark import Mark, State, tally
 from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_results
 from zkp_nb.methods.public_files import read_public_files, require_public_files_read
-from zkp_nb.methods.review import Review, review_method
+from zkp_nb.methods.review import Review
+from zkp_nb.methods.review.reviewing import Evaluated, Reviewer, people_in
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.methods.script import Script, ShownOptions
 from zkp_nb.methods.shown.cells import notebook_of, removed_cells
@@ -51,6 +52,7 @@ class MarkedNotebook:
         notes: what the method assumes.
         review: of the results that are in the method.
         person: who counts as a person in it, from the caller and from the notebook.
+        evaluated: the witnesses of the review, which give the size of the setup.
     """
 
     marks: Sequence[Mark]
@@ -60,6 +62,7 @@ class MarkedNotebook:
     notes: Sequence[str] = ()
     review: Review = field(default_factory=Review)
     person: Sequence[str] = ()
+    evaluated: Sequence[Evaluated] = field(default=(), repr=False)
 
     def lines(self) -> Iterator[str]:
         """Yields the marks and their tally as text."""
@@ -178,7 +181,7 @@ class _Marker:
             )
             self._record(outcomes)
             self._report("Counting the people behind them")
-            method, review = self._review(maker, person)
+            method, review, evaluated = self._review(maker, person)
         except ScriptRefused:
             if selection.outputs:
                 raise
@@ -198,6 +201,7 @@ class _Marker:
             [*method_notes(method, compilation)],
             review,
             person,
+            evaluated,
         )
 
     def _record(self, outcomes: Mapping[str, Outcome]) -> None:
@@ -206,17 +210,18 @@ class _Marker:
             if outcome.state in _LEFT_OUT_AS:
                 self._selection.leave_out(name, *_LEFT_OUT_AS[outcome.state])
 
-    def _review(self, maker: ShownMaker, person: Sequence[str]) -> tuple[Method, Review]:
+    def _review(self, maker: ShownMaker, person: Sequence[str]) -> tuple[Method, Review, list[Evaluated]]:
         """Removes what a handover would leave out, since even the plan of such a result may list names."""
         while True:
             method = maker.assemble()
-            frames = {name: self._compilation.sources[name].frame for name in method.sources}
-            review = review_method(method, frames, person=person)
+            tables = bind_frames({name: self._compilation.sources[name].frame for name in method.sources})
+            reviewer = Reviewer(method, [*method.outputs], tables, people_in(method, tables, person))
+            review = reviewer.review()
             outcomes = apply_findings(self._outcomes, self._selection.all_results, review.findings)
             left_out = {name: outcome for name, outcome in outcomes.items() if outcome.state in _LEFT_OUT_AS}
             self._record(left_out or outcomes)
             if not left_out:
-                return method, review
+                return method, review, [*reviewer.evaluated.values()]
 
     def marks(self) -> list[Mark]:
         marks = [*self._problems, *map(self._mark_result, self._selection.all_results)]

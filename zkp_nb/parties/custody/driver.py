@@ -11,8 +11,10 @@ from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
+from zkp_nb.methods.review import Review
 from zkp_nb.parties.custody.corrections import DIFFERENCING_RISK, ResultLists, StatementSigner
 from zkp_nb.parties.custody.decision import Decision, as_names, is_review_finding, optional_results
+from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.custody.handover import Handover, sign_source
 from zkp_nb.parties.custody.inspection import InspectedSource, Inspection
 from zkp_nb.parties.custody.preflight import Trial
@@ -36,12 +38,20 @@ if TYPE_CHECKING:
     from zkp_nb.verification.register.rules import AgreementState
 
 
+class Examination(NamedTuple):
+    """The findings on the file of each source, and the review of the results."""
+
+    file_findings: Mapping[str, Sequence[Finding]]
+    review: Review
+
+
 @dataclass(frozen=True)
 class HandoverOptions:
     """The custodian's choices, as in `make_handover` and `handover`.
 
     Attributes:
         show_review: comes before the questions on the findings. Without it, nothing is asked.
+        examined: of the same bytes and outputs, which are then neither inspected nor evaluated again.
     """
 
     organisation: str = ""
@@ -53,6 +63,7 @@ class HandoverOptions:
     person: str | Iterable[str] = ()
     leave_out: str | Iterable[str] = ()
     show_review: ShowReview | None = None
+    examined: Examination | None = None
 
 
 class HandoverOutcome(NamedTuple):
@@ -99,7 +110,9 @@ def hand_over(
         options.person or options.leave_out or any(map(is_review_finding, options.accept))
     ):
         raise MethodError("Without a method there are no results to review.", todo="Give the method.")
-    inspection = Inspection(method, [name for name in options.accept if not is_review_finding(name)])
+    examined = options.examined
+    accepted = [name for name in options.accept if not is_review_finding(name)]
+    inspection = Inspection(method, accepted, examined.file_findings if examined else None)
     names_by_file = [inspection.add(file, name) for file, name in files]
     sources = inspection.sources
     _check_size_and_owner(sources, own_sources)
@@ -109,7 +122,9 @@ def hand_over(
     if method:
         with padding_for(method, project.workspace.gate):
             trial = _trial_of(project, method, sources, terms, options)
-            notes = inspection.conclude(trial.run)
+            if examined:
+                trial.review = examined.review
+            notes = inspection.conclude((lambda _: []) if examined else trial.run)
         notes += (finding.summary() for finding in inspection.condition_findings(trial.violations))
     for name, source in sources.items():
         signer.check(name, source.table.cells, terms)

@@ -95,9 +95,16 @@ class Inspection:
     Args:
         method: without one, our own reader reads the file, and refuses what is ambiguous.
         accept: the values of `--accept`.
+        known: by source, the findings of an earlier inspection of the same bytes.
     """
 
-    def __init__(self, method: Method | None, accept: str | Iterable[str] = ()) -> None:
+    def __init__(
+        self,
+        method: Method | None,
+        accept: str | Iterable[str] = (),
+        known: Mapping[str, Sequence[Finding]] | None = None,
+    ) -> None:
+        self._known = known
         self.method = method
         self.sources: dict[str, InspectedSource] = {}
         self._accepted = parse_accepted(accept)
@@ -112,7 +119,10 @@ class Inspection:
         tables = read_tables(file, name, self.method, self._read_source)
         for source, table in tables.items():
             self.sources.setdefault(source, InspectedSource(file, table, table.cells))
-        if self.method:
+        if self._known is not None:
+            for source in tables:
+                self.sources[source].findings = [*self._known[source]]
+        elif self.method:
             located = {source: self.sources[source].locate() for source in tables}
             sheets = {source: _sheet_of(table) for source, table in located.items()}
             agreed = [source.reading.part for source in self.method.sources.values() if source.reading]

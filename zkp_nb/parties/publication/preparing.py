@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from math import ceil
 from pathlib import Path
 
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.assembling import ScriptRefused
-from zkp_nb.methods.evaluation import Tables, evaluate_plans, instantiate_outputs, unwrap
+from zkp_nb.methods.evaluation import evaluate_plan
 from zkp_nb.methods.marks.mark import tally
 from zkp_nb.methods.marks.marking import MarkedNotebook, mark_notebook
 from zkp_nb.methods.review import Review
@@ -32,7 +33,7 @@ class Publication:
     """A notebook that is ready to be published.
 
     Attributes:
-        file_findings: on the data files. Publishing accepts them, and readers are told.
+        file_findings: on the file of each source. Publishing accepts them, and readers are told.
         digests: of the file of each source, as it was reviewed.
         setup_rows: of the largest table that the proofs commit.
         mark_again: `mark_notebook` with the same notebook and options.
@@ -42,7 +43,7 @@ class Publication:
     marked: MarkedNotebook
     method: Method
     review: Review
-    file_findings: Sequence[Finding]
+    file_findings: Mapping[str, Sequence[Finding]]
     digests: Mapping[str, str]
     setup_rows: int
     connection: Connection
@@ -62,7 +63,7 @@ class Publication:
     @cached_property
     def warnings(self) -> list[str]:
         """What the author accepts by publishing."""
-        sentences = [finding.summary() for finding in self.file_findings]
+        sentences = [finding.summary() for findings in self.file_findings.values() for finding in findings]
         sentences += map(str, self.review.findings)
         sentences += naming_warnings(self.method, self.marked.tables, self.marked.person)
         if self.server:
@@ -133,18 +134,17 @@ def prepare(
     started = time.time()
     marked = mark(progress=progress)
     method = required_method(notebook, marked)
-    assert marked.review
     digests = {name: digest_of(path) for name, path in marked.sources.items()}
     for path in marked.sources.values():
         refuse_written_since(path, started)
     return Publication(
         notebook=notebook,
-        marked=marked,
+        marked=replace(marked, evaluated=()),  # A kernel must not keep the witnesses.
         method=method,
         review=marked.review,
         digests=digests,
         file_findings=inspect_files(method, marked.sources),
-        setup_rows=_setup_rows(method, marked.tables),
+        setup_rows=_setup_rows(marked),
         connection=connection or current_connection(),
         author=default_author(),
         mark_again=mark,
@@ -162,10 +162,14 @@ def required_method(notebook: Path, marked: MarkedNotebook) -> Method:
     return marked.method
 
 
-def _setup_rows(method: Method, tables: Tables) -> int:
+def _setup_rows(marked: MarkedNotebook) -> int:
     """The real data give the exact size, which `agree` can only estimate."""
-    plans = {name: unwrap(plan) for name, plan in instantiate_outputs(method.outputs, tables).items()}
-    results = evaluate_plans(plans, tables, runs_deferred=True)
-    sizes = [unwrap(result).most_rows for result in results.values()]
-    sizes += (bound.table.n_rows for bound in tables.values())
+    sizes = [bound.table.n_rows for bound in marked.tables.values()]
+    for evaluated in marked.evaluated:
+        result = evaluated.result
+        assert result.plan
+        try:
+            sizes += result.sizes | evaluated.lowering.table_sizes()
+        except StatementError:  # Its tables may be too large only together with those of other outputs.
+            sizes += evaluate_plan(result.plan, marked.tables, runs_deferred=True).sizes
     return max(MAX_SMALL_ROWS, *sizes)

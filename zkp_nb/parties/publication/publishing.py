@@ -13,7 +13,8 @@ from zkp_nb.errors import MethodError, SetupError
 from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.parties.agreement import agree
-from zkp_nb.parties.handover import make_handover
+from zkp_nb.parties.custody.driver import Examination, HandoverOptions
+from zkp_nb.parties.handover import HandoverFile, write_handover
 from zkp_nb.parties.publication.author import ensure_key
 from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.sources import copy_source
@@ -108,21 +109,27 @@ def publish(
         )
         if publication.server:
             write_private(_kept_path(agreement.method), agreement.method.to_bytes())
-        accepted = [finding.name for finding in publication.file_findings]
-        accepted += (finding.name for finding in publication.review.findings)
-        handover = make_handover(
+        handover = write_handover(
             files,
             agreement,
-            person=publication.marked.person,
-            accept=accepted,
-            ask=False,
+            _handover_options(publication),
+            progress,
+            outputs_only=False,
             out=scratch / "notebook",
             project=scratch / "project",
-            progress=progress,
+            to=(),
         )
+        assert isinstance(handover, HandoverFile)
         prove_result(handover, out=target, progress=progress)
     page = write_result_page(target.with_name(f"{target.name}.html"), target, agreement.id)
     return Published(target, page, agreement.method, setup == "draft", agreement.notes)
+
+
+def _handover_options(publication: Publication) -> HandoverOptions:
+    accepted = [finding.name for findings in publication.file_findings.values() for finding in findings]
+    accepted += (finding.name for finding in publication.review.findings)
+    examined = Examination(publication.file_findings, publication.review)
+    return HandoverOptions(accept=accepted, person=publication.marked.person, examined=examined)
 
 
 def _install_public_setup(rows: int, progress: Progress | None) -> None:

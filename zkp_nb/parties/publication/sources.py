@@ -13,11 +13,12 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.parties.custody.files.findings import DataRefused, Finding
 from zkp_nb.parties.custody.inspection import Inspection
 from zkp_nb.parties.data_files import enclosed_files, relative_path
+from zkp_nb.proving.checked_setups import file_digest
 from zkp_nb.table.files import data_file
 
 
-def inspect_files(method: Method, sources: Mapping[str, Path]) -> Sequence[Finding]:
-    """Returns the findings that a handover would ask the author to accept.
+def inspect_files(method: Method, sources: Mapping[str, Path]) -> dict[str, Sequence[Finding]]:
+    """Returns, by source, the findings that a handover would ask the author to accept.
 
     Raises:
         DataRefused: a file has a fault that cannot be accepted.
@@ -30,16 +31,14 @@ def inspect_files(method: Method, sources: Mapping[str, Path]) -> Sequence[Findi
     except DataRefused as refusal:
         if not all(finding.kind for finding in refusal.findings):
             raise
-        return refusal.findings
-    return ()
+    return {name: source.findings for name, source in inspection.sources.items()}
 
 
 def digest_of(source: Path) -> str:
     """A digest of a file, or of all files of a pattern or a folder."""
     digest = hashlib.sha256()
     for name, path in enclosed_files(data_file(source)).items():
-        with path.open("rb") as file:
-            digest.update(name.encode() + hashlib.file_digest(file, "sha256").digest())
+        digest.update(f"{name}{file_digest(path)}".encode())
     return digest.hexdigest()
 
 

@@ -163,10 +163,10 @@ class Project:
         server = connection.server
         setting = connection.prover
         chosen = cast('Literal["local", "remote"] | Prover', setting)  # `connect` refuses other strings
-        if setting.startswith(_DASK_SCHEMES):
+        if connection.dask_client or setting.startswith(_DASK_SCHEMES):
             from zkp_nb.proving.distributed import Distributed
 
-            chosen = Distributed(setting)
+            chosen = Distributed(connection.dask_client or setting)
         if not server:
             return cls(project_folder(folder), None if isinstance(chosen, str) else chosen)
         return cls.connect(server, connection.token, prover=chosen, folder=folder)
