@@ -68,9 +68,12 @@ def bars_in(node):
         yield from bars_in(child)
 
 
-@pytest.mark.parametrize("sort", ["ascending", "descending", "-y", None, ["South"]], ids=str)
+@pytest.mark.parametrize("sort", ["ascending", "descending", "-y", None, ["South"], "field"], ids=str)
 @pytest.mark.parametrize("measure", ["count()", "mean(bonus)", "median(bonus)"])
 def test_specifications_are_read_as_vega_draws_them(sort, measure):
+    if sort == "field":
+        aggregate, field = measure.rstrip(")").split("(")
+        sort = alt.EncodingSortField(field or alt.Undefined, aggregate, "descending")
     chart = alt.Chart(STAFF).mark_bar().encode(alt.X("site", sort=sort), alt.Y(measure))
     drawn = []
     for bar in bars_in(vl_convert.vegalite_to_scenegraph(chart.to_dict())["scenegraph"]):

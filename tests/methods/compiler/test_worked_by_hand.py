@@ -21,6 +21,9 @@ SCIPY = "from scipy import stats\n"
         "t = df.groupby('sex')[['pay', 'hours']].sum()\nout = t - np.outer(t.sum(axis=1), t.sum())",
         "out = len(df) + isinstance(df.groupby('sex'), pd.core.groupby.DataFrameGroupBy)"
         " + 2 * isinstance(df.groupby('sex').pay, pd.core.groupby.DataFrameGroupBy)",
+        "out = len(df) + isinstance(df.groupby(['sex', 'team']).size().index, pd.MultiIndex)"
+        " + 2 * isinstance(df.index, pd.MultiIndex) + 4 * isinstance(df.index, pd.Index)",
+        "out = (df.merge(df[df.sex == 'F'][['team']], how='left', indicator=True)._merge == 'both').sum()",
         "out = df[['team', 'sex']].apply(lambda column: column.value_counts()).T.stack().dropna()",
         "days = pd.to_datetime(df.pay, unit='D')\n"
         "out = days.apply(lambda day: pd.Period(day, 'M') + 1 > pd.Period('1970-03', 'M')).sum()",

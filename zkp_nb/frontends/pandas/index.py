@@ -19,6 +19,11 @@ from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.symbolic import Symbolic
 
 _ABSENT: Final[Any] = object()
+_TIME_CLASSES: Final[dict[str, type]] = {
+    "duration": pd.TimedeltaIndex,
+    "period": pd.PeriodIndex,
+    "time": pd.DatetimeIndex,
+}
 
 
 class Index(Array):
@@ -42,6 +47,18 @@ class Index(Array):
         if self.taken_from is not None:
             self.taken_from.index = self
         return None
+
+    def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        if builtin != "isinstance" or self.container:
+            return super().as_argument_of(builtin, *args, **options)
+        return issubclass(self._real_class(), *args)
+
+    def _real_class(self) -> type:
+        if self.nlevels > 1:
+            return pd.MultiIndex
+        if self.col.categories or self.col.domain:
+            return pd.CategoricalIndex
+        return pd.Index if self.col.is_date else _TIME_CLASSES.get(self.col.kind, pd.Index)
 
     def become(self, other: Any) -> None:
         self.__setattr__("names", other.names)

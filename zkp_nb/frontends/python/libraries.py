@@ -121,8 +121,9 @@ def attribute(value: Any, name: str) -> Any:
         return getattr(value, name)
     module = (value if isinstance(value, type) else type(value)).__module__
     is_pure = module.partition(".")[0] in _PURE_TYPES and not _WRITES.match(name)
-    if name.startswith("_") or not (
-        is_pure or isinstance(value, Symbolic) or module.startswith("zkp_nb.frontends.")
-    ):
+    is_private = name.startswith("_") and not (
+        name == "_merge" and isinstance(value, Symbolic)
+    )  # `indicator=True`
+    if is_private or not (is_pure or isinstance(value, Symbolic) or module.startswith("zkp_nb.frontends.")):
         raise Unsupported(f"`{name}` is not supported.")
     return bound_attribute(value, name) if isinstance(value, Symbolic) else getattr(value, name)

@@ -73,6 +73,22 @@ class _Channel:
     is_stacked: bool
 
 
+@dataclass(frozen=True)
+class _SortField:
+    """An order by the aggregate of a field."""
+
+    field: object
+    aggregate: str
+    is_ascending: bool
+
+
+def _sort_field(given: Arguments) -> _SortField:
+    order = given.choice("order", "ascending", "descending")
+    sort = _SortField(given.take("field", ""), given.choice("op", *_AGGREGATES), order == "ascending")
+    given.finish()
+    return sort
+
+
 def _properties(value: object, first: str) -> Arguments:
     """The properties of a shorthand, a dictionary, or an object such as `alt.X(...)`."""
     chain = LOG.get().meaning_of(value)
@@ -97,6 +113,8 @@ def _channel(value: object, table: Table) -> _Channel:
     aggregate = given.choice("aggregate", *_AGGREGATES)
     kind = parts[4] or given.choice("type", "", "nominal", "ordinal", "quantitative", "temporal")[:1].upper()
     sort = given.options.pop("sort", "ascending")
+    if isinstance(sort, dict) or isinstance(LOG.get().meaning_of(sort), Chain):
+        sort = _sort_field(_properties(sort, "field"))
     if aggregate != "count":
         col = table[field].col
         inferred = "Q" if is_number(col) else "T" if col.kind == "time" else "N"
@@ -152,6 +170,11 @@ def altair_plot(chain: Chain, axes: Axes) -> Plot:
             arguments.finish()
         elif name == "encode":
             encodings |= {**{_class_name(value): value for value in args}, **options}
+        elif name in ("layer", "concat"):
+            raise Unsupported(
+                f"A chart of Altair with `{name}` is not supported.",
+                todo="Show each part on its own with `display(...)`, and leave out layers of text or rules.",
+            )
         elif not re.fullmatch(r"interactive|configure_(axis\w*|header|legend|title|view)", name):
             raise Unsupported(f"A chart of Altair with `{name}` is not supported.", todo=COMPUTE_FIRST)
     if mark is None:
@@ -213,6 +236,12 @@ def _plot(mark: Mark, table: Table, channels: dict[str, _Channel]) -> Plot:
         )
     if value.type != "Q" or value.sort != "ascending" or (mark == "box" and value.aggregate):
         refuse_option(measured)
+    sort = position.sort
+    if isinstance(sort, _SortField) and (sort.field, sort.aggregate) == (
+        value.field,
+        value.aggregate or "sum",
+    ):
+        position.sort = measured if sort.is_ascending else f"-{measured}"
     keys = [_key(role, channels[name], table) for name, role in roles.items() if name in channels]
     rows = Variables(
         table, keys, [] if value.aggregate == "count" else [Level(value.field, table[value.field].col)]

@@ -12,18 +12,31 @@ from zkp_nb.methods.compiler.values import is_constant
 
 _T = TypeVar("_T")
 
-COMPUTE_FIRST: Final = "Compute its table first, and draw that as bars or lines."
+COMPUTE_FIRST: Final = "Compute its table first, and draw that with `.plot.bar()` or `.plot.line()`."
 ARTIST_STYLES: Final = """
     alpha antialiased clip_on cmap color colors dashes ec edgecolor edgecolors facecolor fc fill hatch linestyle
     linestyles linewidth linewidths ls lw markeredgecolor markeredgewidth markerfacecolor markersize mec mew mfc ms
     rasterized solid_capstyle zorder"""
 """The options of matplotlib's artists that change no number and no label."""
 
+_EACH_COLUMN: Final = "Leave it out, or draw each column in a call of its own."
+_LIST_OF_LABELS: Final = "Give a list of the labels, or leave it out."
+_REWRITES: Final = {
+    "aggregate": "Compute the groups with `groupby(...)` and `reset_index()`, and draw that table.",
+    "by": "Draw the groups in a loop over `groupby(...)`.",
+    "encode": "Give each channel a column whose name has no `.`, `:` or brackets, and no `alt.condition`.",
+    "hue_order": _LIST_OF_LABELS,
+    "order": _LIST_OF_LABELS,
+    "secondary_y": _EACH_COLUMN,
+    "subplots": _EACH_COLUMN,
+}
+
 
 def refuse_option(name: str) -> NoReturn:
     """Raises `Unsupported`. The reason is published, so it does not quote the value."""
     raise Unsupported(
-        f"A chart with this `{name}` is not supported.", todo="Leave it out, or compute the table first."
+        f"A chart with this `{name}` is not supported.",
+        todo=_REWRITES.get(name, "Leave it out, or compute the table first."),
     )
 
 

@@ -56,7 +56,11 @@ def _pieces_of(value: object, spec: str, is_quoted: bool) -> Sequence[Piece]:
         return [Unknown(current().reason(value.reason))]
     if isinstance(value, Scalar):
         return [format_col(value.col, spec)._replace(is_quoted=is_quoted)]
-    if isinstance(value, Items | Turns):
+    if isinstance(value, Turns):
+        raise Unsupported(
+            "These rows or groups cannot be shown as one value.", todo="Show their table instead."
+        )
+    if isinstance(value, Items):
         raise Unsupported("An iterator shows none of its values.", todo="Make a list of it.")
     if is_open(value):
         return [tabulate(settle(value))]

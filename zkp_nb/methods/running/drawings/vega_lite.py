@@ -62,7 +62,12 @@ def read_specification(chart: Any) -> Drawing:
         points = [point._replace(values=(point.values[0] / total,)) for point in points]
     title = spec.get("title", "")
     titles = [str(title["text"] if isinstance(title, dict) else title)]
-    placed = sorted(_placed(points, encoding[axis]), key=lambda point: point.place)
+    position = encoding[axis]
+    if isinstance(sort := position.get("sort"), dict):
+        if (sort.get("field"), sort.get("op")) != (value.get("field"), value.get("aggregate", "sum")):
+            raise Unreadable("it is sorted by numbers that it does not draw")
+        position = {**position, "sort": f"-{measured}" if sort.get("order") == "descending" else measured}
+    placed = sorted(_placed(points, position), key=lambda point: point.place)
     return Drawing(mark, placed, measured == "x", titles=titles)
 
 

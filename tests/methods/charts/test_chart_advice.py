@@ -1,0 +1,38 @@
+"""A chart that follows the advice on a refused one is what its library draws."""
+
+from contextlib import closing
+
+import pytest
+
+from tests.methods.charts.search import PRELUDE, compare_cells, staff, write_notebook
+from zkp_nb.methods.marks.marking import mark_notebook
+from zkp_nb.methods.running.runs import Worker
+
+SUMS = "t = df.groupby('team', as_index=False)[['pay', 'grade']].sum()\n"
+BARS = SUMS + "bars = alt.Chart(t).mark_bar().encode(x='pay', y='team')\n"
+REWRITES = {
+    "in a loop": ("df.pay.hist(by=df.sex)", "for _, rows in df.groupby('sex'):\n    rows.pay.hist()"),
+    "a list": (
+        "sns.countplot(df, x='sex', order=reversed('FM'))",
+        "sns.countplot(df, x='sex', order=list(reversed('FM')))",
+    ),
+    "each part": (BARS + "bars + bars.mark_text().encode(text='pay')", BARS + "display(bars)"),
+    "`sort=None`": (
+        BARS + "bars.encode(y=alt.Y('team', sort=alt.SortField('grade')))",
+        BARS + "bars.properties(data=t.sort_values('grade')).encode(y=alt.Y('team', sort=None))",
+    ),
+}
+SORTED = (
+    BARS + "bars.encode(y=alt.Y('team', sort=alt.EncodingSortField('pay', op='sum', order='descending')))"
+)
+
+
+@pytest.mark.slow("methods")
+def test_the_suggested_charts_are_confirmed(tmp_path, tmp_path_factory):
+    refused, mended = zip(*REWRITES.values(), strict=True)
+    with closing(Worker(tmp_path_factory.mktemp("scratch"))) as worker:
+        outcomes = compare_cells(tmp_path, worker, [*mended, SORTED])
+    assert set(outcomes) == {("equal", "")}
+    write_notebook(tmp_path, [PRELUDE, *refused], staff(100, 0))
+    for advice, mark in zip(REWRITES, mark_notebook(tmp_path / "job.ipynb").marks, strict=True):
+        assert advice in mark.detail
