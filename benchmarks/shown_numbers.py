@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import html
+import math
 import re
+from collections.abc import Sequence
 from decimal import Decimal
 from typing import Final
 
+from drawn_numbers import MIME_TYPE, plotly_numbers
 from nbformat import NotebookNode
 
 NUMBER: Final = re.compile(r"(?<![\w.])-?\d+(?:,\d{3}(?!\d))*(?:\.\d+)?(?:e[-+]?\d{1,3})?(?!\w)")
@@ -35,6 +38,26 @@ def wrong_numbers(confirmed: NotebookNode, plain: NotebookNode) -> list[str]:
         if output.metadata.zkp.kind not in UNCOMPARED_KINDS
         for number in numbers_in(output.data["text/plain"])
         if number not in expected and not any(is_shown_as(number, shown) for shown in expected)
+    ]
+
+
+def drawn_in(cell: NotebookNode) -> list[float]:
+    """The numbers of a cell's charts. For plotly and Altair, those before any aggregation in the browser."""
+    numbers: list[float] = []
+    for data in (output.get("data", {}) for output in cell.outputs):
+        numbers += data.get(MIME_TYPE, ())
+        numbers += plotly_numbers(data.get("application/vnd.plotly.v1+json", {}).get("data", []))
+        numbers += map(float, numbers_in(data.get("text/html", "").partition('"datasets"')[2]))
+    return numbers
+
+
+def missing_values(values: Sequence[float], plain: Sequence[float]) -> list[float]:
+    """The published values that the plain ones lack, to six decimals. A bar of height 0 may not be drawn."""
+    distinct = {0, *plain}
+    return [
+        value
+        for value in values
+        if value not in distinct and not any(math.isclose(value, other, abs_tol=1e-6) for other in distinct)
     ]
 
 
