@@ -2,9 +2,11 @@
 
 from contextlib import closing
 
+import nbformat
 import pytest
 
-from tests.methods.charts.search import PRELUDE, compare_cells, staff, write_notebook
+from tests.methods.charts.search import PRELUDE, compare_cells
+from tests.methods.shown.notebooks import FIRST_CELL
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.methods.running.runs import Worker
 
@@ -33,6 +35,7 @@ def test_the_suggested_charts_are_confirmed(tmp_path, tmp_path_factory):
     with closing(Worker(tmp_path_factory.mktemp("scratch"))) as worker:
         outcomes = compare_cells(tmp_path, worker, [*mended, SORTED])
     assert set(outcomes) == {("equal", "")}
-    write_notebook(tmp_path, [PRELUDE, *refused], staff(100, 0))
+    cells = map(nbformat.v4.new_code_cell, [FIRST_CELL, PRELUDE, *refused])
+    nbformat.write(nbformat.v4.new_notebook(cells=[*cells]), tmp_path / "job.ipynb")
     for advice, mark in zip(REWRITES, mark_notebook(tmp_path / "job.ipynb").marks, strict=True):
         assert advice in mark.detail

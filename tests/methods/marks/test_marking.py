@@ -110,6 +110,15 @@ def test_a_cell_with_other_headings_or_a_further_row_is_different(tmp_path, edit
     assert "The cell shows `sport" in marks[3].detail
 
 
+def test_a_ranking_that_ends_among_tied_rows_gets_advice_that_works(tmp_path, editing):
+    pd.DataFrame({"desk": [*range(40)] * 12 + [*range(0, 40, 2)]}).to_csv(tmp_path / "staff.csv", index=False)
+    ranking = 'value_counts(sort=False).sort_values(ascending=False, kind="{}")'
+    cells = [f"staff.desk.{ranking.format(kind)}.head(10)" for kind in ("heapsort", "stable")]
+    marked = mark_notebook(run_notebook(tmp_path, [READ, *cells]), editing=editing)
+    assert states(marked) == {2: "different", 3: "confirmable"}
+    assert ranking.format("stable") in marked.marks[0].detail
+
+
 def test_a_matching_output_is_not_enough_if_the_plain_run_ends_early(tmp_path, editing):
     path = run_notebook(tmp_path, [READ, "pass", "len(staff)"])
     edit_cells(path, {2: "import _thread\n_thread.exit();"})

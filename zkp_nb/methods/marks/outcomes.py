@@ -27,6 +27,10 @@ from zkp_nb.verification.output_files.shown import showings_of
 
 _RUN_AGAIN: Final = "It is not published. Run all cells from the top."
 _CLEAR_CHART: Final = "If only its style differs, clear the output of this cell."
+_SORT_STABLY: Final = (
+    'If it still differs, pandas has ordered tied rows arbitrarily: pass `kind="stable"` to `sort_values`, '
+    'and rank counts with `value_counts(sort=False).sort_values(ascending=False, kind="stable")`.'
+)
 _NO_PEOPLE: Final = (
     "If the rows are not about people, add a cell with `%load_ext zkp_nb` and `%zkp_marks --person none`."
 )
@@ -78,8 +82,10 @@ def compare_results(
             own = [compiled.result for compiled in results if compiled.site.statement.cell == number]
             saved |= _compare_cell(own, cell.outputs, method, method_run, comparisons)
     for number, drawn in run.shown.rendered.pictures.items():
-        is_repeatable = number not in run.shown.rendered.unrepeatable and _is_determined(
-            charts[number], method_run
+        is_repeatable = (
+            number < run.shown.first_tie
+            and number not in run.shown.rendered.unrepeatable
+            and all(chart.outputs for chart in charts[number])  # Any other may be random.
         )
         difference = picture_difference(pictures[number], drawn, is_repeatable=is_repeatable)
         if difference is not None:
@@ -94,7 +100,7 @@ def compare_results(
                 "pending", "Run this cell." if cell == first_edited else "Run the cells up to here."
             )
         if saved.get(name):
-            advice = f"{_RUN_AGAIN} {_CLEAR_CHART}" if saved[name] == OTHER_PICTURE else _RUN_AGAIN
+            advice = _advice(saved[name], follows_tie=cell >= run.shown.first_tie)
             return Outcome("different", f"{saved[name]} {advice}")
         if comparison.failure:
             return Outcome(
@@ -132,13 +138,10 @@ def apply_findings(
     return changed
 
 
-def _is_determined(charts: Sequence[ShownResult], method_run: MethodRun) -> bool:
-    """A chart that is not compiled may be random, and a worker sorts tied rows differently from a kernel."""
-    try:
-        ranks = [method_run.result_of(output).ranks for chart in charts for output in chart.outputs]
-    except ZkpError:
-        return False
-    return all(chart.outputs for chart in charts) and all(len({*own}) == len(own) for own in ranks)
+def _advice(difference: str, *, follows_tie: bool) -> str:
+    if difference == OTHER_PICTURE:
+        return f"{_RUN_AGAIN} {_CLEAR_CHART}"
+    return f"{_RUN_AGAIN} {_SORT_STABLY}" if follows_tie else _RUN_AGAIN
 
 
 def _combine(comparisons: Sequence[Comparison]) -> Comparison:

@@ -158,6 +158,10 @@ class ShownCapture:
         is_expected = self._request.is_repeat or self._statement in self._request.failing
         return isinstance(error, Exception) and (is_expected or not self._may_have_changed)
 
+    def note_tie(self) -> None:
+        """A kernel would have sorted tied rows differently."""
+        self.run.first_tie = self._statement.cell
+
     def display(self, value: object) -> None:
         """The value of a cell."""
         self._display(self._caller(), value)

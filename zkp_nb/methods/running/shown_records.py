@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -57,9 +58,11 @@ class ShownRun:
 
     Attributes:
         statements: the top-level statements that it has started, each with its failure or None.
+        first_tie: in a repeat, the first cell in which a stable sort has changed the order of some rows.
     """
 
     showings: dict[ShownSite, list[RealShowing]] = field(default_factory=dict)
     statements: dict[Location, Failure | None] = field(default_factory=dict)
     has_drawings: bool = False
+    first_tie: int = sys.maxsize
     rendered: PictureRecorder = field(default_factory=PictureRecorder)

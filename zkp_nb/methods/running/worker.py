@@ -89,7 +89,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
     )
     with (
         fresh_state(),
-        stable_sorts(),
+        stable_sorts(shown.note_tie if shown and request.shown and request.shown.is_repeat else None),
         capture.installed(),
         shown.installed() if shown else nullcontext(),
         patch.object(sys, "stdin", StringIO("".join(f"{answer}\n" for answer in script.answers))),
