@@ -183,7 +183,17 @@ def test_a_notebook_without_aggregates_has_marks_but_no_method(tmp_path, editing
     assert marked.method is None
 
 
-@pytest.mark.parametrize("content", [b"", b"[]", b'{"worksheets": []}', b'{"cells": [1]}', b"\xff\xfe"])
+@pytest.mark.parametrize(
+    "content",
+    [
+        b"",
+        b"[]",
+        b'{"worksheets": []}',
+        b'{"cells": [1]}',
+        b"\xff\xfe",
+        b'{"cells": [{"cell_type": "Code", "source": ""}]}',
+    ],
+)
 def test_a_file_that_is_no_notebook_is_refused(tmp_path, content):
     with pytest.raises(ZkpError, match="is not a notebook"):
         mark_notebook(tmp_path / "pay.ipynb", content=content)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Annotated, TypeAlias
+from typing import Annotated, Literal, TypeAlias
 
 from pydantic import BaseModel, BeforeValidator, Field, ValidationError
 
@@ -44,7 +44,7 @@ class Output(BaseModel):
 class Cell(BaseModel):
     """A cell of any type."""
 
-    cell_type: str
+    cell_type: Literal["code", "markdown", "raw"]
     source: _Text
     metadata: dict[str, object] = {}
     execution_count: int | None = None
