@@ -62,6 +62,10 @@ OTHER_FORMS = [
     "px.bar(df, x='team')",
 ]
 UNUSUAL_LABELS = [
+    "df.pivot_table('pay', 'day', 'sex').plot.bar(stacked=True)",
+    "df.groupby('day').pay.sum().plot()",
+    "df[['pay', 'bonus']].plot.hist(histtype='step', range=(20, 80))",
+    "plt.hist([df.pay, df.hours], histtype='step', range=(20, 80))",
     "s = df.promoted.value_counts()\nplt.barh(s.index, s.values, align='edge')",
     "s = df.promoted.value_counts()\nplt.plot(s.index, s.values)",
     "sns.barplot(df, x='promoted', y='bonus', hue='sex')",
@@ -72,6 +76,7 @@ UNUSUAL_LABELS = [
     "plt.imshow(pd.crosstab(df.team, df.sex))",
 ]
 REFUSED = {
+    "plt.yscale('log')\nsns.countplot(df, x='sex')": "logarithms",
     "df.pay.plot.box(orientation='horizontal')": "`orientation`",
     "sns.lineplot(df, x='age', y='pay', size='sex')": "`size`",
     "def mean(pay):\n    return pay.max()\nsns.barplot(df, x='desk', y='pay', estimator=mean)": "`estimator`",

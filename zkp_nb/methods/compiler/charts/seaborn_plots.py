@@ -264,7 +264,8 @@ def _barplot(arguments: Arguments, axes: Axes, *, has_points: bool = False) -> P
     return with_label(result, arguments).plot(mark, **fields, **style)
 
 
-def _countplot(arguments: Arguments, _: Axes) -> Plot:
+def _countplot(arguments: Arguments, axes: Axes) -> Plot:
+    _require_linear(axes)
     arguments.bind("data")
     is_alone = not (arguments.has("x") or arguments.has("y"))
     given = _read(arguments)

@@ -40,7 +40,7 @@ class _Ticks:
         places = [*locator()] if has_names or isinstance(locator, StrCategoryLocator) else []
         self._texts = dict(zip(places, formatter.format_ticks(places), strict=True)) if places else {}
         self._has_dates = isinstance(locator, dates.DateLocator)
-        self._frequency = getattr(axis.axes, "freq", None) if axis is axis.axes.xaxis else None
+        self._frequency = getattr(axis, "freq", None)
 
     def text(self, place: float, reach: float = 0.5) -> str | None:
         """That of the nearest tick."""
@@ -157,7 +157,9 @@ class _Reader:
 
     def _outlines(self) -> Iterator[DrawnPoint]:
         """The bins of a histogram that is drawn as steps."""
-        for number, outline in enumerate(reversed(self._all(Polygon))):
+        outlines = self._all(Polygon)
+        # One call adds its series backwards, but pandas makes a call for each.
+        for number, outline in enumerate(outlines if self._watch.histograms > 1 else outlines[::-1]):
             corners = outline.get_xy()
             for (start, height), (end, _) in zip(corners[1::2], corners[2::2], strict=False):
                 if end <= start:

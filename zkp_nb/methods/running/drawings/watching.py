@@ -26,6 +26,7 @@ class Watch:
         added: the new artists of each axes.
         groups: by the id of an artist, its `hue`, `row` and `col` in seaborn.
         boxes: what `Axes.bxp` has returned.
+        histograms: how often it has called `Axes.hist`.
         plotter: the object with which seaborn has drawn.
     """
 
@@ -35,6 +36,7 @@ class Watch:
         self.groups: dict[int, Mapping[str, object]] = {}
         self.boxes: list[Any] = []
         self.plotter: Any = None
+        self.histograms = 0
         self.has_tie = False
 
     @contextmanager
@@ -44,6 +46,7 @@ class Watch:
         with ExitStack() as patches:
             patches.enter_context(patch.object(Axes, "bxp", _observed(Axes.bxp, self._note_boxes)))
             patches.enter_context(patch.object(np, "histogram", _observed(np.histogram, self._note_bins)))
+            patches.enter_context(patch.object(Axes, "hist", _observed(Axes.hist, self._note_histogram)))
             if base := sys.modules.get("seaborn._base"):
                 plotter = base.VectorPlotter
                 patches.enter_context(patch.object(plotter, "iter_data", self._tagging(plotter.iter_data)))
@@ -66,6 +69,9 @@ class Watch:
 
     def _note_boxes(self, _: object, artists: object) -> None:
         self.boxes.append(artists)
+
+    def _note_histogram(self, *_: object) -> None:
+        self.histograms += 1
 
     def _note_plotter(self, plotter: object, _: object) -> None:
         self.plotter = plotter
