@@ -181,3 +181,47 @@ def test_groups_see_a_column_that_is_assigned_later(job):
         df['extra'] = df.hours + 1
         out = groups['pay'].sum() + groups.extra.max() + earlier.max()
     """)
+
+
+@pytest.mark.parametrize(
+    ("groups", "result"),
+    [
+        ("df.groupby('sex')", "groups.sum()"),
+        ("df.groupby('sex')[['pay']]", "groups.sum()"),
+        ("df.groupby('sex')", "groups.agg(top=('extra', 'max'))"),
+        ("df.groupby(['sex'])", "sum(group.pay.max() for (sex,), group in groups)"),
+        ("df.groupby(pd.cut(df.hours, [0, 4, 9, 20]), observed=False)", "groups.pay.sum().max()"),
+    ],
+)
+def test_whole_and_padded_groups_see_later_assignments(job, groups, result):
+    job.assert_same(f"""
+        del df['team']
+        groups = {groups}
+        df['pay'] = df.pay * 2
+        df['extra'] = df.hours + 1
+        df['sex'] = 'F'
+        out = {result}
+    """)
+
+
+def test_a_written_table_notes_each_doubt(job):
+    made = job.make("""
+        label = df.copy().to_records()[0][0]
+        groups = df.groupby('sex')[['pay']]
+        first = groups.sum()
+        df['pay'] = df.pay + 1
+        df.loc[label, 'drawn'] = 1
+        tables = {label: df}
+        tables[label]['seen'] = 1
+        out = groups.sum() + df.pay.sum()
+    """)
+    for note in ("would add a row", "through a container", "its old or its new values"):
+        assert any(note in line for line in made.report)
+    table = DUMMY.head(7)
+    assert outcome(job, made.method.outputs["out"], table) == "same"
+
+
+def test_the_spelling_of_a_code_without_a_label_is_noted(job):
+    code = "out = df.hours.replace({1: 'few', 2: 'many'}).value_counts()"
+    made = job.make(code, DUMMY.assign(hours=[1, 2] * 6))
+    assert any("`hours` like `9.0`" in line for line in made.report)

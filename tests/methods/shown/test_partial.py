@@ -147,3 +147,61 @@ def test_a_summary_fails_its_condition_if_an_empty_text_column_would_be_in_it(tm
         except ConditionFailed:
             refused.append(code)
     assert refused == changed
+
+
+@pytest.mark.parametrize(
+    ("code", "is_confirmed"),
+    [
+        ("box.append(df); box[-1]['pay'] = 0", False),
+        ("box[0] = df\nfor table in box: table['pay'] = 0", False),
+        ("box.table = df; box.table.dropna(inplace=True)", False),
+        ("same = box; box += [df]; same[-1].loc[0, 'pay'] = 0", False),
+        ("tables = {box[0]: df}\nfor table in tables.values(): table['pay'] = 0", False),
+        ("tables = {'a': df}; tables[box[0]] = 1; tables['a']['pay'] = 0", False),
+        ("tables = []; tables.insert(box[0], df); tables[0]['pay'] = 0", False),
+        ("tables = []\nfor _ in box: tables.append(df)\ntables[0]['pay'] = 0", False),
+        ("tables = [df for _ in box]; tables[0]['pay'] = 0", False),
+        ("for _, table in zip(box, [df]): table['pay'] = 0", False),
+        ("from collections import deque; deque([df])[0]['pay'] = 0", False),
+        ("ages = df.age.tolist(); ages[0] = df; ages[0]['pay'] = 0", False),
+        ("box.append(df); box.append(df)", True),
+        ("box[0] = df; box[1] = 2", True),
+        ("box.append(df.copy()); box[-1]['pay'] = 0", True),
+        ("drawn['pay'] = df.pay; drawn.loc[0, 'pay'] = 0", True),
+        ("df.loc[box[0], 'age'] = 0", False),
+        ("df.loc[np.sin(df.pay).max(), 'age'] = 0", False),
+        ("for label in drawn.index: df.at[label, 'age'] = 0", False),
+        ("df.loc[(drawn.age > 30) & (df.age < 50), 'age'] = 0", True),
+        ("df.loc[drawn.age.isna(), 'age'] = 0", True),
+        ("df.loc[df.age.isin(box), 'age'] = 0", True),
+        ("df.loc[drawn.index, 'age'] = 0", True),
+    ],
+)
+def test_an_unknown_container_or_label_may_change_a_frame(tmp_path, code, is_confirmed):
+    start = "drawn = pd.DataFrame(df.copy().to_records())\nbox = drawn.age.tolist()\nlen(df)"
+    method = make(tmp_path, start, code, "df.pay.sum() / len(df)").method
+    assert confirmed_cells(method) == ([2, 4] if is_confirmed else [2])
+
+
+def test_groups_that_may_have_kept_old_values_are_left_out(tmp_path):
+    cells = [
+        "groups = df.groupby('sex')\ngroups.count()",
+        "df['pay'] = df.pay.where(df.age > 30)\ngroups.count()",
+        "groups.pay.count()",
+        "df.sort_values('age', inplace=True)\ngroups.pay.count()",
+    ]
+    assert confirmed_cells(make(tmp_path, *cells).method) == [2, 4]
+
+
+@pytest.mark.parametrize("groups", ["resample('D')", "groupby(pd.Grouper(freq='D'))"])
+def test_intervals_of_a_changed_table_are_left_out(tmp_path, groups):
+    start = f"df.index = pd.Timestamp('2024-01-01') + pd.to_timedelta(df.age, unit='D')\ndays = df.{groups}"
+    cells = [f"df['{name}'] = 1\ndays.pay.sum().mean()" for name in ("extra", "pay")]
+    assert confirmed_cells(make(tmp_path, start, *cells).method) == [3]
+
+
+def test_a_skipped_change_reaches_a_constant_table_of_polars(tmp_path):
+    read = "import io, polars as pl\nrates = pl.read_csv(io.StringIO('rate\\n2'))\n"
+    result = "len(df) * rates['rate'].to_list()[0]"
+    method = make(tmp_path, read + result, "exec('rates[0, 0] = 3')", result, "len(df)").method
+    assert confirmed_cells(method) == [2, 5]

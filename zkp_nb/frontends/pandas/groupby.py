@@ -7,7 +7,7 @@ A transform uses them as they are; an aggregation turns them into measures of th
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial, reduce
 from typing import Any, Final
 
@@ -47,6 +47,23 @@ class _DiffersInGroup(Exception):
 
 
 @dataclass(frozen=True, eq=False)
+class Grouping:
+    """What the compiler needs to group a table again after the script has changed it.
+
+    Attributes:
+        table: a copy from the time of grouping.
+        repeat: groups a table with the same rows by the same keys. None for intervals of time, for which pandas
+            copies the table only if it is not sorted.
+        first_read: a copy from the first use of all selected columns, if any. No branch undoes it.
+    """
+
+    table: Table
+    repeat: Callable[[Table], GroupBy] | None
+    selection: object = None
+    first_read: list[Table] = field(default_factory=list)
+
+
+@dataclass(frozen=True, eq=False)
 class GroupBy(Symbolic):
     """Groups of a table.
 
@@ -54,7 +71,7 @@ class GroupBy(Symbolic):
         whole: the table with all columns.
         table: the selected columns.
         is_data: false for rows that were added so that a group without data exists.
-        origin: the script's own frame. pandas selects columns from it as they are then.
+        origin: the script's own table, which it may still change.
     """
 
     whole: Table
@@ -66,16 +83,13 @@ class GroupBy(Symbolic):
     group_keys: bool = True
     is_data: Col | None = None
     origin: Table | None = None
+    grouping: Grouping | None = None
 
     def __getitem__(self, key: Any) -> GroupBy:
-        whole = self._current_whole()
-        return replace(self, whole=whole, table=whole.column(key).but())
-
-    def _current_whole(self) -> Table:
-        """With the columns that were assigned after `groupby`."""
-        if isinstance(self.origin, DataFrame) and self.origin.rows == self.whole.rows:
-            return self.whole.but(columns=self.origin.columns, cols=self.origin.cols)
-        return self.whole
+        table = self.whole.column(key).but()
+        if self.grouping is None or isinstance(table, Series):  # pandas takes a single column at once.
+            return replace(self, table=table, grouping=None)
+        return replace(self, table=table, grouping=replace(self.grouping, selection=key, first_read=[]))
 
     def __getattr__(self, name: str) -> Any:
         if name in REDUCTIONS or name in UNPROVEN:
@@ -95,7 +109,7 @@ class GroupBy(Symbolic):
         return f"pandas.api.typing:{'Series' if isinstance(self.table, Series) else 'DataFrame'}GroupBy"
 
     def attribute(self, name: str) -> Any:
-        is_column = name in self._current_whole().columns and not hasattr(DataFrameGroupBy, name)
+        is_column = name in self.whole.columns and not hasattr(DataFrameGroupBy, name)
         return self[name] if is_column else getattr(self, name)
 
     def __iter__(self) -> Iterator[tuple[Any, Any]]:
@@ -594,20 +608,32 @@ def groupby(
         if by is not None
         else [Grouper(level=it) for it in listed(level)]
     )
-    keys, table = [_key(self, each) for each in given], self.but()
-    if isinstance(self, DataFrame):
-        named = [each.key for each in given if isinstance(each, Grouper)]
-        used = [(name, col.expr) for name, col in keys]
-        left = [
-            label not in named and (label, col.expr) not in used
-            for label, col in zip(self.columns, self.cols, strict=True)
-        ]
-        table = self.picked(self.ruler().loc[:, left])
-        table.__dict__["unselected"] = table.cols
-    found = GroupBy(self.but(), table, keys, as_index, sort, dropna, group_keys, origin=self)
-    if len(keys) == 1 and isinstance(given[0], Grouper) and given[0].freq is not None:
-        return found.padded(lambda: every_interval(self, given[0]))
-    return found if observed else found.with_every_category()
+    keys = [_key(self, each) for each in given]
+    original = self.but()
+    original_cols = dict(zip(self.columns, self.cols, strict=False))
+    named = [each.key for each in given if isinstance(each, Grouper)]
+    used = [(name, col.expr) for name, col in keys]
+
+    def is_key(label: object, col: Col) -> bool:
+        if original.columns.is_unique:  # A key stays out even if its column is assigned later.
+            col = original_cols.get(label, col)
+        return label in named or (label, col.expr) in used
+
+    def group(whole: Table) -> GroupBy:
+        table = whole.but()
+        if isinstance(whole, DataFrame):
+            left = [not is_key(label, col) for label, col in zip(whole.columns, whole.cols, strict=True)]
+            table = whole.picked(whole.ruler().loc[:, left])
+            table.__dict__["unselected"] = table.cols
+        grouping = Grouping(whole.but(), None if isinstance(by, Grouper) and by.freq else group)
+        found = GroupBy(
+            whole.but(), table, keys, as_index, sort, dropna, group_keys, origin=self, grouping=grouping
+        )
+        if len(keys) == 1 and isinstance(given[0], Grouper) and given[0].freq is not None:
+            return found.padded(lambda: every_interval(original, given[0]))
+        return found if observed else found.with_every_category()
+
+    return group(self)
 
 
 @method(Table)

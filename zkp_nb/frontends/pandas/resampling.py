@@ -14,7 +14,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import frequencies
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.frequencies import Grouper, Intervals
-from zkp_nb.frontends.pandas.groupby import GroupBy, every_interval, grouper_key, intervals_of
+from zkp_nb.frontends.pandas.groupby import GroupBy, Grouping, every_interval, grouper_key, intervals_of
 from zkp_nb.frontends.pandas.index import Index
 from zkp_nb.frontends.pandas.indexing import reindexed
 from zkp_nb.frontends.pandas.merging import concat, counter, require_end
@@ -119,9 +119,13 @@ class Resampler(Symbolic):
         return reindexed(concat([found, between]).sort_index().interpolate(method, limit_direction), edges)
 
 
+def _as_one_group(table: Table) -> GroupBy:
+    return GroupBy(table.but(), table.but(), [], origin=table, grouping=Grouping(table.but(), None))
+
+
 @method(Table, GroupBy)
 def resample(self: Table | GroupBy, rule: Any, on: Any = None, **options: Any) -> Resampler:
-    groups = self if isinstance(self, GroupBy) else GroupBy(self.but(), self.but(), [])
+    groups = self if isinstance(self, GroupBy) else _as_one_group(self)
     return Resampler(groups, Grouper(on, rule, **options))
 
 

@@ -21,6 +21,7 @@ from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.indexers import Indexer
+from zkp_nb.frontends.pandas.resampling import Resampler
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table
@@ -29,18 +30,21 @@ from zkp_nb.frontends.python import libraries
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler import files, flow, polars_values, writers
 from zkp_nb.methods.compiler.categories import unknown_probe
-from zkp_nb.methods.compiler.cell_writes import require_row
+from zkp_nb.methods.compiler.cell_writes import may_add_row, require_row
 from zkp_nb.methods.compiler.chosen_columns import chosen_column
 from zkp_nb.methods.compiler.constant_calls import Computable, computed_attribute
 from zkp_nb.methods.compiler.constant_tables import constant_stand_in, is_constant_table
 from zkp_nb.methods.compiler.containers import add_pairs, call_method, entries_of, item_of_list, value_for
+from zkp_nb.methods.compiler.doubts import UNKNOWN_LABEL, unknown_unless_assumed
 from zkp_nb.methods.compiler.environment import Environment, from_environment
 from zkp_nb.methods.compiler.exceptions import explicit
+from zkp_nb.methods.compiler.held_tables import hold, is_container
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import in_library, settle
 from zkp_nb.methods.compiler.modules import Module, display, set_member
 from zkp_nb.methods.compiler.operators import as_single_scalar
 from zkp_nb.methods.compiler.polars_lists import list_method
+from zkp_nb.methods.compiler.regrouping import regrouped
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.subplots import AxesArray
 from zkp_nb.methods.compiler.truth import is_in_row_function
@@ -161,6 +165,10 @@ def _special_attribute(owner: Value, name: str) -> Value:
 
 
 def _attribute_of_stand_in(owner: Value, name: str) -> Value:
+    if isinstance(owner, GroupBy | Resampler):
+        owner = in_library(f"`{name}`", partial(regrouped, owner, name))
+        if isinstance(owner, Unknown):
+            return attribute(owner, name)
     value = in_library(f"`{name}`", partial(libraries.attribute, owner, name), given=[owner])
     if isinstance(value, Foreign):
         value.name, value.aliases = name, [owner]
@@ -190,6 +198,10 @@ def item(owner: Value, key: Value) -> Value:
         )
     if isinstance(owner, DataFrame) and isinstance(key, Scalar) and key.col.kind == "string":
         return item(owner, chosen_column(owner, key))
+    if isinstance(owner, GroupBy | Resampler):
+        return in_library(
+            "Indexing", lambda: regrouped(owner, "__getitem__")[settle(key)], given=[owner, key]
+        )
     if is_stand_in(owner):
         return in_library("Indexing", lambda: owner[settle(key)], given=[owner, key])
     if isinstance(owner, dict):
@@ -223,7 +235,7 @@ def set_attribute(owner: Value, name: str, value: Value) -> None:
         if isinstance(owner, Computable):
             owner.resolve = lambda: None  # It is no longer the object that the library made.
         if name != "use_inf_as_na":
-            spoil_all([owner], owner)
+            _store_in_unknown(owner, value)
         else:
             current().stop("This option changes what pandas computes.", "Use `replace` on the columns.")
     elif isinstance(owner, Module):
@@ -238,6 +250,11 @@ def set_attribute(owner: Value, name: str, value: Value) -> None:
         if is_constant_table(owner):
             require_fresh(owner)
         setattr(owner, name, named(name, value))
+
+
+def _store_in_unknown(owner: Unknown, value: Value) -> None:
+    spoil_all([owner], owner, with_held=not is_container(owner))
+    hold(owner, owner, value, may_be_frame=True)
 
 
 def _is_shared(owner: Value) -> bool:
@@ -261,7 +278,11 @@ def set_item(owner: Value, key: Value, value: Value) -> None:
     elif special_method(owner, "__setitem__") or isinstance(owner, Environment):
         owner[key] = value
     elif isinstance(owner, Unknown):
-        spoil_all([owner], owner)
+        _store_in_unknown(owner, value)
+    elif isinstance(owner, Table) and owner.container and isinstance(value, DataFrame):
+        unknown = current().unknown("A table is put among values of the data.", "Keep it in a variable.")
+        spoil_all([owner], unknown)
+        hold(owner, unknown, value)
     elif is_stand_in(owner):
         flow.distribute(_set_cells, owner, key, as_single_scalar(value))
     elif isinstance(owner, dict):
@@ -294,6 +315,9 @@ def _set_cells(owner: Value, key: Value, value: Value) -> None:
         labels = key[1:] if isinstance(key, tuple) and isinstance(table, Table) and table.ndim == 2 else ()
         if len(labels) != 1 or not isinstance(labels[0], str):
             spoil_all([table], unknowns[0])
+            return
+        if may_add_row(key[0]) and (doubted := unknown_unless_assumed(UNKNOWN_LABEL, *unknowns)) is not None:
+            spoil_all([table], doubted)
             return
         owner, key, value = table, labels[0], unknowns[0]
     if isinstance(key, str):

@@ -34,6 +34,7 @@ from zkp_nb.methods.compiler.constant_tables import constant_stand_in, has_const
 from zkp_nb.methods.compiler.containers import call_method, collect, entries_of, pairs_of, unzipped
 from zkp_nb.methods.compiler.environment import from_environment
 from zkp_nb.methods.compiler.functions import HAS_EFFECTS, with_few_paths
+from zkp_nb.methods.compiler.held_tables import hold
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import call_stand_in, in_library, settle
 from zkp_nb.methods.compiler.merging import without_none
@@ -262,7 +263,10 @@ def _call_library(
             return current().substitutes["list_pairs"](items)
     if is_constant([owner, given]):
         return _call_natively(function, owner, args, options)
-    return _call_on_data(function, name, owner, args, options)
+    result = _call_on_data(function, name, owner, args, options)
+    if isinstance(result, Unknown) and key.startswith(("collections_", "itertools_")):
+        hold(result, result, [value for value in given if not isinstance(value, Table)])
+    return result
 
 
 def _call_with_constant_table(

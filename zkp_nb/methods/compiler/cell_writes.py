@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from typing import Final
 
-from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Opaque, call
+from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Opaque, Unsupported, call, walk
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -13,10 +15,18 @@ from zkp_nb.frontends.pandas.indexers import Indexer
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.relations import correlation
 from zkp_nb.frontends.relations.rows import FALSE, Rows
+from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.cases import inline
+from zkp_nb.methods.compiler.doubts import UNKNOWN_LABEL, unknown_unless_assumed
 from zkp_nb.methods.compiler.session import current
-from zkp_nb.methods.compiler.values import Loop, Value
+from zkp_nb.methods.compiler.values import Foreign, Loop, Value
+
+_GIVES_SELECTION: Final = re.compile(
+    r"eq|ne|[lg][te]|and|x?or|invert|logical_\w+|is\w+|not(na|null)|between|duplicated|contains|(full)?match|\w+swith"
+    r"|any|all|apply|map|transform|fillna|astype|where|to_numpy|to_?list|unique|(as)?array|flatnonzero"
+)
+"""Operations that give a mask or several labels, for which `loc` adds no row."""
 
 
 def written_column(loop: Loop, rows: Rows, updated: Col, previous: Col, initial: Col) -> Col | None:
@@ -64,9 +74,25 @@ def require_row(table: Table, indexer: Indexer, key: Value) -> None:
         for loop in loops
     )
     cols = [col for pair in pairs for col in pair]
-    if pairs and not (is_own_row or table.group_scope) and all(map(c.is_known, cols)):
+    if not pairs or is_own_row or table.group_scope:
+        return
+    if not all(map(c.is_known, cols)):
+        parts = walk(*(col.expr for col in cols))
+        origins = [Unknown(part.reason) for part in parts if isinstance(part, Opaque)]
+        if (unknown := unknown_unless_assumed(UNKNOWN_LABEL, *origins)) is not None:
+            raise Unsupported(unknown.reason)
+    else:
         matches = table.kept(c.logic("and", (arithmetic.compare("=", *pair) for pair in pairs)))
         flow.assume(session.guard_of((matches.as_argument_of("len") > 0).col))
+
+
+def may_add_row(rows: object) -> bool:
+    """Whether a row key of `loc` with unknown parts may be a single label."""
+    if isinstance(rows, tuple):
+        return all(map(may_add_row, rows))
+    if isinstance(rows, Foreign):
+        return not (rows.name in ("index", "values") or _GIVES_SELECTION.fullmatch(rows.made_by))
+    return not isinstance(rows, list | slice | Table)
 
 
 def _key_tests(expr: Expr, key: Column) -> Iterator[tuple[Expr, Expr]]:

@@ -17,6 +17,7 @@ from zkp_nb.frontends.pandas.table import sort_keys
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import dictionaries, flow
 from zkp_nb.methods.compiler.guards import any_of, both, negate
+from zkp_nb.methods.compiler.held_tables import hold
 from zkp_nb.methods.compiler.iteration import as_single_loop, bounded, iterate, map_cells, only_item
 from zkp_nb.methods.compiler.library_calls import in_library
 from zkp_nb.methods.compiler.merging import is_scalar, merge, spoil
@@ -106,8 +107,14 @@ def collect(kind: str, entries: list[Value]) -> Value:
 
 def add_pairs(dictionary: dict[Value, Value], pairs: Sequence[Value]) -> None:
     """`update`. An unknown key may be any key."""
-    pairs = map_entries(pairs, lambda pair: Gap(keys[0]) if (keys := unknowns_in(pair[0])) else pair)
-    dictionaries.add_pairs(dictionary, pairs)
+
+    def entry_of(pair: Value) -> Value:
+        if keys := unknowns_in(pair[0]):
+            hold(dictionary, keys[0], pair[1])
+            return Gap(keys[0])
+        return pair
+
+    dictionaries.add_pairs(dictionary, map_entries(pairs, entry_of))
 
 
 def unpack(pattern: Pattern, value: Value) -> tuple[Value, ...]:
@@ -299,4 +306,5 @@ def call_method(owner: Value, name: str, args: Sequence[Value], options: Mapping
     result = derive([owner, unknown], is_part=True)
     if name in MUTATORS or name.endswith("update"):
         spoil(owner, unknown)
+        hold(owner, unknown, [args, options])
     return result

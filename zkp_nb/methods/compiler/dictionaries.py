@@ -14,6 +14,7 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.guards import Guard, any_of, both, negate, simplify
+from zkp_nb.methods.compiler.held_tables import hold
 from zkp_nb.methods.compiler.iteration import as_single_loop, only_item
 from zkp_nb.methods.compiler.key_order import move_to_end, placed_keys, presence_of
 from zkp_nb.methods.compiler.merging import choice_of, merge
@@ -193,6 +194,7 @@ def add_pairs(dictionary: dict[Value, Value], pairs: Sequence[Value]) -> None:
     """`update` with entries."""
     for guard, option in (option for entry in pairs for option in options_of(entry)):
         if isinstance(option, Gap):
+            hold(dictionary, option.unknown, dictionary)
             dictionary.clear()
             dictionary[option] = None
         elif isinstance(option, Many):

@@ -36,6 +36,7 @@ from zkp_nb.methods.compiler.records import (
     live_options,
     stack_records,
 )
+from zkp_nb.methods.compiler.regrouping import current_groups
 from zkp_nb.methods.compiler.restrictions import fixed_labels
 from zkp_nb.methods.compiler.session import SiteKind, current
 from zkp_nb.methods.compiler.subplots import AxesArray
@@ -69,7 +70,9 @@ def iterate(value: Value) -> Iterable[Value]:
     if isinstance(value, AxesArray):
         return value.entries()
     if isinstance(value, Unknown):
-        return [Gap(value)]
+        item = heap.read(value).copy()  # An item of a container or mask is not itself one.
+        vars(item).update(name="", made_by="")
+        return [Gap(item)]
     if isinstance(value, Choice):
         sides = live_options(value)
         return [merge(guard, entry, ABSENT) for guard, option in sides for entry in bounded(iterate(option))]
@@ -131,7 +134,7 @@ def bounded(entries: Iterable[Value]) -> list[Value]:
 def _entries_of_stand_in(value: Value) -> list[Value]:
     value = polars_values.as_iterable(value)
     if isinstance(value, GroupBy):
-        return _entries_of_groups(value)
+        return _entries_of_groups(current_groups(value, "__iter__"))
     if isinstance(value, grouping.GroupBy):
         return [loop_over_polars_groups(value)]
     if isinstance(value, Turns):

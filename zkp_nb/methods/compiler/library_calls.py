@@ -6,7 +6,6 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, ItemsView, Mapping, Sequence, ValuesView
 from dataclasses import replace
 from types import GeneratorType
-from typing import Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan.expressions import Unsupported
@@ -21,6 +20,7 @@ from zkp_nb.methods.compiler import flow, heap, polars_values
 from zkp_nb.methods.compiler.carried import Growing, extend_frame
 from zkp_nb.methods.compiler.constant_tables import constant_stand_in, is_constant_table
 from zkp_nb.methods.compiler.dictionaries import distinct_pairs
+from zkp_nb.methods.compiler.doubts import UNKNOWN_ROWS, unknown_unless_assumed
 from zkp_nb.methods.compiler.guards import negate
 from zkp_nb.methods.compiler.iteration import KeyList, iterate
 from zkp_nb.methods.compiler.merging import is_scalar, note_change, with_none
@@ -53,9 +53,6 @@ from zkp_nb.methods.compiler.values import (
     parts_of,
     unknowns_in,
 )
-
-UNKNOWN_ROWS: Final = "A column of this frame cannot be compiled, and its index could add rows to the others."
-"""The problem of `DataFrame({"a": known, "b": unknown})`. With `Session.assumes_rows`, it is only a note."""
 
 
 class LibraryError(BaseException):
@@ -250,18 +247,18 @@ def call_stand_in(
 
             return flow.distribute(call_with, *entries)
     owners = [function.owner] if isinstance(function, Bound) else []
-    return in_library(f"`{name}`", operation, changed, [*owners, *args, *options.values()])
+    result = in_library(f"`{name}`", operation, changed, [*owners, *args, *options.values()])
+    if type(result) is Foreign:
+        result.made_by = name
+    return result
 
 
 def _require_known_rows(data: Value = None, index: Value = None, *_: Value, **__: Value) -> None:
     """Takes the arguments of `pd.DataFrame`."""
     columns = data.values() if isinstance(data, dict) and index is None else ()
-    if unknowns := [column for column in columns if isinstance(column, Unknown)]:
-        session = current()
-        rewrite = "Make the frame of the other columns, and then assign this one."
-        if not session.assumes_rows:
-            raise Unsupported(session.joint_reason([*unknowns, session.unknown(UNKNOWN_ROWS, rewrite)]))
-        session.assumptions.append(f"{session.location()}: {UNKNOWN_ROWS} The method adds none. {rewrite}")
+    unknowns = [column for column in columns if isinstance(column, Unknown)]
+    if unknowns and (unknown := unknown_unless_assumed(UNKNOWN_ROWS, *unknowns)) is not None:
+        raise Unsupported(unknown.reason)
 
 
 def _has_chosen_expressions(entries: Value) -> bool:

@@ -25,9 +25,10 @@ from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler import heap, polars_values
 from zkp_nb.methods.compiler.guards import Guard, any_of, both, column_of, negate, simplify
 from zkp_nb.methods.compiler.heap import Snapshot, StandInState
+from zkp_nb.methods.compiler.held_tables import hold
 from zkp_nb.methods.compiler.key_order import keep_order
 from zkp_nb.methods.compiler.session import current
-from zkp_nb.methods.compiler.values import ABSENT, Choice, Foreign, Gap, Value, options_of
+from zkp_nb.methods.compiler.values import ABSENT, Choice, Foreign, Gap, Value, members_of, options_of
 
 _MAX_LABELS: Final = 8
 """Strings that stay constants in a choice, so that they can still name columns and files."""
@@ -241,6 +242,8 @@ def store(target: Value, contents: Value) -> None:
 def spoil(target: Value, unknown: Foreign) -> None:
     """Makes the contents of an object unknown."""
     contents = heap.read(target)
+    if not isinstance(target, dict) or "__builtins__" not in target:
+        hold(target, unknown, [*members_of(target)])
     if isinstance(contents, StandInState):
         if not isinstance(target, Scalar | Foreign):
             heap.write(target, heap.read(Foreign(unknown.reason)))

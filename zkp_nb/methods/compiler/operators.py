@@ -22,6 +22,7 @@ from zkp_nb.methods.compiler.constant_tables import is_constant_table
 from zkp_nb.methods.compiler.containers import add_pairs, collect, entries_of, pairs_of
 from zkp_nb.methods.compiler.control import logic, logical_not
 from zkp_nb.methods.compiler.files import TableText
+from zkp_nb.methods.compiler.held_tables import hold, is_container
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import in_library, settle
 from zkp_nb.methods.compiler.merging import is_scalar
@@ -64,9 +65,11 @@ def _operate(name: str, *operands: Value) -> Value:
     if name == "add" and isinstance(left, TableText) and isinstance(right, str) and right == "\n":
         return left.with_newline()
     if any(isinstance(operand, Unknown) for operand in operands):
-        return derive(
+        result = derive(
             operands, function, is_part=isinstance(left, list | dict) or isinstance(right, list | dict)
         )
+        result.made_by = name
+        return result
     if name in _COMPARISONS and (unknown := unknown_probe(name, operands, ())) is not None:
         return unknown
     if special_method(left, f"__{name}__") or special_method(right, f"__r{name}__") or is_constant(operands):
@@ -125,7 +128,10 @@ def augment(name: str, left: Value, right: Value) -> Value:
         return left
     result = operate(name, left, right)
     if isinstance(left, Foreign):
-        spoil_all([left], left)
+        adds_items = isinstance(right, list | tuple | dict)
+        spoil_all([left], left, with_held=not (adds_items and is_container(left)))
+        if adds_items:
+            hold(result, left, right)
     elif isinstance(left, Values) and left.dimensions and isinstance(result, Symbolic):
         in_library(f"The operator `{name}`", partial(_change_in_place, left, result), left)
         return left

@@ -32,7 +32,6 @@ from zkp_nb.methods.advice import with_advice
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, CompiledResult, Problem
 from zkp_nb.methods.compiler.execution import executed
 from zkp_nb.methods.compiler.guards import TooManyPaths
-from zkp_nb.methods.compiler.library_calls import UNKNOWN_ROWS
 from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
 from zkp_nb.methods.compiler.probing import relevant_pivots
 from zkp_nb.methods.compiler.pure_libraries import libraries_to_compile, with_library_cause
@@ -100,6 +99,17 @@ class _Run:
         return self.drafts.keys() - {path for compiled in self.shown for path in compiled.outputs}
 
     @property
+    def blocking_doubts(self) -> set[str]:
+        """The causes of the doubts that may end the run, or cost a written table or all results."""
+        doubts = self.session.doubts
+        fatal = [problem for path in self.written for problem in self.drafts[path].problems]
+        if not self.whole_outputs:
+            fatal += self.all_problems
+        named = doubts & {problem.cause for problem in (*fatal, *self.problems)}
+        # An unknown value can also lead to a problem that does not name its cause.
+        return doubts if fatal and not named else named
+
+    @property
     def whole_outputs(self) -> set[Path]:
         """Those that compile, without texts that lack a line."""
         partial_texts = {path for compiled in self.shown if compiled.omitted for path in compiled.outputs}
@@ -119,9 +129,12 @@ class _Passes:
         self._guards: dict[Path, list[op.Plan]] = {}
         self._skipped: dict[int, Problem] = {}
         self._library_problems: list[Problem] = []
-        self._assumes_rows = False
+        self._assumed: frozenset[str] = frozenset()
         self._first = self._with_libraries(self._past_stops(least_restricted(self._run)))
-        self._assume_rows_if_needed()
+        while doubts := self._first.blocking_doubts:
+            self._assumed |= doubts
+            self._skipped = {}
+            self._first = self._with_libraries(self._past_stops(least_restricted(self._run)))
         self._restrictions = self._first.session.restrictions
         self._guard_against_empty_columns()
         self._with_rare_categories: set[Path] = set()
@@ -187,19 +200,6 @@ class _Passes:
         self._libraries = best.session.compiled_libraries
         return best
 
-    def _assume_rows_if_needed(self) -> None:
-        """Where `UNKNOWN_ROWS` would cost a written table or all results, it becomes a note."""
-        run = self._first
-        problems = [
-            *run.problems,
-            *(problem for path in run.written for problem in run.drafts[path].problems),
-        ]
-        if not run.whole_outputs:
-            problems += run.all_problems
-        if any(problem.cause == UNKNOWN_ROWS for problem in problems):
-            self._assumes_rows = True
-            self._first = self._with_libraries(least_restricted(self._run))
-
     def _guard_against_empty_columns(self) -> None:
         """See `schema.empty_columns`."""
         asked = self._first.session.types.texts
@@ -248,7 +248,7 @@ class _Passes:
             restrictions=restrictions,
             compiled_libraries=self._libraries,
             skipped=self._skipped,
-            assumes_rows=self._assumes_rows,
+            assumed=self._assumed,
             types=TypeUses(takes_texts_for_floats=takes_texts_for_floats),
         )
 
@@ -379,6 +379,12 @@ class _Passes:
     def _assumptions(self) -> Iterator[str]:
         session, sources = self._first.session, {file.path for file in self._files.files.values()}
         yield from session.assumptions
+        columns = {name for file in self._files.files.values() for name in file.columns}
+        if coded := sorted(columns & (session.types.labelled - session.types.exact)):
+            yield (
+                f"If the real file spells all codes of {listed(map(fence, coded), 'or')} like `9.0`, a code that "
+                "`replace` gives no label is shown as `9`, unlike in pandas. Give every code a label to avoid that."
+            )
         for compiled in self._first.shown:
             for problem in self._explained(compiled.omitted):
                 yield f"A line of {compiled.result.name} is not confirmed. {problem}"

@@ -25,6 +25,7 @@ from zkp_nb.methods.script import Location, Script, SourceText
 
 if TYPE_CHECKING:
     from zkp_nb.methods.compiler.flow import Join
+    from zkp_nb.methods.compiler.held_tables import Holding
     from zkp_nb.methods.compiler.layouts import Layout
     from zkp_nb.methods.compiler.merging import Alias
     from zkp_nb.methods.compiler.sources import DummyFiles
@@ -97,7 +98,8 @@ class Session:
         skipped: by their lines, the top-level statements that this run skips, each with its problem.
         skipped_to: the last line that it has skipped.
         shell_command: the problem of one that has run, after which no file is known.
-        assumes_rows: see `UNKNOWN_ROWS`.
+        doubts: the causes of those that made a value unknown. The `assumed` ones are only noted; see `doubts`.
+        holdings: see `held_tables`.
         unfinished_line: that of the running top-level statement, if shown results are outputs.
     """
 
@@ -144,7 +146,9 @@ class Session:
     skipped: Mapping[int, Problem] = field(default_factory=dict)
     skipped_to: int = 0
     shell_command: Problem | None = None
-    assumes_rows: bool = False
+    doubts: set[str] = field(default_factory=set)
+    assumed: frozenset[str] = frozenset()
+    holdings: list[Holding] = field(default_factory=list)
     unfinished_line: int = 0
     restrictions: frozenset[Site] = frozenset()
     sites: set[Site] = field(default_factory=set)

@@ -15,6 +15,8 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import flow, heap
 from zkp_nb.methods.compiler.constant_tables import is_constant_table
+from zkp_nb.methods.compiler.doubts import HELD_TABLE, unknown_unless_assumed
+from zkp_nb.methods.compiler.held_tables import hold, tables_behind
 from zkp_nb.methods.compiler.loops import repeat
 from zkp_nb.methods.compiler.merging import is_scalar, note_change, spoil
 from zkp_nb.methods.compiler.session import current
@@ -41,6 +43,9 @@ MUTATORS: Final = frozenset(
 
 CHANGE_ARGUMENTS: Final = ("copyto", "fill_diagonal", "place", "put", "putmask", "shuffle", "at")
 """The functions of numpy that write into an argument."""
+
+_ADDS_ITEMS: Final = ("append", "appendleft", "extend", "put", "setdefault")
+"""Methods of containers that no table of pandas has."""
 
 _UNKNOWN_CALL_IN_LIBRARY: Final = 200
 """Its weight in operations. The attempt to compile a library that is full of such calls then ends soon."""
@@ -75,12 +80,22 @@ def is_in_place(options: Mapping[str, Value]) -> bool:
     return any(flag is not False and flag is not None for flag in flags)
 
 
-def spoil_all(values: Iterable[Value], unknown: Unknown, *, with_frames: bool = True) -> None:
-    """Makes objects unknown, with all that they hold or may be; `with_frames`, also where a series is a column."""
+def spoil_all(
+    values: Iterable[Value], unknown: Unknown, *, with_frames: bool = True, with_held: bool = True
+) -> None:
+    """Makes objects unknown, with all that they hold or may be.
+
+    Args:
+        with_frames: also the column that a series is.
+        with_held: also the tables of `held_tables`.
+    """
     for part in [*parts_of([*values])][1:]:
         if isinstance(part, Foreign):
             aliases, part.aliases = part.aliases, ()
-            spoil_all(aliases, unknown, with_frames=with_frames)
+            spoil_all(aliases, unknown, with_frames=with_frames, with_held=with_held)
+            tables = tables_behind(part) if with_held and not part.is_display else []
+            if tables and (doubted := unknown_unless_assumed(HELD_TABLE, part)) is not None:
+                spoil_all(tables, doubted, with_frames=with_frames)
         elif is_constant_table(part):
             rebind(part, unknown)
         elif not (is_scalar(part) or callable(part) or isinstance(part, Choice | Unknown)):
@@ -157,12 +172,15 @@ def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str,
                 given, known if known.only_reads else _possibly_changed(known), with_frames=known.only_reads
             )
     if known.name in MUTATORS or is_in_place(options):
-        spoil_all([known], known)
+        spoil_all([known], known, with_held=known.name not in _ADDS_ITEMS)
+    if known.name in (*_ADDS_ITEMS, "insert", "update", "__setitem__"):
+        hold(None, known, given, may_be_frame=known.name not in _ADDS_ITEMS)
     if known.real is not ABSENT and _READS.fullmatch(known.name):
         return derive([known, *args], lambda real, *reals: real(*reals, **options))
     result = derive(
         [known, *unknowns_in(given)], is_part=known.name in ("get", "pop", "items", "values", "pipe")
     )
+    result.made_by = known.name
     # An estimator with `copy=False` changes what it is given later.
     result.only_reads &= options.get("copy") is not False
     return result

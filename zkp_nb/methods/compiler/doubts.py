@@ -1,0 +1,53 @@
+"""Code whose effect is not known, though it mostly has none.
+
+The results that depend on it are left out. Where that would cost a written table or all results, `passes` compiles
+the script again, and the doubt becomes a note.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.values import Foreign
+
+
+class Doubt(NamedTuple):
+    """The sentences of its problem and its note."""
+
+    cause: str
+    assumption: str
+    rewrite: str
+
+
+UNKNOWN_ROWS: Final = Doubt(
+    "A column of this frame cannot be compiled, and its index could add rows to the others.",
+    "The method adds none.",
+    "Make the frame of the other columns, and then assign this one.",
+)
+UNKNOWN_LABEL: Final = Doubt(
+    "The row label of this assignment cannot be compiled, and a new label would add a row.",
+    "The method adds none.",
+    "Select the rows with a mask, such as `df.index == label`.",
+)
+HELD_TABLE: Final = Doubt(
+    "This may change a table through a container that cannot be compiled.",
+    "The method leaves the table as it was.",
+    "Put a `.copy()` into the container.",
+)
+CHANGED_GROUPS: Final = Doubt(
+    "The table of these groups may have changed, and pandas may use its old or its new values.",
+    "The method uses the old ones.",
+    "Group the table again after the change.",
+)
+
+
+def unknown_unless_assumed(doubt: Doubt, *origins: Unknown) -> Foreign | None:
+    """What the doubtful value becomes. None if this run only notes the doubt."""
+    session = current()
+    if doubt.cause in session.assumed:
+        session.assumptions.append(f"{session.location()}: {' '.join(doubt)}")
+        return None
+    session.doubts.add(doubt.cause)
+    return Foreign(session.joint_reason([*origins, session.unknown(doubt.cause, doubt.rewrite)]))

@@ -1,0 +1,51 @@
+"""Remembers the tables in containers whose contents are unknown.
+
+    tables[unknown] = df
+    tables["a"]["pay"] = 0      # may change `df`
+
+Whatever is taken from such a container inherits its problems, so these tell which tables a value may be.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.methods.compilation import Problem
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.values import parts_of, unknowns_in
+
+
+class Holding(NamedTuple):
+    """Tables that were put into a container, with the problems that make it unknown."""
+
+    container: object
+    problems: frozenset[Problem]
+    tables: list[Table]
+
+
+def hold(container: object, unknown: Unknown, contents: object, *, may_be_frame: bool = False) -> None:
+    """Notes what a container holds. One that `may_be_frame` is taken to copy a series, as a new column."""
+    tables = [part for part in parts_of(contents) if isinstance(part, Table)]
+    tables = [table for table in tables if table.dimensions == 2 or not may_be_frame]
+    tables += (table for inner in unknowns_in(contents) for table in tables_behind(inner))
+    if tables:
+        current().holdings.append(Holding(container, _problems_of(unknown), tables))
+
+
+def is_container(value: object) -> bool:
+    """Whether tables were put into this very object."""
+    return any(holding.container is value for holding in current().holdings)
+
+
+def tables_behind(unknown: Unknown) -> list[Table]:
+    """The tables that it may be or hold, unless they have become unknown."""
+    holdings = (holding for holding in current().holdings if holding.problems <= _problems_of(unknown))
+    tables = {id(table): table for holding in holdings for table in holding.tables}
+    return [table for table in tables.values() if isinstance(table, Table)]
+
+
+def _problems_of(unknown: Unknown) -> frozenset[Problem]:
+    session = current()
+    return frozenset(session.causes[session.reason(unknown.reason)])
