@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.methods.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
 
 SCIPY = "from scipy import stats\n"
@@ -40,6 +41,31 @@ def test_the_method_agrees_with_python(job, code):
 def test_draws_and_calls_on_the_data_are_not_constants(job, value):
     with pytest.raises(MethodError, match="not supported"):
         job.make(f"{SCIPY}out = len(df) + {value}")
+
+
+def test_a_check_in_an_applied_function_keeps_the_shape_of_its_result(job):
+    code = """
+def shares(hours):
+    if hours.min() < 0:
+        raise ValueError
+    return hours / hours.sum()
+out = df.groupby('team').hours.apply(shares).count()
+"""
+    job.assert_same(code)
+    job.assert_condition(code, DUMMY.assign(hours=-1))
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "out = df.groupby('team').pay.apply(lambda pay: None if len(pay) < 2 else pay * 2).size",
+        "out = df.groupby('team').pay.apply(lambda pay: pay * 2 if len(pay) > 1 else None).size",
+        "out = len(df) + isinstance(df.index, pd.RangeIndex)",
+    ],
+)
+def test_a_shape_that_the_data_decide_is_not_guessed(job, code):
+    with pytest.raises(MethodError, match=r"only some groups|RangeIndex"):
+        job.make(code)
 
 
 def test_fixed_widths_are_read_through_gzip(job):

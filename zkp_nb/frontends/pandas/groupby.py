@@ -404,15 +404,22 @@ class GroupBy(Symbolic):
             table = self.inside(self.whole)
         keys = [Scalar(c.present(key.col) if self.drops_nulls else key.col) for key in self.by]
         table = table.as_group(tuple(keys) if keys[1:] else keys[0])
+        gives_table: set[bool] = set()
 
         def result_for_group() -> object:
             result = invoked(func, table, *args, **options)
+            gives_table.add(isinstance(result, Table) and not result.by_position)
             # Only for the groups of a series does pandas unpack a dictionary.
             if isinstance(result, dict) and isinstance(table, Series):
                 return Row(result, map(constant, result.values()))
             return result
 
         found = attempted(result_for_group)
+        if c.is_general() and len(gives_table) > 1:
+            raise Unsupported(
+                "The function gives a series or a table for only some groups.",
+                todo="Filter the groups before `apply`.",
+            )
         if isinstance(found, Table) and found.by_position:
             found = Scalar(c.opaque("The function gives a list for each group."))
         if c.is_general() and isinstance(found, Series) and table.ndim == 2 and not found.has_index_of(table):

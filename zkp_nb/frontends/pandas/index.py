@@ -51,7 +51,14 @@ class Index(Array):
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         if builtin != "isinstance" or self.container:
             return super().as_argument_of(builtin, *args, **options)
-        return issubclass(self._real_class(), *args)
+        real_class = self._real_class()
+        is_instance = issubclass(real_class, *args)
+        may_be_range = real_class is pd.Index and self.col.kind == "int"
+        if may_be_range and not is_instance and issubclass(pd.RangeIndex, *args):
+            raise Unsupported(
+                "The data can decide whether an index is a `RangeIndex`.", todo="Remove this test."
+            )
+        return is_instance
 
     def _real_class(self) -> type:
         if self.nlevels > 1:

@@ -15,8 +15,10 @@ from zkp_nb.frontends.pandas.scalars import Row
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns
 from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.containers import entries_of
 from zkp_nb.methods.compiler.control import comprehend
+from zkp_nb.methods.compiler.functions import with_merged_paths
 from zkp_nb.methods.compiler.library_calls import in_library
 from zkp_nb.methods.compiler.merging import is_scalar
 from zkp_nb.methods.compiler.records import (
@@ -33,6 +35,24 @@ from zkp_nb.methods.compiler.values import Thunk, Value
 
 def apply_function(at_once: Thunk, owner: Value, function: Value, options: Mapping[str, Value]) -> Value:
     """`owner.apply(function, **options)`. `at_once` is that call of the stand-in."""
+    session = current()
+    before = session.path, [*session.failures]
+    result = _apply_or_loop(at_once, owner, function, options)
+    has_failed = isinstance(owner, GroupBy) and isinstance(result, Unknown)
+    # A handler has already been given the paths of the failed attempt.
+    if not has_failed or session.merges_callbacks or any(flow.handlers()):
+        return result
+    # A branch that only raises has no shape of its own, and merging turns it into a condition.
+    after_failure = session.path, [*session.failures]
+    session.path, session.failures[:] = before
+    merged = with_merged_paths(at_once)
+    if _is_known(merged):
+        return merged
+    session.path, session.failures[:] = after_failure
+    return result
+
+
+def _apply_or_loop(at_once: Thunk, owner: Value, function: Value, options: Mapping[str, Value]) -> Value:
     session = current()
     session.needs_loop = False
     result = at_once()

@@ -55,6 +55,12 @@ def with_few_paths(operation: Thunk) -> Value:
     result = operation()
     if session.callbacks - start < branches.MAX_PATHS or session.merges_callbacks:
         return result
+    return with_merged_paths(operation)
+
+
+def with_merged_paths(operation: Thunk) -> Value:
+    """Runs an operation of a stand-in, whose callback then gives one result for all its branches."""
+    session = current()
     session.merges_callbacks = True
     try:
         return operation()
