@@ -319,7 +319,7 @@ class Lowering:
                 return predict(self._lower(plan.input), plan, self._model(plan), needed)
             case op.Union():
                 names = self._names[plan]
-                return reduce(union, [self._lower_renamed(each, names, needed) for each in plan.inputs])
+                return self._stack([self._lower_renamed(each, names, needed) for each in plan.inputs])
             case op.Sort():
                 relation = self._lower(plan.input)
                 if plan.limit is None and not plan.offset:
@@ -327,6 +327,9 @@ class Lowering:
                 guide = Guide(relation.rows, relation.columns, self._shown[plan])
                 site = self._tie_site(plan, "a limit", relation.select(needed))
                 return limit_rows(relation, plan.keys, plan.offset, plan.limit, guide.is_shown, site)
+
+    def _stack(self, relations: Sequence[Relation]) -> Relation:
+        return reduce(union, relations)
 
     def _model(self, plan: op.Predict) -> Source:
         """The table of a model. Its cells are untyped, so nothing else may read them."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 
@@ -70,40 +70,44 @@ def null_unless(bit: Term, value: Value) -> Value:
     return replace(value.of_terms(terms), literal=None)
 
 
-def union(first: Relation, second: Relation) -> Relation:
-    """The rows of two relations with the same column names, in a space that has room for all."""
+def union(*relations: Relation) -> Relation:
+    """The rows of relations with the same column names, in a space that has room for all."""
+    sides = [relation.rows for relation in relations]
+    circuit = sides[0].circuit
 
-    def unify_pair(a: Value, b: Value) -> list[Value]:
-        strict = first.rows.circuit.strict
-        if strict and strict.are_fractions(a, b) and {a.kind, b.kind} & {"real", "float64"}:
-            a, b = as_real(first.rows, a), as_real(second.rows, b)
-        elif need_reals(a, b):
-            a, b = to_fixed(first.rows, a, 120), to_fixed(second.rows, b, 120)
-            a, b = coarsen_units_to_fit([a, b]) if first.rows.circuit.version > 1 else (a, b)
-        return unify(*unify_encoding([first.rows, second.rows], pack_label_literals(first.rows, [a, b])))
+    def unify_column(name: str) -> list[Value]:
+        parts = [relation.columns[name] for relation in relations]
+        has_floats = any(part.kind in ("real", "float64") for part in parts)
+        if circuit.strict and circuit.strict.are_fractions(*parts) and has_floats:
+            parts = [*map(as_real, sides, parts)]
+        elif need_reals(*parts):
+            parts = [to_fixed(side, part, 120) for side, part in zip(sides, parts, strict=True)]
+            parts = [*coarsen_units_to_fit(parts)] if circuit.version > 1 else parts
+        return unify(*unify_encoding(sides, pack_label_literals(sides[0], parts)))
 
-    pairs = {name: unify_pair(value, second.columns[name]) for name, value in first.columns.items()}
-    values = [{name: pair[at] for name, pair in pairs.items()} for at in (0, 1)]
-    terms, sides = [*map(terms_of, values)], (first.rows, second.rows)
-    if first.rows.count + second.rows.count > MAX_ROWS:
+    unified = {name: unify_column(name) for name in relations[0].columns}
+    values = [{name: parts[at] for name, parts in unified.items()} for at in range(len(sides))]
+    terms = [*map(terms_of, values)]
+    count = sum(side.count for side in sides)
+    if count > MAX_ROWS:
         raise Unsupported(
             f"The inputs of a union or an outer join have more than {MAX_ROWS:,} rows together."
         )
-    space = first.rows.circuit.space(first.rows.count + second.rows.count)
+    space = circuit.space(count)
 
-    def concat(a: Term, b: Term) -> Term:
-        if a == b and a.constant is not None:
-            return a
+    def concat(parts: Sequence[Term]) -> Term:
+        if len({*parts}) == 1 and parts[0].constant is not None:
+            return parts[0]
         return space.wire(
-            min(a.low, b.low),
-            max(a.high, b.high),
-            lambda: np.concatenate([sides[0].values(a), sides[1].values(b)]),
+            min(part.low for part in parts),
+            max(part.high for part in parts),
+            lambda: np.concatenate([side.values(part) for side, part in zip(sides, parts, strict=True)]),
         )
 
     rows = Rows(space, space.bit(lambda: np.concatenate([each.mask for each in sides])))
-    copies = [concat(a, b) for a, b in zip(*terms, strict=True)]
+    copies = [*map(concat, zip(*terms, strict=True))]
     left = [side.side([ONE, *own]) for side, own in zip(sides, terms, strict=True)]
-    space.circuit.balance(left, [rows.side([ONE, *copies])])
+    circuit.balance(left, [rows.side([ONE, *copies])])
     columns = rebuild(values[0], copies)
     return Relation(
         rows, {name: replace(value, clean=False, literal=None) for name, value in columns.items()}

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.column_types import ColumnTypes
 from zkp_nb.circuits.plans.conditions import Separation
 from zkp_nb.circuits.plans.lowering import Lowering
-from zkp_nb.circuits.plans.relation import Relation
+from zkp_nb.circuits.plans.relation import Relation, union
 from zkp_nb.circuits.plans.shared.merging import Merged
 from zkp_nb.circuits.plans.strings.labels import choose_label_encoding
 from zkp_nb.circuits.programs.sources import Source
@@ -20,6 +20,9 @@ from zkp_nb.formats.plan.precision import Precision
 from zkp_nb.formats.plan.sharing import check_extent
 from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.util.shared_work import shared_by
+
+_MAX_STACKED: Final = 128
+"""The inputs and columns of one balance of a union, which must fit one proof."""
 
 
 class Member(NamedTuple):
@@ -107,3 +110,20 @@ class SharedSteps(Lowering):
                 self._require_condition(condition, test)
                 self._required.add(test)
         return self._lower(member.plan.input)
+
+    def _stack(self, relations: Sequence[Relation]) -> Relation:
+        """Stacks many inputs at once. One by one, the eleven columns of a `melt` would take 65 times their rows."""
+        kinds = [{relation.columns[name].kind for relation in relations} for name in relations[0].columns]
+        # The units and errors of reals, and conversions between kinds, are defined pair by pair.
+        if any(len(own) > 1 or "real" in own for own in kinds):
+            return super()._stack(relations)
+        step = max(1, _MAX_STACKED // max(map(_width_of, relations)) - 1)
+        stacked = relations[0]
+        for start in range(1, len(relations), step):
+            stacked = union(stacked, *relations[start : start + step])
+        return stacked
+
+
+def _width_of(relation: Relation) -> int:
+    wires = {wire for value in relation.columns.values() for term in value.terms for wire in term.wires()}
+    return 2 + len(wires)
