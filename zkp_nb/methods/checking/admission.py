@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Collection, Mapping
+from contextlib import suppress
 from random import Random
 from typing import Final, NamedTuple
 
@@ -15,6 +16,7 @@ from zkp_nb.circuits.plans.circuit import Space
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checking.cases import Case
+from zkp_nb.methods.checking.columns import Domain
 from zkp_nb.methods.checking.method_run import MethodRun
 from zkp_nb.methods.checking.report import Outcome
 from zkp_nb.methods.checking.variants import Variant
@@ -44,10 +46,15 @@ class _FewPairs(Evaluator):
 
 
 class Admitted(NamedTuple):
-    """A case that meets all conditions, and the method's results on its tables."""
+    """A case that meets all conditions, and the method's results on its tables.
+
+    Attributes:
+        halvings: how often the rows of those tables were halved.
+    """
 
     case: Case
     method_run: MethodRun
+    halvings: int
 
 
 class Admission:
@@ -64,6 +71,7 @@ class Admission:
         self._method = method
         self._samples = samples
         self._refusals_by_output = Counter[str]()
+        self._constrained: set[Domain] = set()
         self._probes_left = 0
 
     def admit(self, case: Case, outputs: Collection[str]) -> Admitted | None:
@@ -82,37 +90,49 @@ class Admission:
     def _accepted_part(self, case: Case, output: str) -> Admitted | None:
         """Adds one part after the other, the large ones first, and splits each that the output refuses."""
         accepted: Admitted | None = None
-        parts = deque(case.parts())
+        parts = deque(self._parts_of(case))
         while parts and self._probes_left:
             part = parts.popleft()
             joined = case.only(accepted.case + part) if accepted else part
             if len(joined) < len(case):
                 self._probes_left -= 1
-                candidate = self._evaluated(self._candidate(joined), [output])
+                candidate = self._candidate(joined, accepted.halvings if accepted else 0)
+                candidate = self._evaluated(candidate, [output])
                 if self._first_refusing(candidate, [output], part) is None:
                     accepted = candidate
                     continue
             else:  # The whole case was refused and all else is accepted, so this part is the cause.
                 self.unprovable |= {
-                    cause: part for cause, old in self.unprovable.items() if part in old.parts()
+                    cause: part for cause, old in self.unprovable.items() if part in self._parts_of(old)
                 }
-            parts += part.parts()
+            if len(part) == 1:
+                self._constrained.add(part.changes[0].column)
+            parts += self._parts_of(part)
         return accepted
 
-    def _candidate(self, case: Case) -> Admitted:
-        return Admitted(case, MethodRun.on_variants(self._method, case.apply(self._samples)))
+    def _parts_of(self, case: Case) -> list[Case]:
+        """A column that was refused before is tried alone, which saves finding it again by bisection."""
+        suspects = [Case((change,)) for change in case.changes if change.column in self._constrained]
+        if len(case.titles) > 1 or len(case) == 1 or not suspects:
+            return case.parts()
+        others = Case(tuple(change for change in case.changes if change.column not in self._constrained))
+        return [others, *suspects] if others else suspects
+
+    def _candidate(self, case: Case, halvings: int = 0) -> Admitted:
+        tables = case.apply(self._samples)
+        if halvings:
+            most = max(len(table.rows) for table in tables.values()) >> halvings
+            tables = {name: _some_rows(table, max(most, 2)) for name, table in tables.items()}
+        return Admitted(case, MethodRun.on_variants(self._method, tables), halvings)
 
     def _evaluated(self, candidate: Admitted, outputs: Collection[str]) -> Admitted:
         """Takes fewer rows if joins multiply them: in three joins, a key that is repeated 30 times gives 810,000."""
-        for halvings in range(1, _MAX_HALVINGS + 1):
-            try:
+        while candidate.halvings < _MAX_HALVINGS:
+            with suppress(_TooManyPairs):
                 candidate.method_run.evaluate(outputs, _FewPairs)
-                break
-            except _TooManyPairs:
-                tables = candidate.case.apply(self._samples)
-                most = max(len(table.rows) for table in tables.values()) >> halvings
-                fewer = {name: _some_rows(table, max(most, 2)) for name, table in tables.items()}
-                candidate = Admitted(candidate.case, MethodRun.on_variants(self._method, fewer))
+                return candidate
+            candidate = self._candidate(candidate.case, candidate.halvings + 1)
+        candidate.method_run.evaluate(outputs)
         return candidate
 
     def _first_refusing(

@@ -35,18 +35,16 @@ class Variant:
     changed: Mapping[str, Sequence[object]] = field(default_factory=dict)
     types: Mapping[str, type] = field(default_factory=dict)
     order: Sequence[int] = ()
+    _dummy_cells: dict[str, list[object]] = field(default_factory=dict, repr=False)
 
     def cells(self, column: str) -> list[object]:
         """Those of a column."""
         if column in self.changed:
             return [*self.changed[column]]
-        if not isinstance(self.dummy, pd.DataFrame):
-            cells = self.dummy[column].gather([*self.rows])
-            return (cells.cast(float) if cells.dtype.is_decimal() else cells).to_list()
-        series = _pandas_series(self.dummy, column).take([*self.rows])
-        return [
-            None if is_null else cell for cell, is_null in zip(series.tolist(), series.isna(), strict=True)
-        ]
+        if column not in self._dummy_cells:  # Its changed copies share them.
+            self._dummy_cells[column] = _cells_of(self.dummy, column)
+        cells = self._dummy_cells[column]
+        return [cells[row] for row in self.rows]
 
     def with_cells(self, column: str, cells: Sequence[object]) -> Variant:
         """The table with another column."""
@@ -72,7 +70,7 @@ class Variant:
 
     def fingerprint(self) -> str:
         """A text that leaves out the changes without an effect."""
-        original = Variant(self.dummy, self.rows)
+        original = replace(self, changed={})
         names = {*column_names(self.dummy), *index_columns(self.dummy)}
         changed = [
             (name, cells)
@@ -129,13 +127,21 @@ class Variant:
 
 def column_names(frame: Frame) -> list[str]:
     """The committed names of a frame's columns, without its index."""
-    return [*map(name_text, frame.columns)]
+    return [*map(name_text, frame.columns.tolist() if isinstance(frame, pd.DataFrame) else frame.columns)]
 
 
 def select_columns(frame: Frame, names: Sequence[str]) -> Frame:
     """The frame with only those of its columns, and at least one."""
     numbers = [number for number, name in enumerate(column_names(frame)) if name in names] or [0]
     return frame.iloc[:, numbers] if isinstance(frame, pd.DataFrame) else frame[:, numbers]
+
+
+def _cells_of(frame: Frame, name: str) -> list[object]:
+    if not isinstance(frame, pd.DataFrame):
+        cells = frame[name]
+        return (cells.cast(float) if cells.dtype.is_decimal() else cells).to_list()
+    series = _pandas_series(frame, name)
+    return [None if is_null else cell for cell, is_null in zip(series.tolist(), series.isna(), strict=True)]
 
 
 def _pandas_series(frame: pd.DataFrame, name: str) -> pd.Series:
