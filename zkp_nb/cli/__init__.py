@@ -52,8 +52,8 @@ def cli() -> None:
     The custodian makes KEY once, with zkp key create NAME.
     """
     context = click.get_current_context()
-    if context.invoked_subcommand in ("check", "audit"):
-        # The printed text and the report read the same plans and circuits as the verdict.
+    if context.invoked_subcommand in ("agree", "handover", "prove", "check", "audit"):
+        # The printed text and the report read the same plans and circuits as the work before them.
         context.with_resource(sharing_work())
 
 

@@ -6,9 +6,7 @@ verifier imports take numpy from here, and use nothing of it at import time, so 
 
 from __future__ import annotations
 
-from functools import cached_property
 from importlib import import_module
-from types import ModuleType
 from typing import TYPE_CHECKING
 
 __all__ = ["np", "npt"]
@@ -17,17 +15,17 @@ __all__ = ["np", "npt"]
 class LazyModule:
     """Stands for a module, and imports it when one of its attributes is first read."""
 
+    __slots__ = ("__dict__", "_name")
+
     def __init__(self, name: str) -> None:
         self._name = name
-
-    @cached_property
-    def _module(self) -> ModuleType:
-        return import_module(self._name)
 
     def __getattr__(self, name: str) -> object:
         if name.startswith("__"):  # asked by tools that inspect a module's globals
             raise AttributeError(name)
-        return getattr(self._module, name)
+        module = import_module(self._name)
+        self.__dict__ = vars(module)  # Later reads then cost no more than those of the module.
+        return getattr(module, name)
 
 
 if TYPE_CHECKING:

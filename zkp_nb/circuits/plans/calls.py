@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial, reduce
-from inspect import signature
 from typing import Final
 
 from zkp_nb.circuits.plans import functions, times
+from zkp_nb.circuits.plans.arity import check_arity
 from zkp_nb.circuits.plans.checksums import crc32
 from zkp_nb.circuits.plans.floats.functions import extreme
 from zkp_nb.circuits.plans.floats.units import float_units, within_error
@@ -38,10 +38,7 @@ def evaluate(rows: Rows, name: str, args: Sequence[Value]) -> Value:
     function = FUNCTIONS.get(name)
     if function is None:
         return apply(rows, name, [*args])
-    try:
-        signature(function).bind(rows, *args)
-    except TypeError:
-        raise Unsupported(f"The function {name!r} does not take {len(args)} arguments.") from None
+    check_arity(name, function, len(args))
     return function(rows, *args)
 
 

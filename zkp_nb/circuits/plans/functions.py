@@ -6,9 +6,9 @@ from collections.abc import Callable
 from dataclasses import replace
 from fractions import Fraction
 from functools import reduce
-from inspect import signature
 from typing import Final, TypeAlias
 
+from zkp_nb.circuits.plans.arity import check_arity
 from zkp_nb.circuits.plans.floats import functions as floats
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.labels import pack_label_literals, unify_encoding
@@ -25,10 +25,7 @@ def apply(rows: Rows, name: str, args: list[Value]) -> Value:
     function = FUNCTIONS.get(name) or _string_function(name)
     if function is None:
         raise Unsupported(f"The function {name!r} is not supported.")
-    try:
-        signature(function).bind(rows, *args)
-    except TypeError:
-        raise Unsupported(f"The function {name!r} does not take {len(args)} arguments.") from None
+    check_arity(name, function, len(args))
     if rows.circuit.strict and (exact := rows.circuit.strict.apply_exactly(rows, name, args)):
         return exact
     return floats.apply(rows, name, function, args)

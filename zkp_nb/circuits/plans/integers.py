@@ -159,6 +159,10 @@ def ranks(parts: Sequence[Integers], rows: int) -> Places:
 
 def _ranks(numbers: Integers) -> Places:
     """Sorts only the distinct values."""
+    if numbers.dtype == object:
+        listed = numbers.tolist()
+        rank_of = {number: rank for rank, number in enumerate(sorted({*listed}))}
+        return np.fromiter(map(rank_of.__getitem__, listed), np.int64, len(listed))
     if numbers.dtype not in (np.int64, np.uint64) or len(numbers) < _MANY:
         return np.unique(numbers, return_inverse=True)[1]
     first, of, _ = vectors.group_rows(numbers.view(np.uint64))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
+from operator import itemgetter
 from typing import Final, NamedTuple, Protocol, TypeAlias
 
 from zkp_nb.circuits.plans import integers
@@ -15,6 +16,8 @@ LIMIT: Final = 2**250
 
 MAX_FACTORS: Final = 5
 """Linear forms in one term. With a weight and a result, a constraint on it still fits one proof."""
+
+_COEFFICIENT: Final = itemgetter(1)
 
 
 class Wire(NamedTuple):
@@ -89,6 +92,8 @@ class Term:
 
     def __add__(self, other: Term | int) -> Term:
         a, b = self, lift(other)
+        if not (a.products or b.products or a.linear[0] or b.linear[0]):
+            return lift(a.linear[1] + b.linear[1])
         while (a.products or b.products) and (
             a.form_count + b.form_count - bool(a.linear[0] and b.linear[0]) > MAX_FACTORS
         ):
@@ -96,7 +101,7 @@ class Term:
         wires = dict(a.linear[0])
         for wire, factor in b.linear[0]:
             wires[wire] = wires.get(wire, 0) + factor
-        linear = tuple(sorted(each for each in wires.items() if each[1])), a.linear[1] + b.linear[1]
+        linear = tuple(sorted(filter(_COEFFICIENT, wires.items()))), a.linear[1] + b.linear[1]
         return _fold_constant(
             Term(linear, a.low + b.low, a.high + b.high, a.home or b.home, a.products + b.products)
         )
@@ -132,10 +137,14 @@ class Term:
     def _scale(self, factor: int) -> Term:
         if factor == 0:
             return ZERO
+        if not (self.products or self.linear[0]):
+            return lift(factor * self.linear[1])
+        if factor == 1 and self.low <= self.high:
+            return self
         linear = tuple((wire, factor * own) for wire, own in self.linear[0]), factor * self.linear[1]
         low, high = sorted((self.low * factor, self.high * factor))
         products = tuple((factor * own, factors) for own, factors in self.products)
-        return _fold_constant(Term(linear, low, high, self.home, products))
+        return Term(linear, low, high, self.home, products)
 
     def wires(self) -> Iterator[Wire]:
         """The columns that it reads."""

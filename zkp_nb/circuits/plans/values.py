@@ -18,7 +18,7 @@ from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, Wire, lift
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.formats.cells.encoding import hash_scalar
 from zkp_nb.formats.cells.packed import SHORT_LENGTH, pack_scalar, words_needed
-from zkp_nb.formats.plan.expressions import Literal, Unsupported
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, cached_on_node
 from zkp_nb.util.float_codes import code_of
 
 DAY: Final = Fraction(86_400)
@@ -76,7 +76,8 @@ class Origin(NamedTuple):
     args: tuple[Value, ...]
 
 
-@dataclass(frozen=True)
+# Like terms, values are never changed, and `frozen` would make them slow to create.
+@dataclass(slots=True, unsafe_hash=True)
 class Value:
     """`number * unit / divisor`, or null.
 
@@ -152,7 +153,7 @@ class Value:
 
     def in_unit(self, unit: Fraction) -> Value:
         """The same value in a unit that divides its own."""
-        factor = self.unit / unit
+        factor = 1 if unit == self.unit else self.unit / unit
         assert factor.denominator == 1
         return replace(self, number=self.number * factor.numerator, unit=unit)
 
@@ -175,6 +176,7 @@ def of_column(column: SourceColumn, space: Space) -> Value:
     return Value(kind, term("value", *interval), null, unit, clean=True, zone=type_.zone)
 
 
+@cached_on_node
 def of_literal(literal: Literal) -> Value:
     """A constant."""
     text = literal.value

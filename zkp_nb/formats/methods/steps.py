@@ -12,7 +12,16 @@ from zkp_nb.formats.methods.template import CATEGORY, FOR_EACH, CategoryRule, No
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import Condition, conditions_of, is_check, without_checks
 from zkp_nb.formats.plan.expression_text import Sql, identifier, to_sql
-from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, Node, call, distinct_nodes
+from zkp_nb.formats.plan.expressions import (
+    TRUE,
+    Call,
+    Column,
+    Expr,
+    Literal,
+    Node,
+    distinct_nodes,
+    with_args,
+)
 from zkp_nb.formats.plan.measure_text import (
     aggregate_text,
     direction_text,
@@ -37,7 +46,7 @@ _PREPARATIONS: Final = ("Take ", "Select ")
 
 def step_sentences(template: Template, version: int = 2) -> list[str]:
     """One sentence for each distinct operator and each rule. They refer to each other by their numbers, from 1."""
-    writer, notes = _write(template, version), _notes_by_step(template)
+    writer, notes = _write(template, min(version, 2)), _notes_by_step(template)
     return [text + _notes_text(notes.get(number, ())) for number, text in enumerate(writer.sentences, 1)]
 
 
@@ -117,6 +126,7 @@ def step_numbers(template: Template) -> dict[op.Plan, int]:
     return _write(template, 2, only_numbers=True).numbers
 
 
+@shared_by()
 def check_notes(template: Template) -> None:
     """Raises `MethodError` unless each note is about a step, or about an expression in its step."""
     exprs: dict[int, list[Expr]] = {}
@@ -311,7 +321,7 @@ class _Writer:
             name = {"+": "total", "and": "all", "or": "any"}.get(expr.function, identifier(expr.function))
             text = f"{name}({', '.join(map(self._sql, args))})"
         else:
-            return call(expr.function, *args)
+            return with_args(expr, tuple(args))
         # No document can hold half a surrogate pair, so no real column has this name.
         self._special[f"\ud800{text}"] = Sql(text)
         return Column.model_construct(name=f"\ud800{text}")

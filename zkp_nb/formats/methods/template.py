@@ -28,11 +28,13 @@ from zkp_nb.formats.plan.expressions import (
     Unsupported,
     call,
     distinct_nodes,
+    folded_on_nodes,
     nodes_of,
     sum_of,
 )
 from zkp_nb.formats.plan.guards import with_guards
 from zkp_nb.formats.plan.sharing import MAX_SIZE, check_extent, check_limits, check_size
+from zkp_nb.util.shared_work import shared_by
 
 MAX_CATEGORIES: Final = 128
 """Of one rule."""
@@ -141,6 +143,7 @@ class Template(Node):
         plans = (self.plan, *(rule.rows for rule in self.categories))
         return tuple(dict.fromkeys(table for plan in plans for table in op.tables_of(plan)))
 
+    @shared_by()
     def check(self, version: int = 2) -> None:
         """Refuses a template that is too large, or whose steps would not say what its instances do.
 
@@ -160,6 +163,8 @@ class Template(Node):
             with as_method_error():
                 check_limits(self)
                 check_extent([condition.predicate for condition in conditions_of(*self.plans)])
+        if not (rules or _has_placeholder(self.plan)):
+            return
         # One category is enough to show whether each `category` and `for_each` has a meaning.
         labels = {
             rule.token: [_Label(rule.token, rule.variable, NULL, "")] for rule in rules if rule.values is None
@@ -221,6 +226,12 @@ class Template(Node):
         places = {name: place for place, name in enumerate(columns)}
         ordered = sorted(plan.columns, key=lambda column: places[column.name])
         return op.Project(input=plan.input, columns=tuple(ordered))
+
+
+@folded_on_nodes
+def _has_placeholder(node: Node, children: list[bool]) -> bool:
+    is_repeated = isinstance(node, Call) and node.function in (CATEGORY, FOR_EACH)
+    return is_repeated or isinstance(node, Opaque) or any(children)
 
 
 def stated_categories(plan: op.Plan) -> dict[str, list[str]]:

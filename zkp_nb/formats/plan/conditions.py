@@ -18,6 +18,7 @@ from zkp_nb.formats.plan.expressions import (
     cached_on_node,
     call,
     distinct_nodes,
+    folded_on_nodes,
     rewrite,
 )
 from zkp_nb.util.shared_work import shared_by
@@ -51,12 +52,26 @@ def is_check(node: object) -> TypeGuard[Call]:
 
 def without_checks(part: AnyNode, done: dict[Node, Node] | None = None) -> AnyNode:
     """A plan or an expression with the value of each `checked` call in its place. `done` is as for `rewrite`."""
+    if not has_checks(part):
+        return part
     return rewrite(part, lambda node: node.args[1] if is_check(node) else node, done)
 
 
-def has_checks(plan: op.Plan) -> bool:
+def has_checks(plan: Node) -> bool:
     """Whether it has a condition."""
-    return any(map(is_check, distinct_nodes([plan])))
+    return _has_checks(plan)
+
+
+@folded_on_nodes
+def _has_checks(node: Node, children: list[bool]) -> bool:
+    return any(children) or is_check(node)
+
+
+class _Unchecked:
+    """The set of all nodes without a condition."""
+
+    def __contains__(self, node: object) -> bool:
+        return isinstance(node, Node) and not _has_checks(node)
 
 
 def is_guard(plan: op.Plan) -> bool:
@@ -103,7 +118,7 @@ def conditions_of(*plans: op.Plan) -> list[Condition]:
                     raise Unsupported("The plan has too many conditions.", todo="Split it into several.")
         return {check: _any_of(options) for check, options in paths.items()}
 
-    for node in distinct_nodes(plans):
+    for node in distinct_nodes(plans, _Unchecked()):
         if isinstance(node, Call):
             scopes[node] = merge(node.args, is_case=node.function == "case")
             if is_check(node):

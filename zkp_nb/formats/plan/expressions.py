@@ -9,6 +9,8 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from datetime import date, datetime
 from decimal import Decimal
 from functools import wraps
+from itertools import repeat
+from operator import is_
 from typing import Annotated, Any, Final, TypeAlias, TypeVar, cast
 
 from pydantic import ConfigDict, Field
@@ -60,15 +62,43 @@ def cached_on_node(function: Callable[[AnyNode], Derived]) -> Callable[[AnyNode]
     @wraps(function)
     def cached(node: AnyNode) -> Derived:
         try:
-            results: dict[object, Derived] = _get_derived(node)
-        except AttributeError:
-            results = {}
-            _DERIVED.__set__(node, results)
-        if function not in results:
-            results[function] = function(node)
-        return results[function]
+            known: Derived = _get_derived(node)[function]
+        except (AttributeError, KeyError):
+            pass
+        else:
+            return known
+        result = _results_on(node)[function] = function(node)
+        return result
 
     return cached
+
+
+def folded_on_nodes(step: Callable[[Node, list[Derived]], Derived]) -> Callable[[Node], Derived]:
+    """Like `cached_on_node`, for a result that follows from those of the node's children. It does not recurse."""
+
+    def folded(root: Node) -> Derived:
+        stack = [root]
+        while stack:
+            node = stack.pop()
+            results = _results_on(node)
+            if step not in results:
+                children = children_of(node)
+                if missing := [child for child in children if step not in _results_on(child)]:
+                    stack += [node, *missing]
+                else:
+                    results[step] = step(node, [_get_derived(child)[step] for child in children])
+        return cast("Derived", _get_derived(root)[step])
+
+    return folded
+
+
+def _results_on(node: Node) -> dict[object, object]:
+    try:
+        results: dict[object, object] = _get_derived(node)
+    except AttributeError:
+        results = {}
+        _DERIVED.__set__(node, results)
+    return results
 
 
 def _digest_of(node: Node) -> str:
@@ -77,12 +107,15 @@ def _digest_of(node: Node) -> str:
     except AttributeError:
         for child in children_of(node):  # The encoder would take five times the stack.
             _digest_of(child)
-        digest = hashlib.sha256(_CONTENT.encode([type(node).__name__, vars(node)]).encode()).hexdigest()
+        digest = hashlib.sha256(content_text([type(node).__name__, vars(node)]).encode()).hexdigest()
         _DIGEST.__set__(node, digest)
     return digest
 
 
-_CONTENT: Final = json.JSONEncoder(sort_keys=True, default=lambda node: {"node": _digest_of(node)})
+content_text: Final = json.JSONEncoder(
+    check_circular=False, sort_keys=True, default=lambda node: {"ref": _digest_of(node)}
+).encode
+"""JSON with the digest of each node in its place. It identifies any value that has no key `ref` of its own."""
 
 
 class Column(Node):
@@ -151,6 +184,12 @@ def call(function: str, *args: Expr) -> Call:
     return Call(function=function, args=args)
 
 
+def with_args(expr: Call, args: tuple[Expr, ...]) -> Call:
+    """The call with other arguments. If they are its own, it keeps all that is cached on it."""
+    is_same = len(args) == len(expr.args) and all(map(is_, args, expr.args))
+    return expr if is_same else call(expr.function, *args)
+
+
 def walk(*exprs: Expr) -> Iterator[Expr]:
     """The expressions and all that they contain. A call that occurs again is skipped."""
     stack, seen = [*reversed(exprs)], set[Expr]()
@@ -190,7 +229,11 @@ def distinct_nodes(roots: Sequence[Node], known: Container[Node] = ()) -> Iterat
             yield node
         elif node not in seen and node not in known:
             seen.add(node)
-            stack += [(node, True), *((child, False) for child in reversed(children_of(node)))]
+            if children := children_of(node):
+                stack.append((node, True))
+                stack += zip(reversed(children), repeat(False))
+            else:
+                yield node
 
 
 def rewrite(root: AnyNode, change: Callable[[Node], Node], done: dict[Node, Node] | None = None) -> AnyNode:
@@ -207,7 +250,7 @@ def rewrite(root: AnyNode, change: Callable[[Node], Node], done: dict[Node, Node
         return results[value] if isinstance(value, Node) else value
 
     for node in distinct_nodes([root], results):
-        is_same = all(results[child] is child for child in children_of(node))
+        is_same = all(results[child] == child for child in children_of(node))
         results[node] = change(
             node if is_same else node.model_copy(update={name: replace(value) for name, value in node})
         )
@@ -227,7 +270,7 @@ def substitute(expr: Expr, new: Mapping[Any, Expr]) -> Expr:
         if part in new or not isinstance(part, Call):
             return new.get(part, part)
         if part not in done:
-            done[part] = call(part.function, *map(replace, part.args))
+            done[part] = with_args(part, tuple(map(replace, part.args)))
         return done[part]
 
     return replace(expr) if new else expr

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
-from operator import not_
+from operator import is_, not_
+from types import NoneType
 from typing import Annotated, Any, Final, Literal, Self, TypeAlias, TypeVar
 
 from pydantic import Field, model_validator
@@ -278,6 +279,7 @@ Schemas: TypeAlias = Mapping[str, Sequence[str]]
 """The column names of each table."""
 
 
+@cached_on_node
 def inputs_of(plan: Plan) -> tuple[Plan, ...]:
     """The plans that an operator reads."""
     match plan:
@@ -339,14 +341,20 @@ def with_inputs(plan: Plan, inputs: Sequence[Plan]) -> Plan:
 
 def map_expressions(node: Any, change: Callable[[Expr], Expr]) -> Any:
     """One operator, or a part of one, with each of its expressions changed."""
+    if isinstance(node, tuple):
+        parts = tuple(map_expressions(part, change) for part in node)
+        return node if all(map(is_, parts, node)) else parts
+    if isinstance(node, (str, int, NoneType)) or not isinstance(node, Node):
+        return node
     if isinstance(node, (Column, expressions.Literal, Call)):
         return change(node)
-    if isinstance(node, tuple):
-        return tuple(map_expressions(part, change) for part in node)
-    if not isinstance(node, Node):
-        return node
-    own = {name: value for name, value in node if name not in ("input", "inputs", "left", "right")}
-    return node.model_copy(update={name: map_expressions(value, change) for name, value in own.items()})
+    changed = {
+        name: mapped
+        for name, value in vars(node).items()
+        if name not in ("input", "inputs", "left", "right")
+        and (mapped := map_expressions(value, change)) is not value
+    }
+    return node.model_copy(update=changed) if changed else node
 
 
 def with_renamed_columns(node: Any, names: Mapping[str, str]) -> Any:

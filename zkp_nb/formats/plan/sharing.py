@@ -19,7 +19,9 @@ from zkp_nb.formats.plan.expressions import (
     Unsupported,
     cached_on_node,
     children_of,
+    content_text,
     distinct_nodes,
+    folded_on_nodes,
 )
 from zkp_nb.formats.plan.operators import Operator, Project, Scan
 from zkp_nb.util.shared_work import shared_by
@@ -43,35 +45,29 @@ class Extent(NamedTuple):
     depth: int
 
 
-@shared_by(tuple)
 def check_extent(roots: Sequence[Node]) -> Extent:
     """The extent of some nodes together. Raises `Unsupported` if they are too deep, or too large to print."""
-    extent = _extent_of(roots)
+    extent = _total(map(_extent_of, roots))
     if extent.depth > MAX_DEPTH:
-        raise _too_deep()
+        raise Unsupported(f"The plan nests more than {MAX_DEPTH} operators and expressions.", todo=_SPLIT)
     if extent.size > MAX_SIZE:
         for size in accumulate(map(_printed_size, roots)):
             check_size(size)
     return extent
 
 
-@cached_on_node
 def tree_size(root: Node) -> int:
     """An analysis that visits each occurrence of a shared operator must first compare this with `MAX_SIZE`."""
-    return _extent_of([root]).size
+    return _extent_of(root).size
 
 
-def _extent_of(roots: Sequence[Node]) -> Extent:
-    extents: dict[Node, Extent] = {}
-    try:
-        for node in distinct_nodes(roots):
-            below = _total(extents[child] for child in children_of(node))
-            extents[node] = Extent(below.size + _own_size(node), below.depth + 1)
-    except RecursionError:
-        raise _too_deep() from None
-    return _total(extents[root] for root in roots)
+@folded_on_nodes
+def _extent_of(node: Node, children: list[Extent]) -> Extent:
+    below = _total(children)
+    return Extent(below.size + _own_size(node), below.depth + 1)
 
 
+@cached_on_node
 def _printed_size(root: Node) -> int:
     """Its size as a tree, in which an operator that a sentence defines by name counts only once."""
     sizes: dict[Node, int] = {}
@@ -93,10 +89,6 @@ def _own_size(node: Node) -> int:
 def _total(extents: Iterable[Extent]) -> Extent:
     sizes, depths = zip(Extent(0, 0), *extents, strict=True)
     return Extent(sum(sizes), max(depths))
-
-
-def _too_deep() -> Unsupported:
-    return Unsupported(f"The plan nests more than {MAX_DEPTH} operators and expressions.", todo=_SPLIT)
 
 
 def check_size(size: int) -> None:
@@ -132,11 +124,11 @@ def to_shared(root: Node) -> list[JsonValue]:
     def write(value: Node | tuple[Node, ...] | JsonValue) -> JsonValue:
         if isinstance(value, tuple):
             return [*map(write, value)]
-        if not isinstance(value, Node):
+        if isinstance(value, str) or not isinstance(value, Node):
             return value
         if value in numbers:
             return {"ref": numbers[value]}
-        return {name: write(field) for name, field in value}
+        return {name: write(field) for name, field in vars(value).items()}
 
     for node in distinct_nodes([root]):
         # The reason of an opaque column is private, so it must not tell two of them apart either.
@@ -162,28 +154,29 @@ def from_shared(items: object, root_type: type[Node] | None = None) -> Node:
     nodes: list[Node] = []
 
     def read(value: object) -> object:
-        match value:
-            case {"ref": number}:
-                if type(number) is not int or not 0 <= number < len(nodes):
-                    raise ValueError("a reference is not to an earlier node")
-                return nodes[number]
-            case dict():
-                return {name: read(field) for name, field in value.items()}
-        return tuple(map(read, value)) if isinstance(value, list) else value
+        if isinstance(value, list):
+            return tuple(map(read, value))
+        if not isinstance(value, dict):
+            return value
+        if "ref" not in value:
+            return {name: read(field) for name, field in value.items()}
+        number = value["ref"]
+        if type(number) is not int or not 0 <= number < len(nodes):
+            raise ValueError("a reference is not to an earlier node")
+        return nodes[number]
 
     for number, item in enumerate(items, 1):
-        parse = root_type.model_validate if root_type and number == len(items) else _items().validate_python
-        nodes.append(_intern(parse(read(item))))
+        nodes.append(_parse_item(read(item), root_type if number == len(items) else None))
     check_extent(nodes[-1:])
     if to_shared(nodes[-1]) != items:
         raise ValueError("its nodes are repeated, unused, incomplete or out of order")
     return nodes[-1]
 
 
-@shared_by(lambda node: node, limit=50_000)
-def _intern(node: Node) -> Node:
-    """The first equal node of this command. A method and its receipts then share what is cached on their nodes."""
-    return node
+@shared_by(lambda fields, node_type: (content_text(fields), node_type), limit=50_000)
+def _parse_item(fields: object, node_type: type[Node] | None) -> Node:
+    """Equal items give one node, so the outputs of a method and its receipts share all that is cached on it."""
+    return node_type.model_validate(fields) if node_type else _items().validate_python(fields)
 
 
 def from_tree(fields: object, root_type: type[Node] | None = None) -> Node:

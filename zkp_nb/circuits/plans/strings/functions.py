@@ -10,6 +10,7 @@ from inspect import signature
 from typing import Final, cast
 
 from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.arity import check_arity
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.leaks import size_leak
 from zkp_nb.circuits.plans.rows import Rows
@@ -317,10 +318,7 @@ def _strptime(rows: Rows, value: Value, form: Value) -> Value:
 def _check_and_call(name: str, function: Callable[..., Value], rows: Rows, *args: Value) -> Value:
     if name in SINCE_VERSION_2 and rows.circuit.version == 1:
         raise Unsupported(f"The function {name!r} is not supported.")
-    try:
-        signature(function).bind(rows, *args)
-    except TypeError:
-        raise Unsupported(f"The function {name!r} does not take {len(args)} arguments.") from None
+    check_arity(name, function, len(args))
     return _NULL if any(each.null == ONE for each in args) else function(rows, *args)
 
 

@@ -6,6 +6,8 @@ from collections.abc import Callable, Sequence
 from math import prod
 from typing import Final
 
+import numpy as np
+
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import MANY_ROWS, Circuit, Space
 from zkp_nb.circuits.plans.constraints import Constraint, Copy, Side
@@ -13,6 +15,9 @@ from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.terms import Form, Term, Wire
 
 _INT64: Final = 2**63
+
+_SMALL_ROWS: Final = 2**16
+"""Larger tables are evaluated block by block, to stay in the processor's cache."""
 
 _FEW_ROWS: Final = 256
 """Up to here, Python integers cost less than finding out whether they are needed."""
@@ -29,7 +34,7 @@ class Witness(Circuit):
 
     def space(self, rows: int) -> Space:
         if rows not in self._spaces:
-            self._spaces[rows] = _SmallSpace(self, rows) if rows <= MANY_ROWS else Space(self, rows)
+            self._spaces[rows] = _SmallSpace(self, rows) if rows <= _SMALL_ROWS else Space(self, rows)
         return self._spaces[rows]
 
 
@@ -39,11 +44,24 @@ class _SmallSpace(Space):
     def __init__(self, circuit: Circuit, rows: int) -> None:
         super().__init__(circuit, rows)
         self._magnitudes: dict[Wire, int] = {}
+        self._values: dict[Term, Integers] = {}
 
     def bit(self, cells: Callable[[], Integers], *, proven: bool = True) -> Term:
         return super().bit(cells, proven=False)
 
     def values(self, term: Term) -> Integers:
+        if wire := term.wire:
+            cells = self.circuit.cells(wire)
+            if cells.dtype == np.int64:
+                return cells
+        if self.rows > MANY_ROWS:
+            return self._evaluate(term)
+        values = self._values.get(term)
+        if values is None:
+            values = self._values[term] = self._evaluate(term)
+        return values
+
+    def _evaluate(self, term: Term) -> Integers:
         bound = self._bound(term.linear)
         for factor, forms in term.products:
             bound += abs(factor) * prod(map(self._bound, forms))
