@@ -79,9 +79,13 @@ class Admission:
         self._probes_left = _MIN_PROBES + len(outputs)
         candidate: Admitted | None = self._candidate(case)
         while candidate:
-            candidate = self._evaluated(candidate, outputs)
             strictest_first = sorted(outputs, key=lambda output: -self._refusals_by_output[output])
-            refusing = self._first_refusing(candidate, strictest_first)
+            refusing = None
+            # A table that the strictest output refuses need not be evaluated for all.
+            for group in (strictest_first[: bool(self._refusals_by_output)], strictest_first):
+                if refusing is None:
+                    candidate = self._evaluated(candidate, group)
+                    refusing = self._first_refusing(candidate, group)
             if refusing is None:
                 break
             candidate = self._accepted_part(candidate.case, refusing)

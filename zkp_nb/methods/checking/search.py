@@ -46,9 +46,6 @@ _CASES_PER_TABLE: Final = 4
 _RUNS_PER_TABLE: Final = 1.5
 """These two limits end a search in which the method refuses most tables, or the script fails on them."""
 
-_DRAWN_TABLES: Final = 6
-"""Drawing takes most of a notebook's time, so charts are compared on the first, most varied tables only."""
-
 _MAX_LOST_RUNS: Final = 3
 _SHRINKING_SECONDS: Final = 6
 _MAX_NOTES: Final = 4
@@ -100,7 +97,7 @@ def wanted_tables(method: Method, code: Iterable[str]) -> int:
     """On how many tables each output is compared. It depends on the size of the job, and not on the machine."""
     nodes = sum(1 for template in method.outputs.values() for _ in distinct_nodes(template.plans))
     lines = [line for text in code for line in text.splitlines() if line.strip()[:1] not in ("", "#")]
-    # The runs of a script whose shown results are outputs skip most of its drawing.
+    # Where shown results are outputs, a chart counts by its plan.
     drawing = [] if method.notebook else [*filter(_DRAWS.search, lines)]
     size = nodes + _SIZE_OF_LINE * len(lines) + _SIZE_OF_DRAWING * len(drawing)
     return min(tables for least_size, tables in TABLES_BY_SIZE if size >= least_size)
@@ -116,25 +113,17 @@ class _Search:
         problems = trials.dummy_problems()
         self._differences = [Difference(output, DUMMY, cause) for output, cause in problems.items()]
         self._outcomes = {output: Counter[Outcome]() for output in method.outputs if output not in problems}
-        self._charts: dict[str, Counter[Outcome]] = {}
         self._retries = deque[Case]()
         self._skipped: dict[str, Case] = {}
         self._accepted_parts: dict[Case, Case] = {}
         self._seen = {self._fingerprint(Case())}
 
     def report(self, progress: Progress | None) -> CheckReport:
-        cases = islice(self._admitted_cases(), int(_RUNS_PER_TABLE * self._wanted))
-        for number, admitted in enumerate(cases, 1):
+        for admitted in islice(self._admitted_cases(), int(_RUNS_PER_TABLE * self._wanted)):
             if progress:
                 progress(_STAGE, self._fewest_compared(), self._wanted)
             self._compare(admitted)
-            if number == _DRAWN_TABLES:
-                charts = self._trials.stop_drawing()
-                self._charts = {name: self._outcomes.pop(name) for name in charts if name in self._outcomes}
-        outcomes = {
-            output: counts + self._admission.refusals
-            for output, counts in (self._outcomes | self._charts).items()
-        }
+        outcomes = {output: counts + self._admission.refusals for output, counts in self._outcomes.items()}
         unreached = tuple(sorted(self._trials.unreached)) if outcomes else ()
         return CheckReport(tuple(self._differences), outcomes, unreached, tuple(self._notes()))
 
@@ -213,8 +202,6 @@ class _Search:
                 f"of the {self._wanted} tables that it aims at could be compared. Other generated tables broke a "
                 "condition of the method, stopped the script or had rounding ties. More varied dummy data may help."
             )
-        if unchecked := [fence(name) for name, counts in self._charts.items() if not counts[Outcome.SAME]]:
-            yield f"The chart of {listed(first_few(unchecked, 3))} could not be compared on any generated table."
         if (failure := self._trials.dummy_run.failure) and failure.is_error and not self._differences:
             yield f"On {DUMMY}, {failure} after it has written its outputs."
         notes = [

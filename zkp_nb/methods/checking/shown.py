@@ -62,10 +62,6 @@ class ShownResults:
                 self.by_output.setdefault(output, []).append(result)
         self.layouts = {table.output: table for file in method.files for table in file.tables}
 
-    def is_only_drawn(self, output: str) -> bool:
-        """Whether only charts show an output."""
-        return {result.kind for result in self.by_output.get(output, ())} == {"chart"}
-
     def request(self) -> ShownRequest | None:
         """What a run must record."""
         statements = [
@@ -101,8 +97,6 @@ class ShownFrames:
         """
         frames = []
         for result in self._shown.by_output[output]:
-            if result.kind == "chart" and not self._run.has_drawings:
-                continue
             if self._run.statements.get(self._shown.sites[result.name].statement, True) is None:
                 pairs = self._pairs_of(result)
                 is_values = output == result.values

@@ -152,16 +152,6 @@ class Trials:
         }
         return self._run(same | calls)
 
-    def stop_drawing(self) -> list[str]:
-        """Lets later runs skip their charts, if the script works without them. Returns the outputs of charts."""
-        request = self._shown_request
-        charts = [*filter(self._shown.is_only_drawn, self._method.outputs)]
-        if request and request.draws and len(charts) < len(self._method.outputs):
-            self._shown_request = request._replace(draws=False)
-            if (failure := self._run({}).failure) and failure.is_error:
-                self._shown_request = request
-        return charts
-
     def is_shown(self, output: str) -> bool:
         """Whether it belongs to a shown result."""
         return output in self._shown.by_output

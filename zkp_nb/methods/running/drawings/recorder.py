@@ -11,7 +11,7 @@ from zkp_nb.methods.running.drawings.records import Drawing, Unreadable
 from zkp_nb.methods.running.drawings.traces import read_traces
 from zkp_nb.methods.running.drawings.vega_lite import read_specification
 
-_BOOTSTRAPS: Final = ("barplot", "lineplot", "pointplot")
+_BOOTSTRAPS: Final = ("barplot", "lineplot", "pointplot", "regplot", "lmplot")
 
 
 class DrawingRecorder:
