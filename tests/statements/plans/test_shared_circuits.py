@@ -106,6 +106,33 @@ def test_a_lie_in_a_shared_step_is_caught_although_all_outputs_follow_it(lies, v
     assert SharedForger(STACKED, sums(*values), lies).violated() == [Balance]
 
 
+def melted(count):
+    """Input n adds n to each value, and the last has a dead row."""
+    inputs = [select(T, x=call("+", X, number(shift))) for shift in range(count - 1)]
+    rows = op.Union(inputs=(*inputs, select(where(U, ">", Y, number(5)), Y)))
+    return [total(rows, X), total(rows, number(1))]
+
+
+@pytest.mark.parametrize(("count", "balances"), [(4, 1), (42, 1), (43, 2)])
+def test_a_union_stacks_many_inputs_at_once(count, balances):
+    values = [7, *(value + shift for value in (10, 20, 30) for shift in range(count - 1))]
+    circuit = SharedForger(melted(count), sums(sum(values), len(values)))
+    assert circuit.violated() == []
+    assert circuit._allocated["union"] == balances
+
+
+@pytest.mark.parametrize(
+    ("lies", "values"),
+    [
+        *(({"concat 0": {row: cell + 1}}, (197, 10)) for row, cell in [(0, 10), (3, 11), (8, 32), (10, 7)]),
+        ({"union 0": {7: 0}}, (174, 9)),
+        ({"union 0": {9: 1}, "concat 0": {9: 5}}, (201, 11)),
+    ],
+)
+def test_no_input_of_a_wide_union_can_be_changed(lies, values):
+    assert SharedForger(melted(4), sums(*values), lies).violated() == [Balance]
+
+
 def test_a_group_cannot_be_left_out_of_one_output():
     whole = table(k=[1, 2], m=[30, 30])
     assert SharedForger(BY_KEY, [whole, table(k=[1, 2], m=[1, 2])]).violated() == []

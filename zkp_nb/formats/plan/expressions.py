@@ -259,7 +259,14 @@ def rewrite(root: AnyNode, change: Callable[[Node], Node], done: dict[Node, Node
 
 def columns_of(*exprs: Expr | None) -> set[str]:
     """The names of the columns that the expressions read."""
+    if len(exprs) == 1 and exprs[0]:
+        return {*_columns_in(exprs[0])}
     return {each.name for each in walk(*filter(None, exprs)) if type(each) is Column}
+
+
+@cached_on_node
+def _columns_in(expr: Expr) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(part.name for part in walk(expr) if type(part) is Column))
 
 
 def substitute(expr: Expr, new: Mapping[Any, Expr]) -> Expr:

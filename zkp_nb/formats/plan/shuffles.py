@@ -211,6 +211,7 @@ def free_numbering_plan(table: str, position: str) -> Plan:
     return op.Project(input=in_order, columns=(op.Named(name="place", expr=Column(name=place)),))
 
 
+@shared_by()
 def is_free_numbering(plan: Plan) -> bool:
     """Whether it is a plan of `free_numbering_plan`."""
     scan = next(operators_of(plan))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final, TypeAlias
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, Expr
+from zkp_nb.formats.plan.expressions import Column, Expr, cached_on_node
 from zkp_nb.formats.plan.lineage import Lineage, Origins, Tracer
 from zkp_nb.formats.plan.operators import Measure, Plan, Schemas, operators_of
 from zkp_nb.formats.plan.positions import are_distinct, ties_are_equal, top_sort
@@ -17,6 +17,7 @@ _OF_PEERS: Final = {"count": "max", "max": "max", "min": "min"}
 """For a running measure that is monotonic, the measure that takes its value at the last of the tied rows."""
 
 
+@cached_on_node
 def number_tie_sites(plan: Plan) -> dict[Plan, int]:
     """A number for each distinct operator that can tell tied rows apart, inputs first."""
 

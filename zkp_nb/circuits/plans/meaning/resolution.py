@@ -58,20 +58,21 @@ class _Typed(NamedTuple):
     args: Sequence[_Typed] = ()
 
 
-def _plan_and_types(plan: Plan, tables: Mapping[str, DatasetRecord]) -> Hashable:
-    """All that `resolve` reads. The tables of a self-check differ in their rows, and seldom in their types."""
-    return plan, repr(
-        [
-            [(column.name, column.type) for column in tables[table].data_columns]
-            for table in op.tables_of(plan)
-        ]
+def _types_key(names: Sequence[str], tables: Mapping[str, DatasetRecord]) -> Hashable:
+    """All that `resolve` reads of its tables. Those of a self-check differ in their rows, and seldom in their types."""
+    return repr(
+        {name: [(column.name, column.type) for column in tables[name].data_columns] for name in names}
     )
 
 
-@shared_by(_plan_and_types)
+@shared_by(_types_key, limit=32)
+def _resolver_for(names: Sequence[str], tables: Mapping[str, DatasetRecord]) -> _Resolver:
+    return _Resolver(_column_types(names, tables))
+
+
 def resolve(plan: Plan, tables: Mapping[str, DatasetRecord]) -> Plan:
     """The plan with its conversions written out. Resolving that again changes nothing."""
-    resolved = _Resolver(_input_types(plan, tables)).resolve(plan)[0]
+    resolved = _resolver_for(op.tables_of(plan), tables).resolve(plan)[0]
     if resolved == plan:
         return plan
     if len(number_tie_sites(resolved)) != len(
@@ -116,28 +117,38 @@ def zoned_columns(plan: Plan, tables: Mapping[str, DatasetRecord]) -> set[int]:
 
 
 def _input_types(plan: Plan, tables: Mapping[str, DatasetRecord]) -> dict[str, Columns]:
-    types = {
+    return _column_types(op.tables_of(plan), tables)
+
+
+def _column_types(names: Sequence[str], tables: Mapping[str, DatasetRecord]) -> dict[str, Columns]:
+    return {
         table: {
             column.name: column_type(column.name, ColumnType.from_json(column.type))
             for column in tables[table].data_columns
         }
-        for table in op.tables_of(plan)
+        for table in names
     }
-    op.names_of(plan, {table: [*columns] for table, columns in types.items()})  # Refuses unknown columns.
-    return types
 
 
 class _Resolver:
-    """One pass over a plan. `partitioned` names the partitioned tables of a split plan, for `ambiguities` only."""
+    """Resolves each operator once. `partitioned` names those tables of a split plan, for `ambiguities` only."""
 
     def __init__(self, tables: Mapping[str, Columns], partitioned: Collection[str] | None = None) -> None:
         self._tables, self._partitioned = tables, partitioned
         self.ambiguities = set[str]()
         self.mixes_zones = False
+        self._resolved: dict[Plan, tuple[Plan, Columns]] = {}
 
     def resolve(self, plan: Plan) -> tuple[Plan, Columns]:
         """The resolved operator, and the types of its columns in their order."""
-        return op.fold(plan, self._resolve_operator)[plan]
+        if plan not in self._resolved:
+            schemas = {table: [*columns] for table, columns in self._tables.items()}
+            op.names_of(plan, schemas)  # Refuses unknown columns.
+            for operator in op.operators_of(plan):
+                if operator not in self._resolved:
+                    inputs = [self._resolved[source] for source in op.inputs_of(operator)]
+                    self._resolved[operator] = self._resolve_operator(operator, inputs)
+        return self._resolved[plan]
 
     def _resolve_operator(self, plan: Plan, inputs: Sequence[tuple[Plan, Columns]]) -> tuple[Plan, Columns]:
         if isinstance(plan, op.Scan):

@@ -52,18 +52,27 @@ class Work(NamedTuple):
 
 def register_totals(automaton: Automaton, steps: Steps, register: int) -> Integers:
     """The result of each run in one register, for the prover."""
-    amounts = np.array([each.amounts[register] for each in automaton.transitions], np.int64)
+    amounts = _by_step(automaton, steps, lambda transition: transition.amounts[register])
     # Sums over many runs may wrap around, which their differences undo.
-    return np.diff(np.cumsum(amounts[steps.transitions])[np.cumsum(steps.counts) - 1], prepend=0)
+    return np.diff(np.cumsum(amounts)[np.cumsum(steps.counts) - 1], prepend=0)
 
 
 def written_strings(automaton: Automaton, steps: Steps) -> list[bytes]:
     """What each run writes before the end of its string, for the prover."""
-    fields = np.array([(each.copies, each.offset) for each in automaton.transitions])[steps.transitions]
-    symbols = fields[:, 0] * steps.symbols + fields[:, 1]
+    copies = _by_step(automaton, steps, lambda transition: transition.copies)
+    symbols = copies * steps.symbols + _by_step(automaton, steps, lambda transition: transition.offset)
     data = (symbols[symbols > 0] - 1).astype(np.uint8).tobytes()
     ends = np.cumsum(symbols > 0)[np.cumsum(steps.counts) - 1].tolist()
     return [data[start:end] for start, end in zip([0, *ends], ends, strict=False)]
+
+
+def _by_step(automaton: Automaton, steps: Steps, field: Callable[[Transition], int]) -> Integers:
+    """A field of each step's transition. Most transitions are never taken."""
+    fields = np.zeros(len(automaton.transitions), np.int64)
+    fields[steps.transitions] = 1
+    taken = np.flatnonzero(fields)
+    fields[taken] = [field(automaton.transitions[number]) for number in taken.tolist()]
+    return fields[steps.transitions]
 
 
 class _Request(NamedTuple):

@@ -58,6 +58,9 @@ class Automaton(NamedTuple):
     groups: tuple[int, ...]
     transitions: tuple[Transition, ...]
 
+    def __hash__(self) -> int:
+        return hash((self.groups, len(self.transitions)))  # There can be thousands.
+
 
 class Steps(NamedTuple):
     """Runs, one after another, for the prover.

@@ -47,7 +47,9 @@ class _SmallSpace(Space):
         self._values: dict[Term, Integers] = {}
 
     def bit(self, cells: Callable[[], Integers], *, proven: bool = True) -> Term:
-        return super().bit(cells, proven=False)
+        bit = super().bit(cells, proven=False)
+        self._magnitudes.update(dict.fromkeys(bit.wires(), 1))
+        return bit
 
     def values(self, term: Term) -> Integers:
         if wire := term.wire:
@@ -84,8 +86,10 @@ class _SmallSpace(Space):
         return bound
 
     def _form_values(self, form: Form, dtype: str) -> Integers | int:
-        total: Integers | int = form[1]
-        for wire, factor in form[0]:
+        wires, constant = form
+        total: Integers | None = None
+        for wire, factor in wires:
             cells = self.circuit.cells(wire).astype(dtype, copy=False)
-            total = total + (cells if factor == 1 else factor * cells)
-        return total
+            part = cells if factor == 1 else factor * cells
+            total = part if total is None else total + part
+        return constant if total is None else total + constant if constant else total
