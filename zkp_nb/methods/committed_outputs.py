@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -16,10 +16,12 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.published import Rows
 from zkp_nb.methods.evaluation import (
     ConditionFailed,
+    LoweredPlan,
     Result,
     Tables,
-    evaluate_plans,
     instantiate_outputs,
+    read_plans,
+    result_of,
     unwrap,
 )
 from zkp_nb.methods.output_files import files_of
@@ -74,9 +76,7 @@ def commit_outputs(
     instances = instantiate_outputs(method.outputs, tables, spellings)
     plans = {name: _unless_failed(instances[name], method, name) for name in steps}
     supports = {} if is_reviewed else _support_plans(plans, tables)
-    results = evaluate_plans(
-        {plan: plan for plan in (*plans.values(), *supports.values()) if plan.columns}, tables
-    )
+    results = _evaluate(plans, supports.values(), tables, progress)
     guards = _guards_across_outputs(method, plans, tables)
     wrong_bins = {} if is_reviewed else bin_errors(method, plans, tables)
     outputs = {}
@@ -96,6 +96,21 @@ def commit_outputs(
             warnings = [*warnings, f"{fence(name)} is not the histogram that the script draws. {error.what}"]
         outputs[name] = CommittedOutput(steps[name], result, claim, own_guards, rows, labels[name], warnings)
     return outputs
+
+
+def _evaluate(
+    plans: Mapping[str, op.Project], supports: Iterable[op.Project], tables: Tables, progress: Progress | None
+) -> dict[op.Project, Result | ZkpError]:
+    computed: set[op.Project] = set()
+
+    def read(lowered: LoweredPlan) -> Result:
+        result = result_of(lowered)
+        computed.add(lowered.stated)
+        if progress:
+            progress("Computing the results", sum(plan in computed for plan in plans.values()), len(plans))
+        return result
+
+    return read_plans({plan: plan for plan in (*plans.values(), *supports) if plan.columns}, tables, read)
 
 
 def _unless_failed(entry: Reading | ZkpError, method: Method, name: str) -> Reading:

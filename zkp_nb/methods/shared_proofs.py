@@ -77,6 +77,8 @@ class Batches:
     def together(self) -> Iterator[Receipt]:
         """Yields as few receipts as the limits allow."""
         for names in _batches_of([*self._waiting], lambda name: _bytes_of(self._waiting[name]) / _MAX_BYTES):
+            if progress := self._progress_of(len(names)):
+                progress("Building the circuit", 0, 0)
             yield from share_circuits({name: self._waiting[name].claim for name in names}, self._prove_shared)
         if settings.withholds_choices():  # A conjunction of circuits cannot read a padded table.
             yield from self.separately()
@@ -110,9 +112,12 @@ class Batches:
         statement = conjunction([*statements.values()], publishes=True, shares_circuit=shares_circuit)
         with workspace.gate.releasing():
             receipt = workspace.recorder.prove_anew(statement, progress)
-        values = []
-        for output in (self._waiting[name] for name in statements):
-            opening = self._project.opening(Dataset(output.claim.output.record, receipt), progress)
+        values: list[PublishedValues] = []
+        for name in statements:
+            output = self._waiting[name]
+            opening = self._project.opening(
+                Dataset(output.claim.output.record, receipt), self._progress_of(1, len(values))
+            )
             values.append(
                 PublishedValues(
                     rows=output.rows, labels=output.labels, seed=opening.seed, proof=opening.proof
@@ -127,12 +132,12 @@ class Batches:
             del self._waiting[name]
         return replace(receipt, file=file)
 
-    def _progress_of(self, count: int) -> Progress | None:
+    def _progress_of(self, count: int, skipped: int = 0) -> Progress | None:
         """Adds to each stage which of the results it is for."""
         progress = self._progress
         if progress is None or self._total == 1:
             return progress
-        first = self._total - len(self._waiting) + 1
+        first = self._total - len(self._waiting) + skipped + 1
         results = f"results {first} to {first + count - 1}" if count > 1 else f"result {first}"
         return lambda stage, done, total: progress(f"{stage} ({results} of {self._total})", done, total)
 

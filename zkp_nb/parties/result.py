@@ -33,7 +33,9 @@ from zkp_nb.parties.register import file_result, filed_state
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.parties.sizes import check_unpacked_size
 from zkp_nb.progress import Progress, with_progress_bar
+from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.project import Project
+from zkp_nb.proving.setup_headers import holds_bases
 from zkp_nb.util.connection import current_connection, using_connection
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
@@ -104,11 +106,14 @@ def prove_result(
         method = _common_method(bundles)
         target = bundle_path(out or method.file_stem, "result")
         filed = filed_state(method)
-        stack.enter_context(
-            under_setup(bundles[0].extract(SETUP, scratch), method, progress, bundles[0].name)
-        )
+        setup = bundles[0].extract(SETUP, scratch)
+        stack.enter_context(under_setup(setup, method, progress, bundles[0].name))
         project = stack.enter_context(closing(_open_project(scratch / "project", method)))
         statements = _adopt_sources(project, method, bundles, scratch)
+        # The bases of a ceremony may have to be computed first, which needs a progress bar.
+        if isinstance(project._prover, LocalProver) and holds_bases(setup):
+            rows = max(table.record.n_rows for table in project.workspace.tables.adopted())
+            stack.enter_context(project._prover._loading_bases(rows))
         if filed:
             filed.check_current(statement_ids(statements))
         covered = handed_over_part(project, method)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import weakref
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -18,7 +19,7 @@ from zkp_nb.formats.cells.columns import CodedPart
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.protocol import CommittedTable, Task
-from zkp_nb.srs import MIN_DEPTH, check_mixed_sizes, current_srs
+from zkp_nb.srs import MIN_DEPTH, check_mixed_sizes, current_srs, table_depth
 from zkp_nb.table import Table
 from zkp_nb.util.interruption import interruptible
 from zkp_nb.util.threads import map_in_threads
@@ -52,6 +53,14 @@ class LocalProver:
         """The trusted setup, with the bases for that many lanes of a grid."""
         self._srs = current_srs(depth, lanes, progress, self._srs)
         return self._srs
+
+    @contextmanager
+    def _loading_bases(self, rows: int) -> Iterator[None]:
+        """Reads the stored bases for a table in the background. An error recurs when they are needed."""
+        depth = table_depth(rows)
+        with ThreadPoolExecutor(1) as thread:
+            thread.submit((self._srs or self.srs()).prepare, depth, Extent(depth, rows).lanes)
+            yield
 
     def verification_key(self) -> bytes:
         """The encoded verification key of the trusted setup."""
@@ -113,8 +122,13 @@ class LocalProver:
 
         with translated():
             if together:
-                with ThreadPoolExecutor(len(programs)) as threads:
-                    return tuple(threads.map(proof, count(), programs, witnesses))
+                with ThreadPoolExecutor(min(len(programs), os.cpu_count() or 1)) as threads:
+                    proofs: list[bytes] = []
+                    for finished in threads.map(proof, count(), programs, witnesses):
+                        proofs.append(finished)
+                        if progress:
+                            progress("prove", len(proofs), len(programs))
+                    return tuple(proofs)
             return tuple(map(proof, count(), programs, witnesses))
 
     def cache_depth_sums(self, task: Task) -> None:

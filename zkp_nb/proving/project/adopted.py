@@ -19,6 +19,7 @@ from zkp_nb.proving.vault import Vault
 from zkp_nb.table import ColumnType, DataFile, Table, column_of, from_frame
 from zkp_nb.table.recorded.stored import StoredReading, read_as_signed, reading_for
 from zkp_nb.util.addresses import redacted, scheme_of
+from zkp_nb.util.shared_work import shared_by
 from zkp_nb.verification.auditing.versions import split_version
 
 _NOTE: Final = "adopted "
@@ -147,6 +148,11 @@ class AdoptedTable(Frozen):
         return ColumnType.from_json(next(types, self.record.columns[[*self.digests].index(name)].type))
 
 
+@shared_by()
+def _parse_note(note: str) -> AdoptedTable:
+    return AdoptedTable.model_validate_json(note)
+
+
 class AdoptedTables:
     """The tables that a project has adopted so far, the newest first.
 
@@ -160,7 +166,7 @@ class AdoptedTables:
 
     def __init__(self, vault: Vault, loaded: Container[str], srs_id: Callable[[], str]) -> None:
         self._vault, self._loaded, self._srs_id = vault, loaded, srs_id
-        self._tables = [*map(AdoptedTable.model_validate_json, vault.notes(_NOTE))]
+        self._tables = [*map(_parse_note, vault.notes(_NOTE))]
         self.names = {adopted.record.id: adopted.record.name for adopted in self._tables}
 
     def __iter__(self) -> Iterator[AdoptedTable]:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+import os
+from collections.abc import Hashable, Mapping
 from dataclasses import fields, replace
 from pathlib import Path
 from typing import Any, Final
@@ -20,6 +21,7 @@ from zkp_nb.table.readers.options import Expected, Reading
 from zkp_nb.table.recorded.columns import committable_part, names_in
 from zkp_nb.table.recorded.names import format_suffix
 from zkp_nb.util.addresses import scheme_of
+from zkp_nb.util.shared_work import shared_by
 from zkp_nb.util.text import printable
 
 _OPTIONS: Final = frozenset(option.name for option in fields(DataFile)[1:] if option.repr)
@@ -117,6 +119,16 @@ def reading_for(file: DataFile, stored: StoredReading | None) -> StoredReading:
     )
 
 
+def _state_of(file: DataFile, record: DatasetRecord, stored: StoredReading | None) -> Hashable:
+    if not os.path.isfile(file.path):
+        return object()
+    status = os.stat(file.path)
+    reading = reading_for(file, stored).model_dump_json()
+    return os.path.abspath(file.path), status.st_mtime_ns, status.st_size, record.id, reading
+
+
+# A file is read to adopt it and again to prove from it, and a workbook takes seconds.
+@shared_by(_state_of, limit=16)
 def read_as_signed(file: DataFile, record: DatasetRecord, stored: StoredReading | None) -> object:
     """The frame of a signed file."""
     reading = reading_for(file, stored)

@@ -10,7 +10,7 @@ from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, TooNarrow
 from zkp_nb.circuits.plans.conditions import UnmetCondition
 from zkp_nb.circuits.plans.relation import Relation
 from zkp_nb.circuits.plans.shared.steps import SharedSteps
-from zkp_nb.errors import StatementError, ZkpError
+from zkp_nb.errors import ProvingInterrupted, StatementError, ZkpError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import has_one_row
 from zkp_nb.formats.plan.expressions import TRUE, Call, cached_on_node, columns_of, conjuncts
@@ -97,6 +97,8 @@ def read_witnesses(
         for plan, member in zip(group, evaluator.members, strict=True):
             try:
                 yield read(LoweredPlan(plan, member.plan, evaluator.rows_of(member), evaluator))
+            except ProvingInterrupted:
+                raise
             except ZkpError as error:
                 yield error
 
