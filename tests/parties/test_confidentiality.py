@@ -79,16 +79,15 @@ def test_a_correction_is_encrypted_to_the_earlier_recipients(job):
         assert b"Lovelace" in pyrage.decrypt(corrected.path.read_bytes(), [analyst])
 
 
-def test_without_recorded_recipients_the_earlier_file_tells_of_its_encryption(job):
-    first = zkp.make_handover(PAYROLL, job.agreement, to=zkp.encryption_key())
+def test_without_recorded_recipients_a_plain_correction_warns(job):
+    zkp.make_handover(PAYROLL, job.agreement, to=zkp.encryption_key())
     (recipients,) = Path("custodian/handovers").glob("*.recipients")
     recipients.unlink()  # Earlier releases wrote none.
     raised = PAYROLL.assign(pay=PAYROLL.pay + 1)
-    for out in None, "renamed":
-        with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
-            zkp.make_handover(raised, job.agreement, correction="A rise", out=out)
-    first.path.unlink()
-    assert "no record of whether" in zkp.make_handover(raised, job.agreement, correction="A rise").notes[0]
+    with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
+        zkp.make_handover(raised, job.agreement, correction="A rise")
+    renamed = zkp.make_handover(raised, job.agreement, correction="A rise", out="renamed")
+    assert "no record of whether" in renamed.notes[0]
 
 
 def test_the_analyst_counts_small_cells_if_a_handover_has_no_review(job):

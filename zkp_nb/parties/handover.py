@@ -29,7 +29,11 @@ from zkp_nb.parties.custody.corrections import record_path
 from zkp_nb.parties.custody.driver import HandoverOptions, hand_over
 from zkp_nb.parties.custody.preview import HandoverPreview
 from zkp_nb.parties.custody.questions import may_ask, print_findings
-from zkp_nb.parties.custody.recipients import check_plain_correction, earlier_recipients, remember_recipients
+from zkp_nb.parties.custody.recipients import (
+    earlier_recipients,
+    plain_correction_warnings,
+    remember_recipients,
+)
 from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path, restored_on_failure
 from zkp_nb.parties.encryption import check_stays_encrypted, parse_recipients, write_encrypted
 from zkp_nb.parties.register import filed_state, offer_to_unpublish
@@ -220,7 +224,7 @@ def write_handover(
             target = target or bundle_path(default_name(files[0]), "handover")
             check_stays_encrypted(target, recipients)
             is_plain_correction = options.correction and not recipients
-            warnings = [*check_plain_correction(replaced, target.parent)] if is_plain_correction else []
+            warnings = [*plain_correction_warnings(replaced)] if is_plain_correction else []
             sources = [(file, name) for file, (name, _) in zip(files, named, strict=True)]
             outcome = hand_over(
                 opened, sources, method, options, progress, own_sources=own_sources, filed=filed

@@ -10,12 +10,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
-from zkp_nb.formats.bundles import BundleError, is_encrypted
+from zkp_nb.formats.bundles import BundleError
 from zkp_nb.util.files import write_private
 
 _SUFFIX: Final = ".recipients"
 _ADD_KEY: Final = "Add --to KEY with the analyst's key (to= in Python)."
-_WRITING_SECONDS: Final = 600
 
 
 def remember_recipients(records: Iterable[Path], keys: Sequence[str]) -> None:
@@ -43,21 +42,9 @@ def earlier_recipients(records: Iterable[Path]) -> list[str]:
     return common
 
 
-def check_plain_correction(records: Iterable[Path], folder: Path) -> Iterator[str]:
-    """Yields a warning if nothing tells whether the earlier handover was encrypted.
-
-    Raises:
-        BundleError: its recipients were not stored, but its file is in the folder and is encrypted.
-    """
-    unknown = [record for record in records if not record.with_suffix(_SUFFIX).exists()]
-    files = [_file_written_with(record, folder) for record in unknown]
-    for file in files:
-        if file and is_encrypted(file):
-            raise BundleError(
-                f"{file} is encrypted to a key that was not recorded, but its correction is not. Nothing was signed.",
-                todo=f"{_ADD_KEY} For a correction without encryption, move {file} away first.",
-            )
-    if None in files:
+def plain_correction_warnings(records: Iterable[Path]) -> Iterator[str]:
+    """Yields a warning if nothing tells whether the earlier handover was encrypted."""
+    if not all(record.with_suffix(_SUFFIX).exists() for record in records):
         yield (
             "This correction is not encrypted, and there is no record of whether the earlier handover was. "
             "If it was, repeat this with --to KEY (to= in Python) before you send the file."
@@ -72,13 +59,3 @@ def _stored_keys(record: Path) -> list[str]:
         return []
     except OSError as error:
         raise BundleError(f"{path} cannot be read.", why=f"{error.strerror}.", todo=_ADD_KEY) from None
-
-
-def _file_written_with(record: Path, folder: Path) -> Path | None:
-    """A handover's file is written right after its record."""
-    if not record.exists():
-        return None
-    signed = record.stat().st_mtime
-    delays = {file: file.stat().st_mtime - signed for file in folder.glob("*.handover") if file.is_file()}
-    candidates = [file for file, delay in delays.items() if 0 <= delay <= _WRITING_SECONDS]
-    return min(candidates, key=delays.__getitem__, default=None)
