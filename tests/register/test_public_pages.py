@@ -36,15 +36,6 @@ def file_result_of(job, server, cells, real):
     return agreement
 
 
-def test_a_program_without_a_token_downloads_a_result_that_gives_nobody_away(job, server):
-    real = staff(12, seed=3).assign(sex=[*"FM"] * 6, pay=lambda table: table.pay * 1001)
-    agreement = file_result_of(job, server, WRITTEN[:1], real)
-    public = server.anyone.get(agreement.method.page).text.replace(",", "")
-    assert str(real.pay[real.sex == "F"].sum()) not in public
-    download = server.anyone.get(f"{agreement.method.page}/2.result").content
-    assert zkp.check_result(download, agreement.id, online=True).status == "confirmed"
-
-
 def test_a_few_results_on_many_rows_are_proven_for_the_servers_log(job, server):
     agreement = file_result_of(job, server, ["df.pay.sum()", "df.age.sum()"], staff(1001))
     assert server.anyone.get(f"{agreement.method.page}/2.result").is_success
@@ -70,8 +61,12 @@ def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, c
     assert str(real.pay[real.sex == "F"].sum()) in public
     assert "has not cleared this result" in public
     assert not any(name in private + public for name in real.name)
-    assert server.anyone.get(f"{page}/2.result").status_code == 401
-    assert server.client.get(f"{page}/2.result").status_code == 200
+    assert ">The result</a>" in private
+    assert ">The result</a>" not in public
+    for_page = {"Zkp-For-Page": "1"}
+    assert server.anyone.get(f"{page}/2.result", headers=for_page).status_code == 401
+    assert server.client.get(f"{page}/2.result", headers=for_page).status_code == 200
+    assert server.anyone.get(f"{page}/2.result").status_code == 200  # Released programs rely on it.
     assert server.anyone.get("/api/v1/tile/entries/000.p/1").status_code == 401
 
 

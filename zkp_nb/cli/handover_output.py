@@ -122,14 +122,7 @@ def _review_advice(decision: Decision, *, is_signed: bool) -> Iterator[str]:
 def _register_clause(decision: Decision) -> str:
     if not decision.unaccepted:
         return ""
-    sources = decision.standing or decision.method.sources
-    needs_token = any(decision.lists_for(source).needs_token for source in sources)
-    access = (
-        "and their file needs a token"
-        if needs_token
-        else "but an open register lets anyone download their file"
-    )
-    return f". The register's public pages omit them, {access}"
+    return ". The register's public pages omit them, but an open register lets anyone download their file"
 
 
 def _print_statements(handover: HandoverFile, *, details: bool) -> None:

@@ -97,7 +97,6 @@ class HandoverStatement(Document):
         left_out: the shown results of the method that no result from this table may have.
         unaccepted: the results that a register must keep off its public pages, since the custodian has not
             accepted a finding of the review on them.
-        needs_token: one of those gives away a single person, so a register must not serve the file to the public.
     """
 
     dataset: str
@@ -119,12 +118,9 @@ class HandoverStatement(Document):
     unaccepted: tuple[_ResultName, ...] = Field(
         default=(), max_length=10_000, exclude_if=lambda results: not results
     )
-    needs_token: bool = Field(default=False, exclude_if=lambda is_needed: not is_needed)
 
     @model_validator(mode="after")
     def _check_results(self) -> Self:
-        if self.needs_token and not self.unaccepted:
-            raise NoteError("A handover that restricts a result file must name the results at fault.")
         if (self.left_out or self.unaccepted) and not self.method:
             raise NoteError("A handover that lists results must name their method.")
         if len({item.result for item in self.left_out}) < len(self.left_out):
@@ -155,7 +151,6 @@ class HandoverStatement(Document):
         accepted: Sequence[AcceptedFinding] = (),
         left_out: Sequence[LeftOut] = (),
         unaccepted: Sequence[str] = (),
-        needs_token: bool = False,
     ) -> HandoverStatement:
         """Signs it now."""
         unsigned = cls(
@@ -172,7 +167,6 @@ class HandoverStatement(Document):
             accepted=tuple(accepted),
             left_out=tuple(left_out),
             unaccepted=tuple(unaccepted),
-            needs_token=needs_token,
         )
         signature = base64.b64encode(signer.private.sign(unsigned._message())).decode()
         return unsigned.model_copy(update={"signature": signature})

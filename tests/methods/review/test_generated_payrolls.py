@@ -142,6 +142,8 @@ def test_nothing_personal_reaches_an_open_register(method, tmp_path, monkeypatch
             assert personal_values(payroll, numbers_in(private))
             assert not personal_values(payroll, numbers_in(public))
             assert payroll.pay[payroll.sex == "F"].sum() in numbers_in(public)
-            assert server.anyone.get(f"{page}/latest.result").status_code == 401
+            assert (
+                server.anyone.get(f"{page}/latest.result", headers={"Zkp-For-Page": "1"}).status_code == 401
+            )
             everything = f"{tables} {checked.to_json()} {private} {public}"
             assert not any(name in everything for name in payroll.who)

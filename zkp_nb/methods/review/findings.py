@@ -29,7 +29,6 @@ class ReviewFinding:
         sentence: it holds no value or label of the data.
         places: the first of the figures, with their labels.
         others: for a difference, the results that have the other figure.
-        is_personal: a name or one person's value can be read or calculated from the result.
     """
 
     kind: Kind
@@ -37,7 +36,6 @@ class ReviewFinding:
     sentence: str
     places: tuple[str, ...] = field(default=(), repr=False)
     others: tuple[str, ...] = field(default=(), repr=False)
-    is_personal: bool = field(default=True, repr=False)
 
     @property
     def name(self) -> str:
@@ -82,14 +80,12 @@ def figure_findings(
                 f"{len(people):,} figures about fewer than {threshold} people, "
                 f"the smallest about {_people_text(min(people))}"
             )
-        yield ReviewFinding(
-            "small-group", result, f"{fence(result)} has {figures}.", places, is_personal=1 in people
-        )
+        yield ReviewFinding("small-group", result, f"{fence(result)} has {figures}.", places)
     elif places := tuple(islice(empty_cells, _MAX_PLACES)):
         sentence = (
             f"{fence(result)} has a cell with nobody in it, which tells something about everyone in its row."
         )
-        yield ReviewFinding("small-group", result, sentence, places, is_personal=False)
+        yield ReviewFinding("small-group", result, sentence, places)
 
     holders, places = find(Figures.extremes)
     dominated, dominated_places = find(Figures.dominated_cells)
@@ -124,7 +120,7 @@ def unreviewed_finding(result: str, missing: Sequence[str], *, is_suspect: bool)
     if is_suspect:
         sentence = f"{fence(result)} listed individuals in the dummy data, and {cause}."
         return ReviewFinding("single-people", result, sentence)
-    return ReviewFinding("unreviewed", result, f"{fence(result)} {cause}.", is_personal=False)
+    return ReviewFinding("unreviewed", result, f"{fence(result)} {cause}.")
 
 
 def _people_text(count: int) -> str:

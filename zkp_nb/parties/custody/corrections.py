@@ -38,12 +38,11 @@ class ResultLists(NamedTuple):
 
     left_out: tuple[LeftOut, ...] = ()
     unaccepted: tuple[str, ...] = ()
-    needs_token: bool = False
 
     @classmethod
     def of(cls, statement: HandoverStatement) -> ResultLists:
         """Those of a signed statement."""
-        return cls(statement.left_out, statement.unaccepted, statement.needs_token)
+        return cls(statement.left_out, statement.unaccepted)
 
 
 class _Signed(Document):

@@ -99,7 +99,6 @@ class Decision:
                 LeftOut(result=name, reason=reason) for name, reason in self.left_out.items() if name in own
             ),
             unaccepted,
-            any(finding.is_personal and finding.result in unaccepted for finding in self.open_findings),
         )
 
     def unused_acceptances(self) -> list[str]:

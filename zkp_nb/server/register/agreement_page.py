@@ -118,8 +118,8 @@ class AgreementPage:
         ]
 
     def _restriction(self, entry: RegisterEntry) -> str:
-        why = self._register.restriction(self._state, entry)
-        return f"{why} Its file needs a token from the register's operator." if why else ""
+        why = self._register.restriction(self._state, entry, is_for_page=True)
+        return f"{why} Viewing all of it here needs a token from the register's operator." if why else ""
 
     def _standing(self) -> Element:
         current = self._state.result
@@ -133,7 +133,7 @@ class AgreementPage:
                 content.append(element("p", prose(f"{fence(source)} was corrected: {fence(reason)}")))
         if current and (restriction := self._restriction(current)):
             content.append(element("p", restriction))
-        if current and not self._hidden:
+        if current:
             button = element(
                 "a", "Check this result in your browser", href=self._check_link(current), class_="zkp-button"
             )
@@ -165,15 +165,20 @@ class AgreementPage:
             elif entry is self._state.result:
                 text.append(" It is the current result.")
             elif isinstance(entry.event, ResultEvent):
-                text += [
-                    " It is no longer current. ",
-                    element("a", "Download it", href=_result_path(entry)),
-                    " or ",
-                    element("a", "check it", href=self._check_link(entry)),
-                    f". {self._restriction(entry)}".rstrip(),
-                ]
+                text += [" It is no longer current. ", self._earlier_links(entry)]
             rows.append((element("time", minute_text(entry.time)), text))
         return table("", (), rows, "zkp-ruled")
+
+    def _earlier_links(self, entry: RegisterEntry) -> Content:
+        restriction = self._restriction(entry)
+        if restriction and self._register.is_anonymous:
+            return [element("a", "Check it", href=self._check_link(entry)), f". {restriction}"]
+        return [
+            element("a", "Download it", href=_result_path(entry)),
+            " or ",
+            element("a", "check it", href=self._check_link(entry)),
+            f". {restriction}".rstrip(),
+        ]
 
     def _files(self) -> Element:
         reference = self._row.reference
@@ -181,7 +186,7 @@ class AgreementPage:
             ("The method", f"{reference}/method", ", for `zkp method show`"),
             ("The signed history", f"{reference}/history", ", for `zkp log --audit`"),
         ]
-        if self._state.result:
+        if self._state.result and not self._hidden:
             links.insert(
                 0, ("The result", _result_path(self._state.result), " with its proofs, for `zkp check`")
             )

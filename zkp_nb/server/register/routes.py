@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Coroutine
+from functools import partial
 from typing import Annotated, Any
 from urllib.parse import quote
 
@@ -140,10 +141,9 @@ async def download_result(
     event = state.entries[position].event if 0 <= position < len(state.entries) else None
     if not isinstance(event, ResultEvent):
         raise Problem("not-found", "The agreement has no such result.")
-    if register.is_anonymous and (
-        why := await node.work(register.restriction, state, state.entries[position])
-    ):
-        raise token_needed(f"{why} Its file needs a token with the role reader.")
+    restriction = partial(register.restriction, is_for_page="Zkp-For-Page" in request.headers)
+    if register.is_anonymous and (why := await node.work(restriction, state, state.entries[position])):
+        raise token_needed(f"{why} It needs a token with the role reader.")
     content = await node.work(register.stored_file, event.file)
     history = await node.work(register.history, reference)
     return _download(await node.work(with_history, content, history.canonical()), state.agreement, "result")

@@ -73,16 +73,20 @@ class Register:
             raise Problem("not-found", "This register does not hold that agreement.")
         return AgreementState(entries.values())
 
-    def restriction(self, state: AgreementState, entry: RegisterEntry) -> str:
-        """Why only a reader with a token gets the file of a result; "" if anyone who sees the register does."""
+    def restriction(self, state: AgreementState, entry: RegisterEntry, *, is_for_page: bool) -> str:
+        """Why only a reader with a token gets a result; "" if anyone who sees the register does.
+
+        Programs rely on downloading every published result, so unaccepted findings restrict only the pages.
+        """
         assert isinstance(entry.event, ResultEvent)
         with self.tables() as tables:
             if tables.is_unpublished(entry.agreement, entry.position):
                 return "The custodian took this result off the public pages."
         events = (earlier.event for earlier in state.entries)
         statements = (event.statement for event in events if isinstance(event, HandoverEvent))
-        if any(statement.needs_token and statement.id in entry.event.handovers for statement in statements):
-            return "The custodian has not accepted that this result tells of a single person."
+        unaccepted = {statement.id for statement in statements if statement.unaccepted}
+        if is_for_page and unaccepted.intersection(entry.event.handovers):
+            return "The custodian has not accepted the privacy findings on this result."
         return ""
 
     def unpublish(self, request: UnpublishRequest, subject: str) -> None:

@@ -241,7 +241,8 @@ if (embedded.size > 0) take("received", []);
 async function takeLinkedResult(path) {
   try {
     if (!/^[0-9a-f]{40}\/(\d+|latest)\.result$/.test(path)) throw new Error("the link is incomplete");
-    const response = await fetch(new URL(path, register));
+    const response = await fetch(new URL(path, register), { headers: { "Zkp-For-Page": "1" } });
+    if (response.status === 401) throw new Error("it needs a token from the register's operator");
     if (!response.ok) throw new Error(`it answers with the status ${response.status}`);
     const name = decodeURIComponent(response.headers.get("Content-Disposition").split("''").pop());
     const file = new File([await response.blob()], name);
