@@ -2,9 +2,11 @@
 
 import pytest
 
+from tests.methods.shown.notebooks import staff
 from tests.page.reader import PATIENCE, check, verdicts
 from tests.parties.conftest import repack
 from tests.register.conftest import REASON, TOKEN
+from tests.register.test_public_pages import WRITTEN, file_result_of
 
 pytestmark = pytest.mark.slow("page")
 
@@ -61,3 +63,13 @@ def test_a_link_carries_the_id_in_a_private_register(job, server, page, request)
     assert verdicts(page) == ["confirmed"]
     assert page.inner_text(".zkp-banner").startswith("✓ Confirmed.")
     assert "as reliable as the link's sender" in page.inner_text(".zkp-banner")
+
+
+def test_the_check_shows_the_public_no_unaccepted_figure(job, server, browser):
+    real = staff(42, seed=3)
+    method = file_result_of(job, server, WRITTEN, real).method
+    # Without any credentials, the browser would wait at its prompt.
+    with browser.new_page(http_credentials={"username": "anyone", "password": "wrong"}) as tab:
+        tab.set_default_timeout(PATIENCE)
+        tab.goto(f"{server.url}/register/check#result={method.reference}/latest.result")
+        assert "needs a token" in tab.inner_text(".zkp-banner")
