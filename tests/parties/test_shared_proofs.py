@@ -154,7 +154,11 @@ def test_an_interrupted_run_is_resumed(result, monkeypatch):
     Path("again.result.partial/damaged.finished").write_bytes(kept[:-9])
     Path("again.result.partial/other.finished").write_bytes(members_of("total.result")["files/total.csv.zkp"])
     said = []
-    resumed = zkp.prove_result("many.handover", out="again", announce=said.append)
+    stages = []
+    resumed = zkp.prove_result(
+        "many.handover", out="again", announce=said.append, progress=lambda *report: stages.append(report)
+    )
+    assert {("Computing the results", done, 8) for done in range(2, 9)} <= {*stages}  # Two are equal.
     assert said[0] == "Resuming with the proofs of 5 of 8 results."
     assert members_of(resumed)[RECEIPT].strip() == kept.strip()
     assert zkp.check_result(resumed, "many.agreement").status == "confirmed"

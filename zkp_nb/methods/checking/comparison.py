@@ -175,10 +175,12 @@ def with_text_like(result: Result, frame: object) -> object:
         for number, name in enumerate(column_names(table))
         if name in texts and not all(isinstance(cell, str) for cell in table.iloc[:, number].dropna())
     ]
+    if not numbers:
+        return frame
     table = table.copy()
     for number in numbers:
         table.isetitem(number, table.iloc[:, number].astype(object).map(str, na_action="ignore").array)
-    return table if numbers else frame
+    return table
 
 
 def find_mismatches(result: Result, written: Table, tolerance: float = TOLERANCE) -> Iterator[Mismatch]:

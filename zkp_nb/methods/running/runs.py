@@ -25,6 +25,9 @@ _ENVIRONMENT: Final = {
 }  # fmt: skip
 _EXIT_SECONDS: Final = 10
 
+_START: Final = f"import gc, runpy; gc.set_threshold(50_000); runpy.run_module('{__package__}.worker', run_name='__main__')"
+"""At the default threshold, collecting garbage takes a seventh of the imports."""
+
 
 @dataclass(frozen=True)
 class Request:
@@ -118,7 +121,7 @@ class Worker:
     def _start(self) -> subprocess.Popen[bytes]:
         with self._errors.open("wb") as errors:
             return subprocess.Popen(
-                [sys.executable, "-P", "-m", f"{__package__}.worker", self.scratch],
+                [sys.executable, "-P", "-c", _START, self.scratch],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors,
                 env=os.environ | _ENVIRONMENT | {"ZKP_NB_PROJECT": str(self.scratch / "project")},
             )  # fmt: skip

@@ -81,7 +81,7 @@ class ShownCapture:
         is_local: Callable[[str], bool],
         describe: Callable[[BaseException], Failure],
     ) -> None:
-        self.run = ShownRun(has_drawings=request.draws, rendered=PictureRecorder(request.pictured))
+        self.run = ShownRun(rendered=PictureRecorder(request.pictured))
         self._folder = folder
         self._request = request
         self._last = request.last

@@ -63,6 +63,5 @@ class ShownRun:
 
     showings: dict[ShownSite, list[RealShowing]] = field(default_factory=dict)
     statements: dict[Location, Failure | None] = field(default_factory=dict)
-    has_drawings: bool = False
     first_tie: int = sys.maxsize
     rendered: PictureRecorder = field(default_factory=PictureRecorder)

@@ -127,6 +127,8 @@ def _values_mostly_overlap(column: Column, other: Column) -> bool:
     ours, theirs = _cached_string_profile(column), _cached_string_profile(other)
     if len(ours.heads) > len(theirs.heads):
         ours, theirs = theirs, ours
+    if len(theirs.heads) <= 1024:
+        return 0 < len(ours.sample) <= 2 * len({*ours.sample.tolist()}.intersection(theirs.heads.tolist()))
     # A table of 16 bits rules out nearly all of a million heads, ten times faster than a search.
     may_occur = np.zeros(2**16, np.bool_)
     may_occur[ours.sample.astype(np.uint16)] = True
