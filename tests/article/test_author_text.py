@@ -28,6 +28,8 @@ def html_of(source):
         ("<sub><sup><sub>a", "<p><sub>a</sub></p>"),
         (r"$\!\!a\!\!b$", "<code>"),
         ("10\u202f000", "10 000"),
+        (r"$\text{if } x$", "if\xa0</mtext>"),
+        (r"$\log y$", "log</mo>"),
     ],
 )
 def test_ordinary_text_is_rendered(source, expected):

@@ -183,3 +183,8 @@ def test_any_table_gives_a_valid_image_or_none(mark, rows, is_log, is_horizontal
     for image in images:
         for node in Picture(image).root.iter():
             assert not re.search("nan|inf", "".join(node.attrib.values()))
+
+
+def test_a_legend_spells_out_a_heading_of_several_levels():
+    chart = chart_of("bar", [("a", 1, 2)], ["('pay', 'F')", "('pay', 'M')"], is_wide=True)
+    assert {"pay, F", "pay, M"} <= {text.text for text in Picture(chart_images(chart)[0]).all("text")}

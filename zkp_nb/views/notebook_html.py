@@ -19,7 +19,7 @@ _STYLES: Final = {
     ".zkp-banner-draft": "border: 4px double #0e7490; background-color: rgba(14,116,144,0.1)",
     ".zkp-trust": "margin: 0px 0px 6px 0px",
     ".zkp-warning": "border-left: 3px solid #bf8700; padding-left: 8px",
-    ".zkp-shown": "margin: 4px 0px; padding-left: 12px; overflow: hidden",
+    ".zkp-shown": "margin: 8px 0px; padding-left: 12px; overflow: hidden",
     ".zkp-shown-confirmed": "border-left: 2px solid #2da44e",
     ".zkp-shown-vouched": "border-left: 2px solid #4184e4",
     ".zkp-shown-draft": "border-left: 2px solid #0e7490",
@@ -34,7 +34,7 @@ _STYLES: Final = {
     ".zkp-author": "overflow-x: auto; overflow-y: hidden",
     ".zkp-printed": "opacity: 0.75",
     ".zkp-scroll": "overflow-x: auto",
-    "pre": "margin: 4px 0px; white-space: pre-wrap",
+    "pre": "margin: 4px 0px; font-family: monospace; white-space: pre-wrap",
     "table": "margin: 4px 0px; table-layout: auto",
     "summary": "font-size: 12px; cursor: pointer",
     "blockquote": "border-width: 0px; font-style: italic",  # A rule at the side is ours.

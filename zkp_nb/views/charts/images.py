@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import math
+import re
 from dataclasses import replace
 from typing import Final
 
@@ -17,6 +18,7 @@ _NARROW: Final = 330
 _BY_WIDTH: Final = "@media(max-width:500px){#wide{display:none}#narrow{display:inline}}"
 """An image holds a layout for phones too, since an untrusted notebook cannot choose between two images."""
 
+_LEVELS: Final = re.compile(r"\('([^']*(?:', '[^']*)+)'\)")
 _TITLE_SCALE: Final = 1.34
 _KINDS: Final = {"histogram": "Histogram", "box": "Box plot", "heatmap": "Heat map", "point": "Scatter plot"}
 
@@ -32,12 +34,17 @@ def chart_images(chart: ShownChart) -> list[Element]:
     if all(None in point.values for point in chart.points):
         return []
     chart = replace(
-        chart, categories=[*map(one_line, chart.categories)], series=[*map(one_line, chart.series)]
+        chart, categories=[*map(one_line, chart.categories)], series=[*map(_series_name, chart.series)]
     )
     try:
         return [_panel_image(chart, panel) for panel in range(len(chart.panels))]
     except (ValueError, ArithmeticError):
         return []
+
+
+def _series_name(heading: str) -> str:
+    """A heading of several levels is stored as `('pay', 'F')`, and drawn as `pay, F`."""
+    return _LEVELS.sub(lambda levels: levels[1].replace("', '", ", "), one_line(heading))
 
 
 def _panel_image(chart: ShownChart, panel: int) -> Element:

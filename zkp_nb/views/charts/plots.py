@@ -122,7 +122,7 @@ def _legend(chart: ShownChart, width: int) -> Drawing:
         return Drawing([], 0)
     _check_keys(len(chart.series))
     title = one_line(chart.description.series.title)
-    lines = wrapped(f"{title}:", width - 10, 3) if title else []
+    lines = wrapped(title if title.endswith(("?", ":")) else f"{title}:", width - 10, 3) if title else []
     shapes = [text(line, 2, 10 + row * LINE_HEIGHT, "start") for row, line in enumerate(lines)]
     x = text_width(lines[-1]) + 12 if lines else 2
     y = 10 + max(len(lines) - 1, 0) * LINE_HEIGHT
