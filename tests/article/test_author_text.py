@@ -28,7 +28,7 @@ def html_of(source):
         ("<sub><sup><sub>a", "<p><sub>a</sub></p>"),
         (r"$\!\!a\!\!b$", "<code>"),
         ("10\u202f000", "10 000"),
-        (r"$\text{if } x$", "if\xa0</mtext>"),
+        (r"$\text{if } x$", "if</mtext><mspace"),
         (r"$\log y$", "log</mo>"),
     ],
 )

@@ -98,9 +98,13 @@ def _rebuilt(node: ElementTree.Element, depth: int) -> Element:
     text = safe_line(re.sub(r"\s", " ", unescape(node.text or "")))
     if node.tag == "mtext":
         text = re.sub(r"\\([$%#&_])", r"\1", text)
-        text = text.replace(" ", "\xa0")  # Browsers drop plain spaces at its ends.
     attributes = {name: value for name, value in node.attrib.items() if name in _ATTRIBUTES}
     children = [_rebuilt(child, depth + 1) for child in node]
+    if node.tag == "mtext" and text != text.strip():  # Browsers drop these spaces.
+        before, after = (
+            element("mspace", width="0.3em") if end == " " else None for end in (text[0], text[-1])
+        )
+        return element("mrow", before, element("mtext", text.strip(), **attributes), after)
     if node.tag == "mi" and len(text) > 1:  # TeX sets a name such as `log` apart from its argument.
         return element("mo", text, lspace="0.1em", rspace="0.17em")
     return element(node.tag if node.tag in _TAGS else "mrow", text, children, **attributes)
