@@ -115,6 +115,11 @@ class _Call:
         """The rows of its traces. One without a position still counts for the order of these."""
         levels = {**self.levels}
         measured = levels.get("y" if axis == "x" else "x")
+        if self.wide and self._orders.keys() & {"variable", *self.table.columns.names}:
+            refuse_option("category_orders")
+        facets = [levels[name].col.expr for name in ("facet_row", "facet_col") if name in levels]
+        if len({*facets}) < len(facets):
+            refuse_option("facet_col")
         if color := levels.get("color"):
             is_scale = has_color_scale and is_number(color.col)
             repeated = [levels.get(axis), measured if is_scale else None]
