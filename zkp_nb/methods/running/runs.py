@@ -25,7 +25,10 @@ _ENVIRONMENT: Final = {
 }  # fmt: skip
 _EXIT_SECONDS: Final = 10
 
-_START: Final = f"import gc, runpy; gc.set_threshold(50_000); runpy.run_module('{__package__}.worker', run_name='__main__')"
+_START: Final = (
+    "import gc, runpy; gc.set_threshold(50_000); "
+    f"runpy.run_module('{__package__}.worker', run_name='__main__')"
+)
 """At the default threshold, collecting garbage takes a seventh of the imports."""
 
 
