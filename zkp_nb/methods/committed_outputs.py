@@ -93,7 +93,7 @@ def commit_outputs(
             # Nothing can be left out now, and a job that an earlier release agreed must go on.
             if method.version > 3:
                 raise unmet_condition_error(name, error.what)
-            warnings = [*warnings, f"{fence(name)} is not the histogram that the script draws. {error.what}"]
+            warnings = (*warnings, f"{fence(name)} is not the histogram that the script draws. {error.what}")
         outputs[name] = CommittedOutput(steps[name], result, claim, own_guards, rows, labels[name], warnings)
     return outputs
 

@@ -80,5 +80,7 @@ def test_the_job_goes_on(tmp_path, monkeypatch, cells):
     agreement = zkp.agree("job.ipynb", by="Reader", custodians=key, rows=200, check=False)
     TENTHS.to_csv("staff.csv", index=False)
     result = zkp.prove_result(zkp.make_handover("staff.csv", agreement))
-    assert zkp.check_result(result, agreement.id).status == "confirmed"
+    checked = zkp.check_result(result, agreement.id)
+    assert checked.status == "confirmed"
+    assert checked.summary.startswith("No figures" if cells == [UNKNOWN_CHART] else "Confirmed")
     assert "cell_2" not in result.tables

@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
-from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.placeholders import placeholder_plan
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal
@@ -29,20 +29,6 @@ def placeholder_outputs(results: Iterable[CompiledResult]) -> list[CompiledOutpu
         for source in compiled.drawn_sources
     }
     return [
-        CompiledOutput(Path(f"nothing_from_{source}.csv"), location, Template(plan=_placeholder(source)))
+        CompiledOutput(Path(f"nothing_from_{source}.csv"), location, Template(plan=placeholder_plan(source)))
         for source, location in locations.items()
     ]
-
-
-def is_empty_method(method: Method) -> bool:
-    """Whether it has only placeholders, so that there is nothing to compare with its script."""
-    results = method.notebook.results() if method.notebook else ()
-    has_no_figure = all(template.plan.columns == (_ZERO,) for template in method.outputs.values())
-    return has_no_figure and not any(result.outputs for result in results)
-
-
-def _placeholder(source: str) -> op.Project:
-    one_row = op.Aggregate(
-        input=op.Scan(table=source), measures=(op.Measure(name="count", function="count"),)
-    )
-    return op.Project(input=one_row, columns=(_ZERO,))

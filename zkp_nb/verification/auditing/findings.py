@@ -255,7 +255,12 @@ class Audit:
 
     @property
     def _has_no_figures(self) -> bool:
-        return bool(self.method and self.left_out.keys() >= outputs_by_result(self.method).keys())
+        if self.method is None:
+            return False
+        # Imported on first use: building the classes of plans takes time.
+        from zkp_nb.formats.methods.placeholders import is_empty_method
+
+        return is_empty_method(self.method) or self.left_out.keys() >= outputs_by_result(self.method).keys()
 
     @cached_property
     def standard(self) -> StandardMethod | None:

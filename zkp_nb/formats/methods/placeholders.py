@@ -1,0 +1,21 @@
+"""The outputs of a method that confirms nothing. Every method needs an output for each source."""
+
+from __future__ import annotations
+
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.plan import operators as op
+
+
+def is_empty_method(method: Method) -> bool:
+    """Whether it has only placeholders, and so no figure."""
+    results = method.notebook.results() if method.notebook else ()
+    has_no_figure = all(template.plan.columns == (_ZERO,) for template in method.outputs.values())
+    return has_no_figure and not any(result.outputs for result in results)
+
+
+def placeholder_plan(source: str) -> op.Project:
+    """Reads a source, and gives the same row for any data."""
+    one_row = op.Aggregate(
+        input=op.Scan(table=source), measures=(op.Measure(name="count", function="count"),)
+    )
+    return op.Project(input=one_row, columns=(_ZERO,))
