@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Literal
+
+_ZERO: Final = op.Named(name="confirmed results", expr=Literal(type="number", value="0"))
 
 
 def is_empty_method(method: Method) -> bool:

@@ -12,12 +12,9 @@ from typing import Final
 
 from zkp_nb.formats.methods.placeholders import placeholder_plan
 from zkp_nb.formats.methods.template import Template
-from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Literal
 from zkp_nb.methods.compilation import CompiledOutput, CompiledResult
 
 NOTHING_CONFIRMED: Final = "No result can be confirmed, so readers will get no figure."
-_ZERO: Final = op.Named(name="confirmed results", expr=Literal(type="number", value="0"))
 
 
 def placeholder_outputs(results: Iterable[CompiledResult]) -> list[CompiledOutput]:
