@@ -20,6 +20,7 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import PAYROLL, members_of, party, repack
 from zkp_nb.cli import run
+from zkp_nb.parties.custody.recipients import earlier_recipients, remember_recipients
 from zkp_nb.parties.encryption import open_handover
 from zkp_nb.parties.sizes import unpacked_size
 from zkp_nb.util.scratch import confidential_folder
@@ -77,6 +78,13 @@ def test_a_correction_is_encrypted_to_the_earlier_recipients(job):
     for pay, out in enumerate([None, "renamed"]):
         corrected = zkp.make_handover(PAYROLL.assign(pay=pay), job.agreement, correction="A rise", out=out)
         assert b"Lovelace" in pyrage.decrypt(corrected.path.read_bytes(), [analyst])
+
+
+def test_tables_with_different_recipients_stay_encrypted(tmp_path):
+    for table, keys in {"pay": ["a", "b"], "hours": ["b"], "leave": ["c"]}.items():
+        remember_recipients([tmp_path / table], keys)
+    assert earlier_recipients([tmp_path / "pay", tmp_path / "hours"]) == ["b"]
+    assert earlier_recipients([tmp_path / "hours", tmp_path / "leave"]) == ["b", "c"]
 
 
 def test_without_recorded_recipients_a_plain_correction_warns(job):

@@ -29,17 +29,10 @@ def remember_recipients(records: Iterable[Path], keys: Sequence[str]) -> None:
 
 
 def earlier_recipients(records: Iterable[Path]) -> list[str]:
-    """The keys that could open every encrypted one of these handovers. Raises `BundleError` if there is no such key."""
+    """The keys that could open every encrypted one of these handovers. If there is none, all their keys."""
     lists = [*filter(None, map(_stored_keys, records))]
-    if not lists:
-        return []
-    common = [key for key in lists[0] if all(key in keys for keys in lists)]
-    if not common:
-        raise BundleError(
-            "The earlier handovers of your tables were encrypted to different keys. Nothing was signed.",
-            todo=_ADD_KEY,
-        )
-    return common
+    all_keys = [*dict.fromkeys(key for keys in lists for key in keys)]
+    return [key for key in all_keys if all(key in keys for keys in lists)] or all_keys
 
 
 def plain_correction_warnings(records: Iterable[Path]) -> Iterator[str]:
