@@ -121,9 +121,8 @@ def attribute(value: Any, name: str) -> Any:
         return getattr(value, name)
     module = (value if isinstance(value, type) else type(value)).__module__
     is_pure = module.partition(".")[0] in _PURE_TYPES and not _WRITES.match(name)
-    is_private = name.startswith("_") and not (
-        name == "_merge" and isinstance(value, Symbolic)
-    )  # `indicator=True`
+    is_merge_indicator = name == "_merge" and isinstance(value, Symbolic)
+    is_private = name.startswith("_") and not is_merge_indicator
     if is_private or not (is_pure or isinstance(value, Symbolic) or module.startswith("zkp_nb.frontends.")):
         raise Unsupported(f"`{name}` is not supported.")
     return bound_attribute(value, name) if isinstance(value, Symbolic) else getattr(value, name)

@@ -101,9 +101,8 @@ class PictureRecorder:
             elif module.startswith("plotly"):
                 self.pictures[cell].update(plotly_pictures(json.loads(shown.to_json())["data"]))
             elif module == "matplotlib.figure":
-                if (
-                    shown.get_constrained_layout() or shown.get_tight_layout()
-                ):  # Each `savefig` moves its axes.
+                # With an automatic layout, each `savefig` moves its axes.
+                if shown.get_constrained_layout() or shown.get_tight_layout():
                     self.unrepeatable.add(cell)
                 self.pictures[cell].update(png_pictures(_render(shown)))
         except Exception:  # noqa: BLE001 - any error of the library; the script must go on.

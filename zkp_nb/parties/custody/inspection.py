@@ -201,12 +201,10 @@ class Inspection:
             findings += layout_findings(part)
             findings += row_findings(part, known_labels)
             findings += number_findings(part)
-            if (
-                part.raw and part.raw.sheet and not self.sources[name].unfit
-            ):  # Otherwise the errors are listed already.
-                from zkp_nb.parties.custody.files.formulas import (
-                    inspect_formulas,
-                )  # It imports pandas and calamine.
+            # The errors of an unfit source are listed already.
+            if part.raw and part.raw.sheet and not self.sources[name].unfit:
+                # Imported on first use, since it loads pandas and calamine.
+                from zkp_nb.parties.custody.files.formulas import inspect_formulas
 
                 on_formulas, formula_notes = inspect_formulas(part, part.raw.sheet.name)
                 findings += on_formulas
