@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Callable
@@ -53,6 +54,7 @@ MEANING_COUNTS = {
     "fileAgreement",
     "fileHandovers",
     "fileResult",
+    "unpublishResults",
 }
 
 
@@ -123,6 +125,8 @@ def test_schemathesis_itself_finds_nothing(running: Callable[..., RunningNode], 
 def test_the_document_is_openapi_3_1(node: FastAPI) -> None:
     document = node.openapi()
     assert document["openapi"].startswith("3.1")
+    references = re.findall(r"#/components/schemas/([\w.-]+)", str(document))
+    assert {*references} <= document["components"]["schemas"].keys()
     for path, item in document["paths"].items():
         for operation in item.values():
             if not path.startswith(("/health", "/problems")):

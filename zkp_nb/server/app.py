@@ -10,6 +10,7 @@ from fastapi import Depends, FastAPI
 from fastapi.openapi.utils import get_openapi
 from pydantic.json_schema import models_json_schema
 
+from zkp_nb.formats.register import UnpublishRequest
 from zkp_nb.server import problems
 from zkp_nb.server.api import routers
 from zkp_nb.server.api.admin import KeyRequest
@@ -96,6 +97,7 @@ def _openapi(app: FastAPI) -> dict[str, Any]:
                 (Submission, "validation"),
                 (Batch, "validation"),
                 (CustodyFiling, "validation"),
+                (UnpublishRequest, "validation"),
                 (RegisterAccess, "validation"),
                 (KeyRequest, "validation"),
                 (CommitRequest, "validation"),
