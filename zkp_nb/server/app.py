@@ -18,7 +18,7 @@ from zkp_nb.server.api.register import CustodyFiling, RegisterAccess
 from zkp_nb.server.api.submissions import Batch, Submission
 from zkp_nb.server.envelope import Envelope
 from zkp_nb.server.http import known_query
-from zkp_nb.server.jobs.model import CommitRequest, OpenRequest, ProveRequest
+from zkp_nb.server.jobs.model import CommitRequest, OpenRequest, ProveRequest, SetupRequest
 from zkp_nb.server.namespaces import NamespacePrefix
 from zkp_nb.server.node import EntryVerifier, Node, verify_with_catalogue
 from zkp_nb.server.register import routes as register_pages
@@ -98,6 +98,7 @@ def _openapi(app: FastAPI) -> dict[str, Any]:
                 (Batch, "validation"),
                 (CustodyFiling, "validation"),
                 (UnpublishRequest, "validation"),
+                (SetupRequest, "validation"),
                 (RegisterAccess, "validation"),
                 (KeyRequest, "validation"),
                 (CommitRequest, "validation"),
