@@ -12,7 +12,8 @@ from tests.recipes.slow_verifier import run
 
 NEED_EXTRAS = r"""
     server\..* proving\.distributed.* table\.sources\.(delta|iceberg.*) integrations\.(pytest_plugin|run_events)
-    notebook\.(magics|serverextension|views\.graphwidget) frontends\.(linear|stats)models\.(api|formulas)"""
+    notebook\.(magics|marks\.magics|serverextension) views\.graphwidget frontends\.(linear|stats)models\.(api|formulas)
+    methods\.running\.drawings\.(artists|watching)"""
 
 IMPORT_OTHERS = """
 import importlib, pathlib, re, sys, zkp_nb
