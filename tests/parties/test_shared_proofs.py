@@ -189,3 +189,18 @@ def test_outputs_under_a_rule_share_a_circuit_that_discloses_nothing(job, monkey
 def test_the_card_of_a_shared_receipt_has_every_table(result):
     summary = str(receipt_view(Path(RECEIPT).read_bytes(), "here")["summary"])
     assert summary.count("Published values of") == len(result.tables)
+
+
+def test_a_few_shown_results_have_a_receipt_each(result, finished_job):
+    Path("few.py").write_text(
+        'import pandas as pd\npayroll = pd.read_csv("payroll.csv")\n'
+        'print(payroll["pay"].sum())\nprint(payroll["pay"].count())\n'
+    )
+    agreement = zkp.agree(
+        "few.py", by="Union", custodians=finished_job.key, setup="total.agreement", check=False
+    )
+    with party("custodian"):
+        handover = zkp.make_handover(PAYROLL, agreement, project="few project", out="few")
+    with party("analyst"):
+        few = zkp.prove_result(handover)
+    assert sum(name.endswith(".zkp") for name in members_of(few)) == 2

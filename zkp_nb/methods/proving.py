@@ -68,7 +68,7 @@ def prove_outputs(
                 writer.add(receipt)
             waiting = {name: output for name, output in outputs.items() if name not in writer.values}
             source_rows = max(table.n_rows for table in sources.tables.values())
-            shares = settings.publishes_values() and can_share_proofs(method, source_rows)
+            shares = settings.publishes_values() and can_share_proofs(method)
             if announce and writer.values:
                 announce(f"Resuming with the proofs of {len(writer.values)} of {len(outputs)} results.")
             if announce and waiting:

@@ -30,10 +30,7 @@ from zkp_nb.receipt import Dataset, Receipt
 Item = TypeVar("Item")
 
 MIN_OUTPUTS: Final = 8
-"""Fewer outputs gain little, and keep receipts that a reader can pass on one by one."""
-
-_FEW_ROWS: Final = 1_000
-"""On larger sources, even a few shown results are proven together."""
+"""Fewer outputs have a receipt each, which released programs rely on."""
 
 _MAX_CELLS: Final = 4_000_000
 """The witness cells of a conjunction of circuits, which bound the prover's memory."""
@@ -48,10 +45,11 @@ _BYTES_PER_COLUMN: Final = 400
 """A generous estimate for a column's record and its part of the proofs."""
 
 
-def can_share_proofs(method: Method, source_rows: int) -> bool:
-    """Whether `Batches.together` suits a method whose largest source has that many rows."""
-    least = 2 if method.notebook and source_rows > _FEW_ROWS else MIN_OUTPUTS
-    return len(method.outputs) >= least and method.version > 1 and settings.max_proof() == MAX_LARGE_PROOF
+def can_share_proofs(method: Method) -> bool:
+    """Whether `Batches.together` suits a method."""
+    return (
+        len(method.outputs) >= MIN_OUTPUTS and method.version > 1 and settings.max_proof() == MAX_LARGE_PROOF
+    )
 
 
 class Batches:

@@ -37,7 +37,6 @@ from zkp_nb.proving.project.outputs import fit_plan
 from zkp_nb.proving.statements.plans.settings import strict_plans, withholding_choices
 from zkp_nb.proving.statements.plans.shared import PlanResult, share_circuits
 from zkp_nb.proving.statements.plans.strict_types import with_strict_types
-from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import from_frame
 
 
@@ -114,8 +113,8 @@ def _rehearse_together(
     tables: Tables,
     guards: Mapping[str, Sequence[Plan]],
 ) -> set[str]:
-    """Builds the shared circuits of a run on tables of the default size, and returns the outputs that they prove."""
-    if not can_share_proofs(method, MAX_SMALL_ROWS):
+    """Builds the shared circuits of a run, and returns the outputs that they prove."""
+    if not can_share_proofs(method):
         return set()
     checked = {}
     for name, claim in claims.items():
