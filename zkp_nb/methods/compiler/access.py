@@ -141,7 +141,7 @@ def _special_attribute(owner: Value, name: str) -> Value:
     if name == "zkp":
         return writers.Accessor(owner)
     if name == "groups" and isinstance(owner, GroupBy):
-        return current().substitutes["groupby_groups"](replace(owner, by=[*owner.by]))
+        return current().code.substitutes["groupby_groups"](replace(owner, by=[*owner.by]))
     if (
         name == "_asdict"
         and isinstance(owner, Row)
@@ -150,7 +150,7 @@ def _special_attribute(owner: Value, name: str) -> Value:
         return Bound(owner, name, owner.to_dict)
     if name == "pipe":
         is_copied = COPY_ON_WRITE and isinstance(owner, Values)
-        return partial(current().substitutes["frame_pipe"], owner.but() if is_copied else owner)
+        return partial(current().code.substitutes["frame_pipe"], owner.but() if is_copied else owner)
     if isinstance(owner, Table) and owner.container is list and name in _LIST_CHANGES:
         rebind(owner, entries := entries_of(owner))
         return getattr(entries, name)
@@ -177,7 +177,7 @@ def _attribute_of_stand_in(owner: Value, name: str) -> Value:
     elif callable(value) and not isinstance(value, Symbolic | type) and isinstance(owner, Symbolic):
         return Bound(owner, name, value)
     elif callable(value):
-        current().library_names[id(value)] = name, value
+        current().libraries.names[id(value)] = name, value
     return value
 
 
@@ -260,7 +260,7 @@ def _store_in_unknown(owner: Unknown, value: Value) -> None:
 def _is_shared(owner: Value) -> bool:
     """Whether it outlives the script."""
     if isinstance(owner, type):
-        return owner.__module__ not in current().modules
+        return owner.__module__ not in current().code.modules
     return is_stand_in(owner) or (isinstance(owner, FunctionType) and not is_script_function(owner))
 
 

@@ -87,7 +87,7 @@ class Accumulator:
         """Where it is blank, and what it is elsewhere."""
         is_blank = any_of(guard for guard, option in options_of(value) if option is self._blank)
         others = [option for option in options_of(value) if option[1] is not self._blank]
-        return is_blank, cell(choice_of(others) if both(negate(is_blank), current().path) else None)
+        return is_blank, cell(choice_of(others) if both(negate(is_blank), current().control.path) else None)
 
     def solve(self, updated: Value, partition: Sequence[Expr] = ()) -> bool:
         """Gives `previous` its values, from what the body made of it. Says whether this call did so."""

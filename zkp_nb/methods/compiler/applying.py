@@ -36,31 +36,31 @@ from zkp_nb.methods.compiler.values import Thunk, Value
 def apply_function(at_once: Thunk, owner: Value, function: Value, options: Mapping[str, Value]) -> Value:
     """`owner.apply(function, **options)`. `at_once` is that call of the stand-in."""
     session = current()
-    before = session.path, [*session.failures]
+    before = session.control.path, [*session.control.failures]
     result = _apply_or_loop(at_once, owner, function, options)
     has_failed = isinstance(owner, GroupBy) and isinstance(result, Unknown)
     # A handler has already been given the paths of the failed attempt.
-    if not has_failed or session.merges_callbacks or any(flow.handlers()):
+    if not has_failed or session.calls.merges_callbacks or any(flow.handlers()):
         return result
     # A branch that only raises has no shape of its own, and merging turns it into a condition.
-    after_failure = session.path, [*session.failures]
-    session.path, session.failures[:] = before
+    after_failure = session.control.path, [*session.control.failures]
+    session.control.path, session.control.failures[:] = before
     merged = with_merged_paths(at_once)
     if _is_known(merged):
         return merged
-    session.path, session.failures[:] = after_failure
+    session.control.path, session.control.failures[:] = after_failure
     return result
 
 
 def _apply_or_loop(at_once: Thunk, owner: Value, function: Value, options: Mapping[str, Value]) -> Value:
     session = current()
-    session.needs_loop = False
+    session.calls.needs_loop = False
     result = at_once()
-    needs_loop = session.needs_loop or isinstance(owner, GroupBy)
-    is_nested = any(join.kind == "callback" for join in session.stack)
+    needs_loop = session.calls.needs_loop or isinstance(owner, GroupBy)
+    is_nested = any(join.kind == "callback" for join in session.control.stack)
     if not needs_loop or is_nested or _is_known(result) or not _has_loop(owner, options):
         return result
-    path, known_failures = session.path, len(session.failures)
+    path, known_failures = session.control.path, len(session.control.failures)
     extra = {name: value for name, value in options.items() if name not in ("axis", "args", "include_groups")}
     pairs = comprehend(
         _labelled_items(owner),
@@ -69,7 +69,7 @@ def _apply_or_loop(at_once: Thunk, owner: Value, function: Value, options: Mappi
     )
     looped = in_library("`apply`", partial(_combine, owner, pairs))
     if not _is_known(looped):  # Its conditions must not spoil the outputs that do not read it.
-        session.path, session.failures[known_failures:] = path, []
+        session.control.path, session.control.failures[known_failures:] = path, []
     return result if isinstance(looped, Unknown) else looped
 
 

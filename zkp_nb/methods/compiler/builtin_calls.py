@@ -97,7 +97,7 @@ def _ask_stand_in(function: Value, args: Sequence[Value], options: Mapping[str, 
     if name in ("int", "float", "type"):
         return first.as_argument_of(name, *args[1:])
     # In a loop, `max(best, x)` must stay a branch to be recognised as an aggregate.
-    is_update = len(args) > 1 and any(join.loop for join in current().stack)
+    is_update = len(args) > 1 and any(join.loop for join in current().control.stack)
     with suppress(Unsupported):
         if function in ASKED_OF_STAND_INS and not is_update and options.keys() <= {"reverse"}:
             return first.as_argument_of(name, *args[1:], **options)
@@ -159,7 +159,7 @@ def _short_circuit(name: str, items: Value) -> Value:
     """`any` or `all` of a generator. Unlike Python, their substitutes take every item."""
     if not isinstance(items, Items):
         return NotImplemented
-    result = current().substitutes[f"builtins_{name}"](items)
+    result = current().code.substitutes[f"builtins_{name}"](items)
     items[:] = [unknown_rest()]
     return result
 
@@ -181,7 +181,7 @@ def _real_type(value: Symbolic) -> type | None:
 def _is_instance(value: Value, types: Value) -> Value:
     if isinstance(value, Unknown) or unknowns_in(types):
         return derive([value, types])
-    names = current().library_names
+    names = current().libraries.names
     # The stand-ins for the classes of a library are functions.
     classes: Value = tuple(
         getattr(
@@ -214,7 +214,7 @@ def _asks_if_lazy(real: type, classes: tuple[type, ...]) -> bool:
         return False
     has_lazy_frames = any(
         re.search(r"scan_|lazy\(|LazyFrame\(|sql\(|SQLContext", text.code)
-        for text in current().texts.values()
+        for text in current().code.texts.values()
     )
     return has_lazy_frames and issubclass(real, classes) != issubclass(pl.LazyFrame, classes)
 

@@ -154,7 +154,7 @@ def call(function: Value, /, *args: Value, **options: Value) -> Value:
 
 def _analyse_groups(samples: Sequence[Value]) -> Value:
     """`f_oneway(*samples)`, with one sample for each group of the data."""
-    records = current().substitutes["sample_moments"]([*samples])
+    records = current().code.substitutes["sample_moments"]([*samples])
     return in_library("`f_oneway`", lambda: run_equivalent(f_oneway_of_groups, data_frame(settle(records))))
 
 
@@ -180,7 +180,7 @@ def _is_own(function: Value) -> bool:
 def _name_of(function: Value) -> str:
     if isinstance(function, Bound):
         return function.name
-    known = current().library_names.get(id(function))
+    known = current().libraries.names.get(id(function))
     return known[0].rpartition(".")[2] if known else getattr(function, "__name__", type(function).__name__)
 
 
@@ -224,14 +224,14 @@ def _call_library(
             heap.write(owner, heap.read(in_library(f"`{name}`", owner.to_series)))
             return call(access.attribute(owner, name), *args, **options)
         if name == "get" and type(owner) is Series and args and all(default is None for default in given[1:]):
-            return current().substitutes["series_get"](owner, args[0])
+            return current().code.substitutes["series_get"](owner, args[0])
         run = partial(
             call_stand_in, name, function, args, options, options.get("out", owner) if changes else None
         )
         if name in ("apply", "map") and len(args) == 1 and is_script_function(args[0]):
             return apply_function(partial(with_few_paths, run), owner, args[0], options)
         if name == "to_dict" and is_constant(given) and given == ["index"]:
-            return current().substitutes["frame_to_dict_by_index"](owner)
+            return current().code.substitutes["frame_to_dict_by_index"](owner)
         return run() if changes else with_few_paths(run)
     key = _key_of(function)
     if (result := builtin_calls.call_builtin(function, key, args, options)) is not NotImplemented:
@@ -247,8 +247,8 @@ def _call_library(
     is_fixed_join = (
         key == "str_join" and isinstance(args[0], list) and not is_open(args[0]) and not is_constant(args)
     )
-    if key in current().substitutes and not is_fixed_join:
-        return current().substitutes[key](*[owner] * isinstance(owner, str), *args, **options)
+    if key in current().code.substitutes and not is_fixed_join:
+        return current().code.substitutes[key](*[owner] * isinstance(owner, str), *args, **options)
     if key.startswith("operator_") and name.rstrip("_") in OPERATORS.values():
         return operate(name.rstrip("_"), *args)
     if isinstance(function, operator.itemgetter | operator.attrgetter):
@@ -260,7 +260,7 @@ def _call_library(
         if not is_open(items) and is_constant(args[1:]):
             return Items(function(items, *args[1:]))
         if key == "itertools_combinations" and is_constant(args[1:]) and given[1:] == [2]:
-            return current().substitutes["list_pairs"](items)
+            return current().code.substitutes["list_pairs"](items)
     if is_constant([owner, given]):
         return _call_natively(function, owner, args, options)
     result = _call_on_data(function, name, owner, args, options)
@@ -280,7 +280,7 @@ def _call_with_constant_table(
         constants = args[0].tolist() if name == "isin" else args[0].to_dict()
         return call(function, constants, *args[1:], **options)
     if is_stand_in(function) and is_constant(given):
-        library = current().library_names.get(id(function), ("",))[0].rpartition(".")[0]
+        library = current().libraries.names.get(id(function), ("",))[0].rpartition(".")[0]
         if library in ("pandas", "numpy"):
             return _call_natively(getattr(pd if library == "pandas" else np, name), None, args, options)
     if not is_constant_table(owner):

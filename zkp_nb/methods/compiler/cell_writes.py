@@ -65,7 +65,9 @@ def written_column(loop: Loop, rows: Rows, updated: Col, previous: Col, initial:
 def require_row(table: Table, indexer: Indexer, key: Value) -> None:
     """Makes it a condition that the row exists which the data name in an assignment. pandas would add it."""
     pairs, session = indexer.data_labels(key), current()
-    loops = [join.loop for join in session.stack if join.loop and join.loop.rows.is_within(table.rows)]
+    loops = [
+        join.loop for join in session.control.stack if join.loop and join.loop.rows.is_within(table.rows)
+    ]
     is_own_row = any(
         all(
             isinstance(label.expr, Column) and loop.values.get(label.expr.name) == own.expr

@@ -64,7 +64,7 @@ def computed_attribute(owner: Computable, name: str) -> Value:
 def computed_call(function: Value, args: Sequence[Value], options: Mapping[str, Value]) -> Value:
     """The result of a call, or `ABSENT` if it cannot be computed."""
     given = [args, options]
-    path, _ = current().library_names.get(id(function), ("", None))
+    path, _ = current().libraries.names.get(id(function), ("", None))
     if _COMPUTING.fullmatch(path) and is_constant(given):  # Its stand-in takes only the data.
         function = library_member(Foreign(path), path)
     if not isinstance(function, Computable):

@@ -297,7 +297,7 @@ def call_method(owner: Value, name: str, args: Sequence[Value], options: Mapping
             owner.pop(key, None)
             return value
     kind = type(owner).__name__
-    if substitute := current().substitutes.get(f"{kind.lower()}_{name}"):
+    if substitute := current().code.substitutes.get(f"{kind.lower()}_{name}"):
         return substitute(owner, *args, **options)
     unknown = current().unknown(
         f"`{kind}.{name}` is not supported for values of the data.",

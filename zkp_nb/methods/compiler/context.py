@@ -65,22 +65,22 @@ class CompilerContext(Context):
         if (
             error
             and flow.handler_of(error)
-            and (is_single or (branches.in_a_row_function() and session.is_on_scalars))
+            and (is_single or (branches.in_a_row_function() and session.calls.is_on_scalars))
         ):
             try:
                 flow.leave_if(negate(truth_of(Scalar(holds))), error())
             except error as raised:
                 raise LibraryError(raised) from None
             return value
-        if error and session.merges_callbacks and session.is_on_scalars:
+        if error and session.calls.merges_callbacks and session.calls.is_on_scalars:
             flow.assume(session.guard_of(holds))  # One check on the function's result, not one in each use.
             return value
         path = without(flow.current_guard(), lambda test: test.is_unknown)
-        if is_single and both(session.path, negate(session.guard_of(holds))) is False:
+        if is_single and both(session.control.path, negate(session.guard_of(holds))) is False:
             return value
         condition = c.logic("or", [column_of(negate(path)), holds]).expr
-        session.fallible.add(session.location())
-        session.origins.add_condition(condition, session.location())
+        session.notes.fallible.add(session.location())
+        session.notes.origins.add_condition(condition, session.location())
         return super().require(condition, value, error)
 
 

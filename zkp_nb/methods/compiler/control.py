@@ -30,8 +30,8 @@ def branch(test: Value, then: Thunk, otherwise: Thunk, *lines: int) -> Value:
     """An `if`, whose sides start on these lines."""
     session, guard = current(), truth_of(test)
     if not isinstance(guard, bool) and not any(part.is_unknown for part in tests_in(guard)):
-        text = session.texts.get(then.__code__.co_filename)
-        session.branches.update(map(text.location, lines) if text else ())
+        text = session.code.texts.get(then.__code__.co_filename)
+        session.notes.branches.update(map(text.location, lines) if text else ())
         for side, line in zip((guard, negate(guard)), lines if text else (), strict=False):
             restrictions.exclude_branch(side, line)
         then, otherwise = (
@@ -86,9 +86,9 @@ def while_loop(test: Thunk, body: Thunk, otherwise: Thunk) -> None:
         flow.jump("loop")
 
     def run() -> None:
-        paths, rounds = {session.path}, 0
+        paths, rounds = {session.control.path}, 0
         for _ in range(MAX_ITERATIONS):
-            goes_on = simplify(truth_of(test()), session.path)
+            goes_on = simplify(truth_of(test()), session.control.path)
             if not isinstance(goes_on, bool) and restrictions.is_restricted("while"):
                 if (rounds := rounds + 1) <= restrictions.MAX_ROUNDS:
                     flow.fork([(negate(goes_on), finish), (goes_on, partial(_iterate, body))], otherwise)
@@ -102,7 +102,7 @@ def while_loop(test: Thunk, body: Thunk, otherwise: Thunk) -> None:
                 otherwise()
                 return
             _iterate(body)
-            paths.add(session.path)
+            paths.add(session.control.path)
             if len(paths) > _MAX_EXITS:
                 session.stop(*_WHILE)
         session.stop(

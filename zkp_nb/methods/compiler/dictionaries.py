@@ -148,7 +148,7 @@ def _value_in_loop(dictionary: dict[Value, Value], stored: Value) -> list[Value]
     """The value for a key, if the running loop fills the dictionary or has come to that key."""
     value, gaps = dictionary.get(stored, ABSENT), [gap for gap in dictionary if isinstance(gap, Gap)]
     match [key for key in dictionary if key != stored]:
-        case _ if gaps and simplify(presence_of(value), current().path) is True:
+        case _ if gaps and simplify(presence_of(value), current().control.path) is True:
             for gap in gaps:
                 if isinstance(gap, EarlierPairs) and not isinstance(stored, DataKey):
                     gap.is_bypassed = True
@@ -205,7 +205,7 @@ def add_pairs(dictionary: dict[Value, Value], pairs: Sequence[Value]) -> None:
 
 
 def _set_key(dictionary: dict[Value, Value], stored: Value, value: Value, guard: Guard) -> None:
-    old, path = dictionary.get(stored, ABSENT), current().path
+    old, path = dictionary.get(stored, ABSENT), current().control.path
     if stored in dictionary and (is_new := both(guard, negate(presence_of(old)))):
         later = [*dictionary.values()][[*dictionary].index(stored) + 1 :]
         move_to_end(dictionary, stored, simplify(both(is_new, any_of(map(presence_of, later))), path))

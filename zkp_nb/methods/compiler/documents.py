@@ -28,10 +28,12 @@ def dumps(obj: Value, **arguments: Value) -> Value:
     if is_constant([obj, arguments]):
         return json.dumps(obj, **arguments)
     session, tables = current(), list[tuple[Layout, Value]]()
-    path, failures = session.path, len(session.failures)
+    path, failures = session.control.path, len(session.control.failures)
     unknown = in_library("This JSON", lambda: tables.extend(_tables_in(obj, arguments)), is_text=True)
-    if session.path is not path:  # The script needs no such condition, so its other outputs must not get it.
-        session.path, session.failures[failures:] = path, []
+    if (
+        session.control.path is not path
+    ):  # The script needs no such condition, so its other outputs must not get it.
+        session.control.path, session.control.failures[failures:] = path, []
         unknown = session.unknown("The records in the JSON have different keys.", "Give them the same keys.")
     return TableText(tables if unknown is None else [(Layout("json", "json"), unknown)])
 

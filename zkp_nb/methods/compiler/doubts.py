@@ -46,8 +46,8 @@ CHANGED_GROUPS: Final = Doubt(
 def unknown_unless_assumed(doubt: Doubt, *origins: Unknown) -> Foreign | None:
     """What the doubtful value becomes. None if this run only notes the doubt."""
     session = current()
-    if doubt.cause in session.assumed:
-        session.assumptions.append(f"{session.location()}: {' '.join(doubt)}")
+    if doubt.cause in session.doubts.assumed:
+        session.notes.assumptions.append(f"{session.location()}: {' '.join(doubt)}")
         return None
-    session.doubts.add(doubt.cause)
+    session.doubts.causes.add(doubt.cause)
     return Foreign(session.joint_reason([*origins, session.unknown(doubt.cause, doubt.rewrite)]))

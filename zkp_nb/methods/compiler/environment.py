@@ -20,13 +20,15 @@ def from_environment(name: str, real: Value = ABSENT) -> Foreign:
 def get_variable(key: Value, default: Value = None) -> Value:
     """`os.getenv`. A variable that is set may hold a secret, so it never becomes a constant of a method."""
     session = current()
-    if not isinstance(key, str) or session.changes_environment:
+    if not isinstance(key, str) or session.environment.may_have_others:
         return from_environment("os.environ")
-    if key in session.environment:
-        return flow.distribute(lambda value: default if value is ABSENT else value, session.environment[key])
+    if key in session.environment.variables:
+        return flow.distribute(
+            lambda value: default if value is ABSENT else value, session.environment.variables[key]
+        )
     if key in os.environ:
         return from_environment(key, os.environ[key])
-    session.assumptions.append(
+    session.notes.assumptions.append(
         f"{session.location()} reads the variable {key}. The method takes it as not set."
     )
     return default
@@ -41,7 +43,7 @@ class Environment:
         return from_environment("os.environ") if (value := get_variable(key)) is None else value
 
     def __setitem__(self, key: Value, value: Value) -> None:
-        current().environment[key] = value
+        current().environment.variables[key] = value
 
     def __contains__(self, key: Value) -> bool:
         return get_variable(key) is not None
@@ -49,27 +51,27 @@ class Environment:
     def setdefault(self, key: Value, value: Value) -> Value:
         """As that of a dictionary."""
         is_set = isinstance(key, str) and key in os.environ
-        return get_variable(key) if is_set else current().environment.setdefault(key, value)
+        return get_variable(key) if is_set else current().environment.variables.setdefault(key, value)
 
     def __getattr__(self, name: str) -> Foreign:
         if name.startswith("__"):
             raise AttributeError(name)
-        current().changes_environment |= name != "copy"
+        current().environment.may_have_others |= name != "copy"
         return from_environment("os.environ")
 
 
 def ask(prompt: Value = "") -> Value:
     """`input`. The user answers once, and the answer is a constant like an argument."""
     session = current()
-    if flow.current_guard() is not True or any(join.is_barrier for join in session.stack):
+    if flow.current_guard() is not True or any(join.is_barrier for join in session.control.stack):
         return from_environment("input")
-    if session.questions == len(session.answers):
+    if session.environment.questions == len(session.environment.answers):
         try:
-            session.answers.append(
+            session.environment.answers.append(
                 input(prompt if isinstance(prompt, str) else f"{session.location()} asks: ")
             )
         except (EOFError, OSError):
             return from_environment("input")
-    session.questions += 1
-    session.assumptions.append(f"{session.location()} asks a question. The method takes your answer.")
-    return session.answers[session.questions - 1]
+    session.environment.questions += 1
+    session.notes.assumptions.append(f"{session.location()} asks a question. The method takes your answer.")
+    return session.environment.answers[session.environment.questions - 1]

@@ -29,7 +29,7 @@ def assert_true(test: Value) -> None:
 
 def throw(error: Value) -> None:
     """`raise`; without an error, that which is being handled."""
-    error = current().handled[-1] if error is None and current().handled else error
+    error = current().control.handled[-1] if error is None and current().control.handled else error
     if isinstance(error, Choice):
         flow.for_option(error, throw)
     if isinstance(error, Unknown):
@@ -79,7 +79,7 @@ def _run_body(body: Thunk) -> None:
 
 
 def _handle(handler: Join, block: Callable[[Value], object]) -> None:
-    handled = current().handled
+    handled = current().control.handled
     handled.append(flow.resume(handler))
     try:
         block(handled[-1])

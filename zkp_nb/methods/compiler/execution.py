@@ -53,17 +53,19 @@ def executed(session: Session, spreads: Spreads) -> Iterator[None]:
         stack.enter_context(patch.object(sys, "argv", [script.path, *script.arguments]))
         sys.setrecursionlimit(max(sys.getrecursionlimit(), _RECURSION_LIMIT))
         invalidate_caches()
-        session.builtins = _builtins()
-        session.substitutes = _substitutes()
+        session.code.builtins = _builtins()
+        session.code.substitutes = _substitutes()
         if script.shown.is_on:
             session.headers.counts_shown = True
             stack.callback(LOG.reset, LOG.set(Log()))
-            session.builtins = session.builtins | observing_builtins()
-            session.builtins[HOOKS] = observing_schemas(session.builtins[HOOKS])
+            session.code.builtins = session.code.builtins | observing_builtins()
+            session.code.builtins[HOOKS] = observing_schemas(session.code.builtins[HOOKS])
         if script.public:
-            session.builtins = session.builtins | {HOOKS: with_shadows(session.builtins[HOOKS])}
+            session.code.builtins = session.code.builtins | {
+                HOOKS: with_shadows(session.code.builtins[HOOKS])
+            }
         with suppress(Stop), decimal.localcontext():
-            with flow.entered(end := Join("script", [context.state, session.environment])):
+            with flow.entered(end := Join("script", [context.state, session.environment.variables])):
                 flow.run_path(end, _run_main)
             if not end.parked:
                 session.stop("The script fails on any data.", "Check that it runs in plain Python.")
@@ -76,10 +78,10 @@ def _run_main() -> None:
     session, script = current(), current().script
     if not script.is_module:
         path = Path(os.path.abspath(script.path))
-        session.search_path.append(str(script.folder if script.is_copy else path.resolve().parent))
+        session.code.search_path.append(str(script.folder if script.is_copy else path.resolve().parent))
         run_module("__main__", ModuleSpec("__main__", None, origin=str(path)))
         return
-    session.search_path.append(str(script.folder))
+    session.code.search_path.append(str(script.folder))
     spec = find_local(script.path)
     if spec and spec.submodule_search_locations is not None:
         spec = find_local(f"{script.path}.__main__")
@@ -91,7 +93,7 @@ def _run_main() -> None:
 
 
 def _forget_modules(session: Session, main: Value) -> None:
-    for name, module in session.modules.items():
+    for name, module in session.code.modules.items():
         if sys.modules.get(name) is module:
             del sys.modules[name]
     sys.modules["__main__"] = main
@@ -121,6 +123,6 @@ def _refuse_code(*_: Value) -> NoReturn:
 
 
 def _substitutes() -> dict[str, Value]:
-    variables: dict[str, Value] = {"__builtins__": current().builtins, "__name__": "substitutes"}
+    variables: dict[str, Value] = {"__builtins__": current().code.builtins, "__name__": "substitutes"}
     exec(compile_code(getsource(substitutes), substitutes.__file__)[0], variables)  # noqa: S102 - our own file
     return {name[1:]: value for name, value in variables.items() if name.startswith("_") and callable(value)}

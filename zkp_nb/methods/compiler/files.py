@@ -71,7 +71,7 @@ def store(file: Value, layout: Layout, table: Value, mode: Value = "w") -> None:
         layout, file=path, is_optional=layout.format not in TABLE_FORMATS or isinstance(file, Unknown)
     )
     if isinstance(file, OpenFile):
-        mode = "a" if layout.path in session.written else file.mode
+        mode = "a" if layout.path in session.disk.written else file.mode
         encoded, ignored = recorded_options({"encoding": file.encoding})
         layout = layout.with_options(encoding=encoded.encoding) if file.encoding else layout
         layout = replace(layout, ignored=(*layout.ignored, *ignored))
@@ -82,10 +82,10 @@ def store(file: Value, layout: Layout, table: Value, mode: Value = "w") -> None:
         table = session.unknown(
             "The table is appended to a file.", "Use `concat`, and write the result once."
         )
-    if layout.places and layout.path in session.layouts:  # Another branch may have other keys.
-        layout = replace(layout, places={**session.layouts[layout.path].places, **layout.places})
-    session.written[layout.path], session.layouts[layout.path] = table, layout
-    session.write_locations[layout.path] = session.location()
+    if layout.places and layout.path in session.disk.layouts:  # Another branch may have other keys.
+        layout = replace(layout, places={**session.disk.layouts[layout.path].places, **layout.places})
+    session.disk.written[layout.path], session.disk.layouts[layout.path] = table, layout
+    session.disk.write_locations[layout.path] = session.location()
 
 
 def write_text(file: OpenFile, text: Value) -> Foreign:
@@ -95,10 +95,10 @@ def write_text(file: OpenFile, text: Value) -> Foreign:
         for layout, table in text.tables:
             store(file, layout, table)
     elif isinstance(text, str) and text == "\n" and paths:
-        session.layouts |= {path: session.layouts[path].with_options(end=text) for path in paths}
+        session.disk.layouts |= {path: session.disk.layouts[path].with_options(end=text) for path in paths}
     else:
         file.has_other_text = True
-        session.written.update(dict.fromkeys(paths, session.unknown(*_OTHER_TEXT)))
+        session.disk.written.update(dict.fromkeys(paths, session.unknown(*_OTHER_TEXT)))
     return derive([file], is_text=True)
 
 
@@ -119,7 +119,11 @@ def attribute_of_file(file: OpenFile, name: str) -> Value:
 def _tables_at(path: Path | None) -> list[Path]:
     """The keys in `Session.written` of the tables in a file or below a folder."""
     session = current()
-    return [table for table in session.written if path and session.layouts[table].file.is_relative_to(path)]
+    return [
+        table
+        for table in session.disk.written
+        if path and session.disk.layouts[table].file.is_relative_to(path)
+    ]
 
 
 def _write_whole(path: Path, data: Value, encoding: str | None = None, **_: Value) -> Value:
@@ -154,14 +158,19 @@ def open_file(
         return unknown_path(file)
     session = current()
     for table in _tables_at(path) if mode.strip("bt") != "r" else ():
-        if "w" in mode and session.layouts[table].format not in TABLE_FORMATS:
-            del session.written[table]
+        if "w" in mode and session.disk.layouts[table].format not in TABLE_FORMATS:
+            del session.disk.written[table]
         else:
-            session.written[table] = session.unknown("The script changes this file after it wrote the table.")
+            session.disk.written[table] = session.unknown(
+                "The script changes this file after it wrote the table."
+            )
     opened = OpenFile(path, mode, encoding)
     if mode.strip("bt") != "r":
-        session.changed_files.add(path)
-    elif session.script.is_public(path) and path not in session.changed_files | session.layouts.keys():
+        session.disk.changed_files.add(path)
+    elif (
+        session.script.is_public(path)
+        and path not in session.disk.changed_files | session.disk.layouts.keys()
+    ):
         session.files.opened.add(path)
         content = BytesIO(path.read_bytes())
         content.name = str(path)
@@ -170,9 +179,9 @@ def open_file(
         _SETTINGS.fullmatch(path.name)
         and opened.real is not ABSENT
         and is_constant(file)
-        and path not in session.changed_files | session.layouts.keys()
+        and path not in session.disk.changed_files | session.disk.layouts.keys()
     ):
-        session.assumptions.append(
+        session.notes.assumptions.append(
             f"{session.location()} reads {path.name}. The method takes its present settings."
         )
         return opened.real
@@ -201,19 +210,19 @@ def test_file(test: Callable[[Path], bool], file: Value) -> Value:
     session, path = current(), path_of(file)
     if path is None:
         return unknown_path(file)
-    if path in session.written and test is not os.path.isdir:
-        return flag_of(has_items([session.written[path]]))
-    if path in session.folders:
+    if path in session.disk.written and test is not os.path.isdir:
+        return flag_of(has_items([session.disk.written[path]]))
+    if path in session.disk.folders:
         return test is not os.path.isfile
     if test is not os.path.isdir and not path.is_dir():
-        session.tested_files.setdefault(path, session.location())
+        session.disk.tested_files.setdefault(path, session.location())
     return test(path)
 
 
 def make_folder(path: Value, *_: Value, **__: Value) -> None:
     """`mkdir` and `makedirs`."""
     if folder := path_of(path):
-        current().folders.update([folder, *folder.parents])
+        current().disk.folders.update([folder, *folder.parents])
 
 
 def move_file(src: Value, dst: Value) -> Value:
@@ -222,17 +231,18 @@ def move_file(src: Value, dst: Value) -> Value:
     if before and after:
         for path in _tables_at(before):
             moved = replace(
-                session.layouts[path], file=after / session.layouts[path].file.relative_to(before)
+                session.disk.layouts[path], file=after / session.disk.layouts[path].file.relative_to(before)
             )
-            session.written[moved.path], session.layouts[moved.path] = session.written.pop(path), moved
-            session.write_locations[moved.path] = session.location()
+            session.disk.written[moved.path] = session.disk.written.pop(path)
+            session.disk.layouts[moved.path] = moved
+            session.disk.write_locations[moved.path] = session.location()
     return dst
 
 
 def remove_file(path: Value, *_: Value, **__: Value) -> None:
     """`remove`, `unlink` and `rmtree`."""
     for table in _tables_at(path_of(path)):
-        del current().written[table]
+        del current().disk.written[table]
 
 
 def list_files(function: Callable[..., Value], *args: Value, **options: Value) -> Value:
@@ -240,11 +250,11 @@ def list_files(function: Callable[..., Value], *args: Value, **options: Value) -
     if not is_constant([args, options]):
         return unknown_path(args[0])
     pattern = os.path.abspath(os.path.join(".", *args, *["*"] * ("glob" not in function.__name__)))
-    if any(fnmatch(str(path), pattern) for path in current().written):
+    if any(fnmatch(str(path), pattern) for path in current().disk.written):
         return current().unknown(
             "The script lists files that it has written.", "Keep their tables in a list."
         )
-    is_new = args and path_of(args[0]) in current().folders and not os.path.exists(args[0])
+    is_new = args and path_of(args[0]) in current().disk.folders and not os.path.exists(args[0])
     names = [] if is_new else sorted(function(*args, **options))
     return current().files.note_listing(Path(pattern), names, current().location())
 

@@ -19,7 +19,8 @@ from zkp_nb.methods.compilation import Problem
 from zkp_nb.methods.compiler.guards import Guard, any_of, both, negate, simplify, tests_in, without_failures
 from zkp_nb.methods.compiler.heap import Snapshot
 from zkp_nb.methods.compiler.merging import choice_of, merge, merge_states
-from zkp_nb.methods.compiler.session import Failure, Stop, current
+from zkp_nb.methods.compiler.session import Stop, current
+from zkp_nb.methods.compiler.state import Failure
 from zkp_nb.methods.compiler.twins import spoil_twins
 from zkp_nb.methods.compiler.values import ABSENT, Choice, Loop, Thunk, Value
 
@@ -80,8 +81,8 @@ class Ended(BaseException):
 def snapshot(*roots: Value) -> Snapshot:
     """The script's state, with all objects that an earlier snapshot still in use has."""
     session = current()
-    objects = [*roots, session.written, session.shown, *map(vars, session.modules.values())]
-    for join in session.stack:
+    objects = [*roots, session.disk.written, session.shown, *map(vars, session.code.modules.values())]
+    for join in session.control.stack:
         objects += join.roots
         objects += join.parked[-1].state.targets if join.parked else ()
     return Snapshot(objects)
@@ -90,7 +91,7 @@ def snapshot(*roots: Value) -> Snapshot:
 @contextmanager
 def entered(*joins: Join) -> Iterator[None]:
     """Makes them targets of jumps."""
-    stack = current().stack
+    stack = current().control.stack
     depth = len(stack)
     stack += joins
     try:
@@ -102,12 +103,14 @@ def entered(*joins: Join) -> Iterator[None]:
 def fork(sides: Sequence[tuple[Guard, Thunk]], *roots: Value) -> Value:
     """Runs the sides that the current path allows, and merges their values and effects."""
     session = current()
-    paths = [(path, side) for guard, side in sides if (path := both(session.path, guard)) is not False]
+    paths = [
+        (path, side) for guard, side in sides if (path := both(session.control.path, guard)) is not False
+    ]
     if len(paths) == 1:
         return paths[0][1]()
     before = snapshot(*roots, *(side for _, side in sides))
     with entered(join := Join("branch", before.targets)):
-        for session.path, side in paths:
+        for session.control.path, side in paths:
             before.restore()
             run_path(join, side)
     return resume(join)
@@ -160,29 +163,29 @@ def region(join: Join, body: Thunk) -> Value:
 
 def jump(kind: Kind, value: Value = None) -> NoReturn:
     """Leaves the innermost function, loop or iteration."""
-    raise Jump(next(join for join in reversed(current().stack) if join.kind == kind), value)
+    raise Jump(next(join for join in reversed(current().control.stack) if join.kind == kind), value)
 
 
 def park(target: Join, value: Value) -> None:
     """Ends the current path at a join, after the `finally` clauses on the way."""
     session = current()
-    stack = session.stack
+    stack = session.control.stack
     try:
         for depth in range(len(stack) - 1, stack.index(target), -1):
             if stack[depth].is_barrier:
-                stack[depth].escapes.append((session.path, Jump(target, value)))
+                stack[depth].escapes.append((session.control.path, Jump(target, value)))
                 target, value = stack[depth], None
                 break
             if cleanup := stack[depth].cleanup:
-                session.stack = stack[:depth]
+                session.control.stack = stack[:depth]
                 try:
                     cleanup()
                 except (Jump, Ended, Exception, SystemExit) as signal:  # noqa: BLE001 - as in `run_path`
                     _divert(signal)
                     return
     finally:
-        session.stack = stack
-    target.parked.append(Parked(session.path, snapshot(value), value))
+        session.control.stack = stack
+    target.parked.append(Parked(session.control.path, snapshot(value), value))
 
 
 def resume(join: Join) -> Value:
@@ -199,7 +202,7 @@ def resume(join: Join) -> Value:
         value = merge(condition, other.value, value)
         if join.parked:
             state = Snapshot([value, *state.targets, *other.state.targets])
-    current().path = path
+    current().control.path = path
     return value
 
 
@@ -229,7 +232,7 @@ def _divert(signal: BaseException) -> None:
     elif handler := handler_of(type(signal)):
         park(handler, signal)
     elif isinstance(signal, SystemExit) and signal.code in (None, 0):
-        park(session.stack[0], None)
+        park(session.control.stack[0], None)
     else:
         _fail(signal)
 
@@ -244,27 +247,31 @@ def _is_artifact(error: BaseException) -> bool:
 def _fail(error: BaseException) -> None:
     session = current()
     guard, location = without_failures(current_guard()), session.location_of(error)
-    if guard is True and not any(join.is_barrier for join in session.stack):
+    if guard is True and not any(join.is_barrier for join in session.control.stack):
         cause = f"The script fails here on any data, with {type(error).__name__}: {error}."
         session.problems.append(Problem(location, cause, "Check that it runs in plain Python."))
         raise Stop from error
     # Unknown code is taken to leave no variable unbound and no list empty, as it is taken not to raise.
     is_accident = not vars(error).get("is_explicit") and any(test.is_unknown for test in tests_in(guard))
     if is_accident:
-        session.fallible.add(location)
+        session.notes.fallible.add(location)
     is_explicit = bool(vars(error).get("is_explicit"))
-    session.failures.append(Failure(session.path, location, False if is_accident else guard, is_explicit))
+    session.control.failures.append(
+        Failure(session.control.path, location, False if is_accident else guard, is_explicit)
+    )
 
 
 def current_guard() -> Guard:
     """The current path, on data that meet the conditions so far."""
     session = current()
-    return simplify(session.path, negate(any_of(failure.path for failure in session.failures)))
+    return simplify(
+        session.control.path, negate(any_of(failure.path for failure in session.control.failures))
+    )
 
 
 def handlers() -> Iterator[Join]:
     """The `except` clauses that an exception can reach, in the order in which they are tried."""
-    for join in reversed(current().stack):
+    for join in reversed(current().control.stack):
         if join.is_barrier:
             return
         if join.kind == "handler":
@@ -288,25 +295,25 @@ def leave_if(guard: Guard, signal: BaseException) -> None:
 def assume(guard: Guard) -> None:
     """Makes a guard a condition of the method, whatever the script catches."""
     session = current()
-    if (violated := both(session.path, negate(guard))) is not False:
+    if (violated := both(session.control.path, negate(guard))) is not False:
         condition = without_failures(both(current_guard(), negate(guard)))
-        session.failures.append(Failure(violated, session.location(), condition))
-        session.path = both(session.path, guard)
-        if session.path is False:
+        session.control.failures.append(Failure(violated, session.location(), condition))
+        session.control.path = both(session.control.path, guard)
+        if session.control.path is False:
             raise Ended
 
 
 def may_raise(unknown: Unknown) -> None:
     """Notes that code which is not compiled has run, so that any `except` clause around it may run too."""
     session = current()
-    session.fallible.add(session.location())
+    session.notes.fallible.add(session.location())
     for handler in [*handlers()]:
         raises = session.unknown_guard(unknown, is_failure=True)
-        if any(join.cleanup for join in session.stack[session.stack.index(handler) :]):
+        if any(join.cleanup for join in session.control.stack[session.control.stack.index(handler) :]):
             leave_if(raises, Jump(handler, unknown))
         else:  # No code runs on the way, so no state needs to be restored.
-            handler.parked.append(Parked(both(session.path, raises), snapshot(unknown), unknown))
-            session.path = both(session.path, negate(raises))
+            handler.parked.append(Parked(both(session.control.path, raises), snapshot(unknown), unknown))
+            session.control.path = both(session.control.path, negate(raises))
         if issubclass(Exception, handler.catches):
             break
 
@@ -317,5 +324,5 @@ def present(value: Value, error: Callable[[], Exception]) -> Value:
     if not isinstance(value, Choice):
         return value
     leave_if(any_of(guard for guard, option in value.options if option is ABSENT), error())
-    options = [option for option in value.options if both(current().path, option[0]) is not False]
+    options = [option for option in value.options if both(current().control.path, option[0]) is not False]
     return value if len(options) == len(value.options) else choice_of(options)

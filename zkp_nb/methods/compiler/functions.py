@@ -33,17 +33,17 @@ HAS_EFFECTS: Final = (
 def function(body: Thunk) -> Value:
     """Runs the body of a function, and merges what its paths return."""
     session = current()
-    if sum(join.kind == "function" for join in session.stack) > _MAX_DEPTH:
+    if sum(join.kind == "function" for join in session.control.stack) > _MAX_DEPTH:
         session.stop(f"Calls are nested more than {_MAX_DEPTH} deep.", "Use operations on whole columns.")
     run = partial(flow.region, Join("function", [body]), body)
-    if not session.is_in_library:
+    if not session.calls.is_in_library:
         return run()
-    session.is_in_library = False
-    session.callbacks += 1
+    session.calls.is_in_library = False
+    session.calls.callbacks += 1
     try:
         return _call_back(run, _outer_state(body, sys._getframe(1).f_code.co_cellvars))
     finally:
-        session.is_in_library = True
+        session.calls.is_in_library = True
 
 
 def with_few_paths(operation: Thunk) -> Value:
@@ -51,9 +51,9 @@ def with_few_paths(operation: Thunk) -> Value:
 
     Listing the paths comes first, since it gives the plan that `--publish` gets from the same code.
     """
-    session, start = current(), current().callbacks
+    session, start = current(), current().calls.callbacks
     result = operation()
-    if session.callbacks - start < branches.MAX_PATHS or session.merges_callbacks:
+    if session.calls.callbacks - start < branches.MAX_PATHS or session.calls.merges_callbacks:
         return result
     return with_merged_paths(operation)
 
@@ -61,11 +61,11 @@ def with_few_paths(operation: Thunk) -> Value:
 def with_merged_paths(operation: Thunk) -> Value:
     """Runs an operation of a stand-in, whose callback then gives one result for all its branches."""
     session = current()
-    session.merges_callbacks = True
+    session.calls.merges_callbacks = True
     try:
         return operation()
     finally:
-        session.merges_callbacks = False
+        session.calls.merges_callbacks = False
 
 
 def _outer_state(body: Thunk, own_names: Container[str]) -> list[Value]:
@@ -82,7 +82,7 @@ def _outer_state(body: Thunk, own_names: Container[str]) -> list[Value]:
 def _call_back(run: Thunk, state: list[Value]) -> Value:
     """The real library calls the function for each row or group, so only its result may have an effect."""
     session = current()
-    before, path, known_failures = flow.snapshot(state), session.path, len(session.failures)
+    before, path, known_failures = flow.snapshot(state), session.control.path, len(session.control.failures)
     with flow.entered(join := Join("callback", before.targets)):
         flow.run_path(join, run)
     try:
@@ -93,12 +93,12 @@ def _call_back(run: Thunk, state: list[Value]) -> Value:
                 change.abandon(result)
         result = settle(result)
     finally:
-        failures, session.path = session.failures[known_failures:], path
-        del session.failures[known_failures:]
+        failures, session.control.path = session.control.failures[known_failures:], path
+        del session.control.failures[known_failures:]
     holds = simplify(negate(any_of(failure.guard for failure in failures)), path)
     if holds is True or isinstance(result, Unknown):
         return result
-    session.fallible.update(failure.location for failure in failures)
+    session.notes.fallible.update(failure.location for failure in failures)
     result = Scalar(c.constant(result)) if is_scalar(result) else result
     if not isinstance(result, Values):
         raise Unsupported("The function that is applied here may raise.", todo="Check the column before it.")

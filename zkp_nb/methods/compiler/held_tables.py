@@ -31,17 +31,17 @@ def hold(container: object, unknown: Unknown, contents: object, *, may_be_frame:
     tables = [table for table in tables if table.dimensions == 2 or not may_be_frame]
     tables += (table for inner in unknowns_in(contents) for table in tables_behind(inner))
     if tables:
-        current().holdings.append(Holding(container, _problems_of(unknown), tables))
+        current().links.holdings.append(Holding(container, _problems_of(unknown), tables))
 
 
 def is_container(value: object) -> bool:
     """Whether tables were put into this very object."""
-    return any(holding.container is value for holding in current().holdings)
+    return any(holding.container is value for holding in current().links.holdings)
 
 
 def tables_behind(unknown: Unknown) -> list[Table]:
     """The tables that it may be or hold, unless they have become unknown."""
-    holdings = (holding for holding in current().holdings if holding.problems <= _problems_of(unknown))
+    holdings = (holding for holding in current().links.holdings if holding.problems <= _problems_of(unknown))
     tables = {id(table): table for holding in holdings for table in holding.tables}
     return [table for table in tables.values() if isinstance(table, Table)]
 

@@ -40,8 +40,8 @@ def compile_code(
 def run_module(name: str, spec: ModuleSpec) -> ModuleType:
     """Runs a module of the script under a name."""
     session = current()
-    module = session.modules[name] = ModuleType(name)
-    vars(module).update(__builtins__=session.builtins, __package__=spec.parent, __file__=spec.origin)
+    module = session.code.modules[name] = ModuleType(name)
+    vars(module).update(__builtins__=session.code.builtins, __package__=spec.parent, __file__=spec.origin)
     if spec.submodule_search_locations is not None:
         module.__path__ = [*spec.submodule_search_locations]
     if name == "__main__" or name not in sys.modules:
@@ -50,10 +50,10 @@ def run_module(name: str, spec: ModuleSpec) -> ModuleType:
         return module
     session.require_known_files()
     text = read_source(Path(spec.origin), session.script.folder)
-    if name.partition(".")[0] in session.compiled_libraries:
-        session.library_files.add(spec.origin)
+    if name.partition(".")[0] in session.libraries.compiled:
+        session.libraries.files.add(spec.origin)
     else:
-        session.texts[spec.origin] = text
+        session.code.texts[spec.origin] = text
     is_marked = name == "__main__" and session.script.shown.is_on
     if not is_marked:
         session.problems += (magic_problem(text, line) for line in text.unknown_magics)
@@ -64,7 +64,7 @@ def run_module(name: str, spec: ModuleSpec) -> ModuleType:
             Problem(text.location(error.lineno or 1), f"This is not valid Python: {error.msg}.")
         )
         raise Stop from None
-    session.constants |= constants
+    session.notes.constants |= constants
     exec(code, vars(module))  # noqa: S102 - the user asked to run it
     return module
 
@@ -78,7 +78,7 @@ def magic_problem(text: SourceText, line: int) -> Problem:
 def find_local(name: str) -> ModuleSpec | None:
     """Where a module of the script is. It imports the packages around it."""
     session, (package, _, _) = current(), name.rpartition(".")
-    if name.partition(".")[0] in session.compiled_libraries:
+    if name.partition(".")[0] in session.libraries.compiled:
         spec = PathFinder.find_spec(
             name, vars(import_module(package)).get("__path__", []) if package else None
         )
@@ -88,7 +88,7 @@ def find_local(name: str) -> ModuleSpec | None:
         folders = vars(parent).get("__path__", [])
     else:
         inside = [entry for entry in sys.path if Path(entry).is_relative_to(session.script.folder)]
-        folders = [entry for entry in session.search_path if isinstance(entry, str)] + inside
+        folders = [entry for entry in session.code.search_path if isinstance(entry, str)] + inside
     folders = [os.path.abspath(folder) for folder in folders if "-packages" not in folder]
     spec = PathFinder.find_spec(name, folders) if folders and name != "zkp_nb" else None
     if spec and spec.origin is None:  # Any folder is a package, unless a library has its name.
@@ -107,16 +107,16 @@ def _is_library(name: str) -> bool:
 def import_module(name: str) -> Value:
     """The module with a dotted name."""
     session, (package, _, last) = current(), name.rpartition(".")
-    spec = None if name in session.modules else find_local(name)
-    if name in session.modules:
-        return session.modules[name]
+    spec = None if name in session.code.modules else find_local(name)
+    if name in session.code.modules:
+        return session.code.modules[name]
     if spec:
         module = run_module(name, spec)
         if package:
-            setattr(session.modules[package], last, module)
+            setattr(session.code.modules[package], last, module)
         return module
     is_optional = flow.handler_of(ModuleNotFoundError) is not None
-    if package in session.modules or (is_optional and not _is_library(name.partition(".")[0])):
+    if package in session.code.modules or (is_optional and not _is_library(name.partition(".")[0])):
         raise ModuleNotFoundError(f"No module named {name!r}")
     return Module(name)
 

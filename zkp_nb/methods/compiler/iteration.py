@@ -38,7 +38,8 @@ from zkp_nb.methods.compiler.records import (
 )
 from zkp_nb.methods.compiler.regrouping import current_groups
 from zkp_nb.methods.compiler.restrictions import fixed_labels
-from zkp_nb.methods.compiler.session import SiteKind, current
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.state import SiteKind
 from zkp_nb.methods.compiler.subplots import AxesArray
 from zkp_nb.methods.compiler.twins import link_twins
 from zkp_nb.methods.compiler.values import (
@@ -112,7 +113,7 @@ def _consume(items: Items) -> Iterator[Value]:
 
 def require_fresh(value: Value) -> None:
     """Refuses to change, on only some paths, an object that snapshots cannot copy."""
-    for join in current().stack:
+    for join in current().control.stack:
         earlier = [*join.roots, *(join.parked[-1].state.targets if join.parked else ())]
         if any(target is value for target in earlier):
             current().stop(
@@ -200,7 +201,7 @@ def _as_groups(values: Series) -> Series:
 def loop_over_rows(table: Table, item: Value) -> Many:
     """One iteration for each row. The item's scalars are given as columns of the table."""
     if table.group_scope:
-        current().needs_loop = True
+        current().calls.needs_loop = True
         raise Unsupported(
             "A loop inside `groupby.apply` is not supported.", todo="Loop over the group-by instead."
         )

@@ -75,9 +75,9 @@ def in_library(
     """
     session, before = current(), heap.read(changed)
     session.count_operation()
-    outer = session.is_in_library, session.is_on_scalars
-    session.is_in_library = True
-    session.is_on_scalars = all(
+    outer = session.calls.is_in_library, session.calls.is_on_scalars
+    session.calls.is_in_library = True
+    session.calls.is_on_scalars = all(
         isinstance(part, Scalar | Row) or not isinstance(part, Symbolic) for part in given
     )
     try:
@@ -90,7 +90,7 @@ def in_library(
     except Exception as error:  # noqa: BLE001 - stand-ins raise whatever Python raises for an unknown argument.
         result = _unknown_for(name, error)
     finally:
-        session.is_in_library, session.is_on_scalars = outer
+        session.calls.is_in_library, session.calls.is_on_scalars = outer
     if isinstance(result, Unknown) and not isinstance(result, Growing):
         if given and _is_blank(given[0]) and flow.current_guard() is not True:
             flow.assume(False)  # Scripts return such a frame for data that they cannot use.
@@ -100,7 +100,7 @@ def in_library(
         return result
     if isinstance(before, heap.StandInState) and not heap.has_same_contents(before, heap.read(changed)):
         note_change(changed, before)
-    for reason in session.origins.note([result, changed], session.location()):
+    for reason in session.notes.origins.note([result, changed], session.location()):
         session.note_sides()
         if not is_text:
             flow.may_raise(Unknown(reason))
@@ -118,12 +118,12 @@ def _refuse_captured_row(result: Value, given: Sequence[Value]) -> None:
     if (
         isinstance(result, Table)
         and not result.group_scope
-        and any(join.kind == "callback" for join in current().stack)
+        and any(join.kind == "callback" for join in current().control.stack)
     ):
         exprs = (part.col.expr for part in parts_of(given) if isinstance(part, Scalar))
         has_group = any(isinstance(part, Table) and part.group_scope for part in parts_of(given))
         if has_group or any(map(varies_by_row, exprs)):
-            current().needs_loop = True
+            current().calls.needs_loop = True
             raise Unsupported(
                 "The function that is applied here combines its row or group with a whole table.",
                 todo="Use a list comprehension or a `for` loop in place of `apply`, or use `merge`.",

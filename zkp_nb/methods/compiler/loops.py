@@ -21,7 +21,8 @@ from zkp_nb.methods.compiler.heap import Snapshot
 from zkp_nb.methods.compiler.iteration import MAX_ITERATIONS, as_new_loop, bounded, only_item
 from zkp_nb.methods.compiler.merging import choice_of, is_scalar, merge_contents, spoil
 from zkp_nb.methods.compiler.records import add_parameter, bind, holds_in_some_iteration, map_entries
-from zkp_nb.methods.compiler.session import Failure, current
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.state import Failure
 from zkp_nb.methods.compiler.twins import spoil_twins
 from zkp_nb.methods.compiler.values import (
     ABSENT,
@@ -118,12 +119,14 @@ def repeat(body: Thunk, iterations: Loop | Unknown, *roots: Value) -> None:
             "Or append to a list, or use `cumsum` or `shift`.",
         )
     )
-    before, path, known_failures = flow.snapshot(body, *roots), session.path, len(session.failures)
+    before = flow.snapshot(body, *roots)
+    path = session.control.path
+    known_failures = len(session.control.failures)
     carried: dict[object, Carried] = {}
     for _ in range(_MAX_RUNS):
         before.restore()
-        session.path = path
-        del session.failures[known_failures:]
+        session.control.path = path
+        del session.control.failures[known_failures:]
         for state in carried.values():
             state.start(loop) if loop else state.abandon(state.unknown)
         start = Snapshot(before.targets)
@@ -143,8 +146,8 @@ def repeat(body: Thunk, iterations: Loop | Unknown, *roots: Value) -> None:
         carried = changes | carried
     else:
         session.stop(unknown.reason)
-    failures, session.path = session.failures[known_failures:], path
-    del session.failures[known_failures:]
+    failures, session.control.path = session.control.failures[known_failures:], path
+    del session.control.failures[known_failures:]
     while loop and any(state.solve(loop) for state in carried.values()):
         pass  # One value may need another's, as the best group needs the best score so far.
     escapes = [(simplify(guard, path), jump) for guard, jump in join.escapes]
@@ -225,5 +228,5 @@ def _fail_outside(failure: Failure, loop: Loop | None, unknown: Foreign) -> None
     session = current()
     if failure.guard is not False:
         guard = holds_in_some_iteration(loop, failure.guard) if loop else session.unknown_guard(unknown)
-        session.failures.append(failure._replace(path=both(session.path, guard), guard=guard))
-        session.path = both(session.path, negate(guard))
+        session.control.failures.append(failure._replace(path=both(session.control.path, guard), guard=guard))
+        session.control.path = both(session.control.path, negate(guard))

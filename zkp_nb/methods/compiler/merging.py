@@ -64,7 +64,7 @@ def without_none(value: Value) -> Value:
     match options_of(value):
         case [(guard, None), (_, Scalar() as present)] | [(_, Scalar() as present), (guard, None)]:
             col = replace(present.col, nullable=True)
-            if both(both(guard, current().path), negate(current().guard_of(c.is_null(col)))) is False:
+            if both(both(guard, current().control.path), negate(current().guard_of(c.is_null(col)))) is False:
                 return Scalar(col)
     return value
 
@@ -122,7 +122,7 @@ def _combine(condition: Guard, then: Value, otherwise: Value, joins_strings: boo
     if isinstance(sides[0], Table | Row) and _shape_of(sides[0]) == _shape_of(sides[1]):
         with suppress(Unsupported):
             table = polars_values.like(then, _merge_tables(condition, *sides))
-            current().aliases.append(Alias(table, [then, otherwise]))
+            current().links.aliases.append(Alias(table, [then, otherwise]))
             return [table]
     return []
 
@@ -214,7 +214,7 @@ def merge_states(condition: Guard, then: Snapshot, otherwise: Snapshot) -> None:
 
 def _is_script_dictionary(target: Value, state: Snapshot) -> bool:
     """Unlike those of modules, stand-ins and the compiler, its order matters."""
-    if not isinstance(target, dict) or "__builtins__" in target or target is current().written:
+    if not isinstance(target, dict) or "__builtins__" in target or target is current().disk.written:
         return False
     stand_ins = (value for value in state.targets if isinstance(value, Symbolic))
     return not any(field is target for stand_in in stand_ins for field in vars(stand_in).values())
@@ -266,10 +266,10 @@ def note_change(table: Value, before: StandInState) -> None:
     session, changed = current(), {id(table): table}
     if issubclass(before.cls, Viewable):
         _spoil_views(table, before.fields.get("viewed"))
-    for alias in reversed(session.aliases):
+    for alias in reversed(session.links.aliases):
         if id(alias.merged) in changed:
             changed |= {id(original): original for original in alias.originals}
-    for alias in session.aliases:
+    for alias in session.links.aliases:
         if any(id(original) in changed for original in alias.originals):
             changed[id(alias.merged)] = alias.merged
     for other in [*changed.values()][1:]:
@@ -286,7 +286,11 @@ def note_change(table: Value, before: StandInState) -> None:
 
 def _spoil_views(array: Value, viewed: Value) -> None:
     session, whole = current(), array if viewed is None else viewed
-    roots = [whole, *map(vars, session.modules.values()), *(join.roots for join in session.stack)]
+    roots = [
+        whole,
+        *map(vars, session.code.modules.values()),
+        *(join.roots for join in session.control.stack),
+    ]
     for other in Snapshot(roots).targets:
         if isinstance(other, Viewable) and other is not array and (other is whole or other.viewed is whole):
             spoil(

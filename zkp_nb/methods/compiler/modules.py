@@ -76,7 +76,7 @@ class Module(Library):
         if path in _REPLACED:
             return _REPLACED[path]
         if path == "sys.path":
-            return session.search_path
+            return session.code.search_path
         if re.fullmatch(r"(pandas|polars)\.(read|scan)_\w+", path) or READERS.fullmatch(path):
             return partial(readers.read_table, path)
         if re.fullmatch(r"pandas\.io(\.(stata|parsers|excel|json))?", path):
@@ -88,11 +88,11 @@ class Module(Library):
         if re.fullmatch(r"tqdm(\.\w+)?\.tqdm", path):
             return _ProgressBar()
         if re.fullmatch(r"tqdm(\.\w+)?\.trange", path):
-            return session.substitutes["tqdm_trange"]
+            return session.code.substitutes["tqdm_trange"]
         if path in ("matplotlib.pyplot.subplots", "pylab.subplots"):
             return partial(figure_and_axes, display(path))
         if self.dotted_name == "pylab" and name in _PYLAB_BUILTINS:
-            return session.builtins[name]
+            return session.code.builtins[name]
         if self.dotted_name == "pylab" and name in ("np", *np.__all__):
             return Module("numpy") if name == "np" else Module("numpy").look_up(name)
         if _DISPLAY.fullmatch(path):
@@ -107,14 +107,14 @@ class Module(Library):
             reason = session.reason(f"`{library}` is not installed.", "Install it with pip.")
             return Foreign(reason, only_reads=bool(_READING.fullmatch(path)), name=name)
         if has_stand_ins and not isinstance(member := self.member(name), Unknown):
-            session.library_names[id(member)] = path, member
+            session.libraries.names[id(member)] = path, member
             if isinstance(member, Library):
                 return Module(path if member.name == self.name else member.name)
             return member
         if _PURE.fullmatch(path) and not _IMPURE.fullmatch(path):
             return Module(path) if isinstance(member := self._real(name), ModuleType) else member
         unknown = Module(path).as_function()
-        session.changes_environment |= self.name == "dotenv" and _has_env_file()
+        session.environment.may_have_others |= self.name == "dotenv" and _has_env_file()
         if self.name == "numpy.random":
             CONTEXT.get().generator = unknown
         return unknown
@@ -124,7 +124,7 @@ class Module(Library):
         path = self.dotted_name
         only_reads = bool(_READING.fullmatch(path))
         if not only_reads:
-            current().unsupported_members.add(path)
+            current().libraries.unsupported_members.add(path)
         rewrite = (
             NO_FITTING
             if re.match(r"sklearn\.(model_selection|inspection)|xgboost|lightgbm|catboost", path)
@@ -143,7 +143,7 @@ class Module(Library):
 
 
 def _has_env_file() -> bool:
-    folders = {folder for file in current().texts for folder in Path(file).parents} | {Path.cwd()}
+    folders = {folder for file in current().code.texts for folder in Path(file).parents} | {Path.cwd()}
     return any(any(folder.glob("*.env")) for folder in folders)
 
 

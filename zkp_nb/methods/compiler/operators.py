@@ -174,7 +174,7 @@ def _is_same(left: Value, right: Value) -> Value:
     left, right = (left, right) if isinstance(left, Symbolic) else (right, left)
     if left is right or not isinstance(left, Symbolic):
         return left is right
-    if isinstance(right, Symbolic) and current().aliases:
+    if isinstance(right, Symbolic) and current().links.aliases:
         return current().unknown("The data may decide whether these are one object.", "Compare their values.")
     if isinstance(left, Scalar) or type(left).__name__ in ("Match", "TypeOf"):
         return in_library("`is`", partial(left.as_argument_of, "is", right))
@@ -203,7 +203,7 @@ def _is_in(item: Value, container: Value) -> Value:
         container = container.index
     if isinstance(container, Table) and has_term(container, item):
         return True
-    return current().substitutes["list_contains"](container, item)
+    return current().code.substitutes["list_contains"](container, item)
 
 
 def format_field(value: Value, conversion: int, spec: Value) -> Value:

@@ -14,7 +14,8 @@ from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compilation import Problem
 from zkp_nb.methods.compiler.guards import Guard, column_of, negate, simplify, without_failures
 from zkp_nb.methods.compiler.records import one_row
-from zkp_nb.methods.compiler.session import Failure, current
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.state import Failure
 from zkp_nb.methods.compiler.values import ABSENT, Value, options_of
 from zkp_nb.methods.script import Location
 from zkp_nb.proving.planner.null_tests import without_unread_strings
@@ -35,16 +36,16 @@ class Draft:
 def draft_outputs() -> dict[Path, Draft]:
     """Those of the current run, which has ended."""
     session, drafts = current(), dict[Path, Draft]()
-    path = without_failures(session.path)
-    for file, location in session.write_locations.items():
-        options = options_of(session.written.get(file, ABSENT))
+    path = without_failures(session.control.path)
+    for file, location in session.disk.write_locations.items():
+        options = options_of(session.disk.written.get(file, ABSENT))
         guarded = [
             (simplify(without_failures(guard), path), table)
             for guard, table in options
             if table is not ABSENT
         ]
         if tables := [(guard, table) for guard, table in guarded if guard is not False]:
-            drafts[file] = draft_table(tables, location, session.failures)
+            drafts[file] = draft_table(tables, location, session.control.failures)
     return drafts
 
 
@@ -85,7 +86,7 @@ def _with_conditions(plan: op.Project, conditions: dict[Guard, Location]) -> op.
         return plan
     check: Expr = TRUE
     for guard, location in reversed(conditions.items()):
-        current().origins.add_condition(column_of(guard).expr, location)
+        current().notes.origins.add_condition(column_of(guard).expr, location)
         check = call("checked", column_of(guard).expr, check)
     return with_guards(plan, [op.Project(input=one_row([check]).filter(check).result([]).plan, columns=())])
 
@@ -95,13 +96,13 @@ def _problems_in(plan: op.Project, location: Location) -> Iterator[Problem]:
     exprs = [expr for operator in op.operators_of(plan) for expr in op.expressions_of(operator)]
     for part in (part for expr in exprs for part in walk(expr)):
         if isinstance(part, Opaque):
-            own = Problem(session.origins.location_of(part) or location, part.reason)
+            own = Problem(session.notes.origins.location_of(part) or location, part.reason)
             yield from session.causes.get(part.reason, [own])
         elif isinstance(part, Literal) and " object at 0x" in part.value:
             yield Problem(
                 location, "A cell holds the text of an object.", "Format its values with an f-string."
             )
-    if columns_of(*exprs) & session.parameters:
+    if columns_of(*exprs) & session.control.parameters:
         yield Problem(
             location, "A value from inside a loop over the data is used after it.", "Append it to a list."
         )

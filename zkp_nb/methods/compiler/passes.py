@@ -37,9 +37,10 @@ from zkp_nb.methods.compiler.probing import relevant_pivots
 from zkp_nb.methods.compiler.pure_libraries import libraries_to_compile, with_library_cause
 from zkp_nb.methods.compiler.restriction_search import least_restricted
 from zkp_nb.methods.compiler.schema.empty_columns import harmless_additions, value_guards
-from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session, Site
+from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session
 from zkp_nb.methods.compiler.shown.results import draft_shown, without_dummy_texts
 from zkp_nb.methods.compiler.sources import DummyFiles, compile_with_sources
+from zkp_nb.methods.compiler.state import Doubts, EnvironmentState, Libraries, Restrictions, Site, Skipping
 from zkp_nb.methods.compiler.variables import computed_variables
 from zkp_nb.methods.script import Script, read_source
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template
@@ -81,7 +82,9 @@ class _Run:
     @property
     def problems(self) -> list[Problem]:
         """Without those of reports, which a method can leave out."""
-        tables = [draft for path, draft in self.drafts.items() if not self.session.layouts[path].is_optional]
+        tables = [
+            draft for path, draft in self.drafts.items() if not self.session.disk.layouts[path].is_optional
+        ]
         # A restriction for one shown result could fail the handover of all.
         drafts = tables if tables or self.shown else self.drafts.values()
         return [*self.session.problems, *(problem for draft in drafts for problem in draft.problems)]
@@ -101,7 +104,7 @@ class _Run:
     @property
     def blocking_doubts(self) -> set[str]:
         """The causes of the doubts that may end the run, or cost a written table or all results."""
-        doubts = self.session.doubts
+        doubts = self.session.doubts.causes
         fatal = [problem for path in self.written for problem in self.drafts[path].problems]
         if not self.whole_outputs:
             fatal += self.all_problems
@@ -135,7 +138,7 @@ class _Passes:
             self._assumed |= doubts
             self._skipped = {}
             self._first = self._with_libraries(self._past_stops(least_restricted(self._run)))
-        self._restrictions = self._first.session.restrictions
+        self._restrictions = self._first.session.restrictions.applied
         self._guard_against_empty_columns()
         self._with_rare_categories: set[Path] = set()
         self._probes: dict[frozenset[int], _Run] = {}
@@ -153,14 +156,14 @@ class _Passes:
             )
             for result in shown
         ]
-        code = "\n".join([*(text.code for text in session.texts.values()), *self._script.arguments])
+        code = "\n".join([*(text.code for text in session.code.texts.values()), *self._script.arguments])
         sources = {
             name: session.headers.describe(name, file, code) for name, file in self._files.files.items()
         }
         return Compilation(
-            sources, outputs, self._explained(session.problems), frozenset(session.constants),
-            frozenset(session.branches), frozenset(session.fallible), tuple(dict.fromkeys(self._assumptions())),
-            tuple(self._answers), self._first.variables,
+            sources, outputs, self._explained(session.problems), frozenset(session.notes.constants),
+            frozenset(session.notes.branches), frozenset(session.notes.fallible),
+            tuple(dict.fromkeys(self._assumptions())), tuple(self._answers), self._first.variables,
             shown=tuple(shown),
             typed_columns=frozenset(session.types.families),
             exactly_typed_columns=frozenset(session.types.exact),
@@ -175,16 +178,16 @@ class _Passes:
     def _past_stops(self, best: _Run) -> _Run:
         """The run that skips the statements at which the compiler gave up, where that is safe."""
         for _ in range(_MAX_SKIPPED):
-            line = best.session.unfinished_line
+            line = best.session.skipping.unfinished_line
             problems = best.session.problems
             if not (line and problems):
                 break
             self._skipped = {**self._skipped, line: problems[-1]}
             trial = least_restricted(self._run)
-            if trial.session.unfinished_line == line:
+            if trial.session.skipping.unfinished_line == line:
                 break
             best = trial
-        self._skipped = {**best.session.skipped}
+        self._skipped = {**best.session.skipping.statements}
         return best
 
     def _with_libraries(self, best: _Run) -> _Run:
@@ -197,7 +200,7 @@ class _Passes:
                 best = trial
         own = {*best.all_problems}
         self._library_problems = [problem for problem in trial.all_problems if problem not in own]
-        self._libraries = best.session.compiled_libraries
+        self._libraries = best.session.libraries.compiled
         return best
 
     def _guard_against_empty_columns(self) -> None:
@@ -220,7 +223,7 @@ class _Passes:
         may_stop_job = self._guards[path] and path in self._first.written
         if may_stop_job and probed and (names := harmless_additions(plan, probed, asked, self._files)):
             del self._guards[path]
-            session.assumptions.append(
+            session.notes.assumptions.append(
                 f"{self._first.drafts[path].location}: If {listed(map(fence, names), 'or')} is wholly empty, pandas "
                 "takes it for numbers, but this table still leaves it out. Select the columns by name to avoid that."
             )
@@ -243,18 +246,18 @@ class _Passes:
         session = Session(
             self._script,
             self._files,
-            answers=self._answers,
+            environment=EnvironmentState(answers=self._answers),
             has_placeholders=is_written is not None,
-            restrictions=restrictions,
-            compiled_libraries=self._libraries,
-            skipped=self._skipped,
-            assumed=self._assumed,
+            restrictions=Restrictions(applied=restrictions),
+            libraries=Libraries(compiled=self._libraries),
+            skipping=Skipping(statements=self._skipped),
+            doubts=Doubts(assumed=self._assumed),
             types=TypeUses(takes_texts_for_floats=takes_texts_for_floats),
         )
 
         def values_of(_: int | None, plan: op.Project) -> list[Literal]:
             exprs = (expr for operator in op.operators_of(plan) for expr in op.expressions_of(operator))
-            if columns_of(*exprs) & session.parameters:
+            if columns_of(*exprs) & session.control.parameters:
                 raise Unsupported(
                     "Values become columns inside a loop over the data.",
                     todo="Pivot once, with the loop's key in the index.",
@@ -277,19 +280,19 @@ class _Passes:
 
     @cached_property
     def _general(self) -> _Run:
-        constants = {*self._first.session.constants, *self._script.arguments}
+        constants = {*self._first.session.notes.constants, *self._script.arguments}
         texts = [str(constant) for constant in constants]
         words = {*texts, *(word for text in texts for word in re.findall(r"[^\W_]+", text))}
         return self._run(self._restrictions, lambda label: label in constants or str(label) in words)
 
     def _output(self, path: Path) -> CompiledOutput:
         session, draft = self._first.session, self._first.drafts[path]
-        layout = session.layouts[path]
+        layout = session.disk.layouts[path]
         output = replace(self._compiled(path), report=layout.file if layout.is_optional else None)
         if not (output.template and draft.plan):
             return output
         if layout.is_renumbered:
-            session.assumptions.append(
+            session.notes.assumptions.append(
                 f"{draft.location}: The unnamed integer index is not part of the output, whose rows count from 0. "
                 "If it holds data, name it with `rename_axis`."
             )
@@ -311,7 +314,9 @@ class _Passes:
                 return replace(
                     output, template=None, problems=(Problem(draft.location, error.what, error.todo),)
                 )
-            session.assumptions.append(f"{draft.location}: {error.what} The method uses its default instead.")
+            session.notes.assumptions.append(
+                f"{draft.location}: {error.what} The method uses its default instead."
+            )
         return output
 
     def _compiled(self, path: Path) -> CompiledOutput:
@@ -327,7 +332,9 @@ class _Passes:
         except ValidationError:
             problem = Problem(draft.location, "The table depends on too many pivots.", "Use a group-by.")
         else:
-            annotated = run.session.origins.annotate(template, plan, self._canonical(plan), draft.location)
+            annotated = run.session.notes.origins.annotate(
+                template, plan, self._canonical(plan), draft.location
+            )
             return CompiledOutput(
                 path, draft.location, annotated, lists_rare_category=path in self._with_rare_categories
             )
@@ -378,7 +385,7 @@ class _Passes:
 
     def _assumptions(self) -> Iterator[str]:
         session, sources = self._first.session, {file.path for file in self._files.files.values()}
-        yield from session.assumptions
+        yield from session.notes.assumptions
         columns = {name for file in self._files.files.values() for name in file.columns}
         if coded := sorted(columns & (session.types.labelled - session.types.exact)):
             yield (
@@ -390,8 +397,8 @@ class _Passes:
                 yield f"A line of {compiled.result.name} is not confirmed. {problem}"
         for library in sorted(self._libraries):
             yield f"The method holds the steps of the library `{library}`, as it is installed here."
-        for path, location in session.tested_files.items():
-            if path not in sources | session.folders:
+        for path, location in session.disk.tested_files.items():
+            if path not in sources | session.disk.folders:
                 name, state = (
                     os.path.relpath(path, self._script.folder),
                     "does" if path.exists() else "does not",

@@ -42,7 +42,7 @@ def advice_for_constant(value: Value, read: Path | None = None) -> str:
 
 
 def _tables_behind(value: Value) -> set[str]:
-    row_sets: list[object] = [join.loop.rows for join in current().stack if join.loop]
+    row_sets: list[object] = [join.loop.rows for join in current().control.stack if join.loop]
     for part in parts_of(value):
         if isinstance(part, Many):
             row_sets.append(part.loop.rows)

@@ -49,7 +49,7 @@ def with_shadows(hooks: object) -> SimpleNamespace:
 
 def _shadowing(name: str, hook: Callable[..., Value]) -> Callable[..., Value]:
     def run(*args: Value, **options: Value) -> Value:
-        shadows = current().shadows
+        shadows = current().links.shadows
         if not shadows:
             return hook(*args, **options)
         if name in _ITERATING_HOOKS or (name == "call" and any(args[0] is it for it in _ITERATING_BUILTINS)):
@@ -83,7 +83,7 @@ def _real_result(hook: str, args: tuple[Value, ...], options: dict[str, Value]) 
     operands = args[1:] if hook in ("operate", "compare") else args[:1]
     if hook == "attribute" and _IMPURE.fullmatch(args[1]):
         return ABSENT
-    if any(id(operand) in current().shadows or _is_polars_module(operand) for operand in operands):
+    if any(id(operand) in current().links.shadows or _is_polars_module(operand) for operand in operands):
         with suppress(Exception):  # The stand-ins report what is wrong.
             real = _REAL_OPERATIONS[hook](*_real(args), **_real(options))
             return Items(real) if isinstance(real, Iterator) else real
@@ -104,7 +104,7 @@ def _real(value: Value) -> Value:
         return {_real(key): _real(item) for key, item in value.items()}
     if _is_plain(value) or type(value).__module__.startswith("polars.datatypes"):
         return value
-    return current().shadows[id(value)][1]
+    return current().links.shadows[id(value)][1]
 
 
 def _is_plain(value: Value) -> bool:
@@ -115,5 +115,5 @@ def _is_plain(value: Value) -> bool:
 
 
 def _as_list(value: Value) -> Value:
-    _, real = current().shadows.get(id(value), (None, None))
+    _, real = current().links.shadows.get(id(value), (None, None))
     return real.to_list() if isinstance(real, pl.Series) else value

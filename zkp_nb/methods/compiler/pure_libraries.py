@@ -22,7 +22,7 @@ _MAX_SOURCE_BYTES: Final = 256 * 1024
 
 def libraries_to_compile(session: Session, problems: Iterable[Problem]) -> frozenset[str]:
     """The small pure-Python libraries that caused some of these problems of a run."""
-    names = {_library_behind(problem, session) for problem in problems} - {""} - session.compiled_libraries
+    names = {_library_behind(problem, session) for problem in problems} - {""} - session.libraries.compiled
     return frozenset(name for name in names if not _obstacle(name))
 
 
@@ -47,7 +47,9 @@ def with_library_cause(problem: Problem, session: Session, in_trial: Sequence[Pr
 def _library_behind(problem: Problem, session: Session) -> str:
     """The third-party library whose member a problem names, or ""."""
     names = {
-        member.partition(".")[0] for member in session.unsupported_members if f"`{member}`" in problem.cause
+        member.partition(".")[0]
+        for member in session.libraries.unsupported_members
+        if f"`{member}`" in problem.cause
     }
     return min(names - sys.stdlib_module_names, default="")
 

@@ -178,7 +178,11 @@ def _sheet_names(file: Value, engine: Value) -> Value:
 
 def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
     session, path = current(), path_of(file)
-    if path and session.script.is_public(path) and path not in session.changed_files | session.written.keys():
+    if (
+        path
+        and session.script.is_public(path)
+        and path not in session.disk.changed_files | session.disk.written.keys()
+    ):
         return _read_public(reader, path, file, options)
     if isinstance(file, StringIO | BytesIO) and READERS.fullmatch(reader) and is_constant(options):
         require_fresh(file)
@@ -195,13 +199,13 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
     infers_gzip = path.suffix == ".gz" and reader != "pandas.read_fwf"
     if isinstance(file, OpenFile) and file.is_gzip and not infers_gzip:
         options = {**options, "compression": "gzip"}
-    if path in session.written:
+    if path in session.disk.written:
         return flow.distribute(
-            partial(read_back, reader, options, session.layouts[path]),
-            flow.present(session.written[path], FileNotFoundError),
+            partial(read_back, reader, options, session.disk.layouts[path]),
+            flow.present(session.disk.written[path], FileNotFoundError),
         )
     if not path.exists() and not (is_pattern(path) and reader.startswith("polars")):
-        session.tested_files.setdefault(path, session.location())
+        session.disk.tested_files.setdefault(path, session.location())
         if (handler := flow.handler_of(FileNotFoundError)) and not issubclass(Exception, handler.catches):
             raise FileNotFoundError(path.name)
         name = os.path.relpath(path, session.script.folder)
@@ -238,7 +242,7 @@ def _constant_table(reader: str, text: object, options: Mapping[str, Value]) -> 
     if reader.startswith("polars"):
         table = front_end("polars").DataFrame(frame.lazy().collect().to_dict(as_series=False))
         table = table.lazy() if is_of(frame, "polars", "LazyFrame") else table
-        current().shadows[id(table)] = table, frame
+        current().links.shadows[id(table)] = table, frame
         return table
     labels = index_columns(frame)
     cells = frame.reset_index(drop=not labels)
@@ -275,7 +279,7 @@ def _stand_in_for(reader: str, path: Path, options: dict[str, Value]) -> Value:
     except TableError as error:
         if not (isinstance(error.__context__, UnicodeDecodeError) and flow.handler_of(UnicodeDecodeError)):
             raise
-        current().assumptions.append(
+        current().notes.assumptions.append(
             f"{current().location()} tries several encodings for {path.name}. "
             "The method takes the one that reads the dummy file, so the real file must have the same."
         )

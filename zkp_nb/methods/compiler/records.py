@@ -34,7 +34,7 @@ Cells: TypeAlias = Callable[[Value], Sequence[Value]]
 
 def new_parameter(stem: str) -> Column:
     """A column that stands for a value of the current iteration."""
-    current().parameters.add(name := CONTEXT.get().fresh(stem))
+    current().control.parameters.add(name := CONTEXT.get().fresh(stem))
     return Column(name=name)
 
 
@@ -56,7 +56,7 @@ def bind(loop: Loop, col: Col) -> Col:
 
 def live_options(value: Value) -> list[tuple[Guard, Value]]:
     """The values that it may be on the current path."""
-    path = current().path
+    path = current().control.path
     return [(simplify(guard, path), option) for guard, option in options_of(value) if both(guard, path)]
 
 
@@ -130,13 +130,13 @@ def varies_by_row(expr: Expr) -> bool:
                 pass
             case _:
                 return True
-    return not all(map(deferred.is_deferred, columns_of(*exprs) - current().parameters))
+    return not all(map(deferred.is_deferred, columns_of(*exprs) - current().control.parameters))
 
 
 def one_row(exprs: Sequence[Expr]) -> Rows:
     """A row over which scalars and constants can be read."""
     if any(map(varies_by_row, exprs)):
-        current().needs_loop = True
+        current().calls.needs_loop = True
         raise Unsupported(
             "The function that is applied here makes a list or set whose length depends on its row.",
             todo="Use a list comprehension or a `for` loop over the rows in place of `apply`.",

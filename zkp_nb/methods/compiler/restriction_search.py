@@ -6,7 +6,8 @@ from collections.abc import Callable, Sequence
 from typing import Final, Protocol, TypeVar
 
 from zkp_nb.methods.compilation import Problem
-from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session, Site
+from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session
+from zkp_nb.methods.compiler.state import Site
 
 _MAX_RUNS: Final = 40
 
@@ -42,12 +43,12 @@ def least_restricted(run: Callable[[frozenset[Site]], RunT]) -> RunT:
     while best.problems:
         if not (has_budget() and (sites := _next_sites(best))):
             return unrestricted
-        best = run_with(best.session.restrictions | sites)
+        best = run_with(best.session.restrictions.applied | sites)
     # Most loops need no restriction, so they are lifted half at a time.
-    pending = _halves(sorted(best.session.restrictions))
+    pending = _halves(sorted(best.session.restrictions.applied))
     while pending and has_budget():
         lifted = pending.pop()
-        if (trial := run_with(best.session.restrictions.difference(lifted))).problems:
+        if (trial := run_with(best.session.restrictions.applied.difference(lifted))).problems:
             pending += _halves(lifted)
         else:
             best = trial
@@ -57,9 +58,14 @@ def least_restricted(run: Callable[[frozenset[Site]], RunT]) -> RunT:
 def _next_sites(run: Run) -> set[Site]:
     """The untried sites of the kind that is most likely to help."""
     session = run.session
-    loops = {site for site in session.sites if site.kind == "loop"}
-    branches = {side for problem in run.problems for side in session.sides_at.get(problem.location, ())}
-    untried = (sites - session.restrictions for sites in (session.sites - loops, branches, loops))
+    loops = {site for site in session.restrictions.sites if site.kind == "loop"}
+    branches = {
+        side for problem in run.problems for side in session.restrictions.sides_at.get(problem.location, ())
+    }
+    untried = (
+        sites - session.restrictions.applied
+        for sites in (session.restrictions.sites - loops, branches, loops)
+    )
     return next(filter(None, untried), set())
 
 

@@ -24,7 +24,8 @@ from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.guards import Guard, both, column_of, negate, without_failures
 from zkp_nb.methods.compiler.records import one_row, varies_by_row
-from zkp_nb.methods.compiler.session import Site, SiteKind, current
+from zkp_nb.methods.compiler.session import current
+from zkp_nb.methods.compiler.state import Site, SiteKind
 from zkp_nb.methods.compiler.values import Value
 
 _MAX_VALUES: Final = 64
@@ -47,13 +48,13 @@ _TYPES: Final[dict[str, type]] = {"int": int, "float": float}
 def is_restricted(kind: SiteKind) -> bool:
     """Whether this run restricts the data at the current line. Otherwise a later run may."""
     session = current()
-    session.sites.add(site := Site(kind, session.location()))
-    return site in session.restrictions
+    session.restrictions.sites.add(site := Site(kind, session.location()))
+    return site in session.restrictions.applied
 
 
 def restrict(kind: SiteKind, guard: Guard, line: int | None = None) -> None:
     """Adds a condition, and a note for the user."""
-    current().assumptions.append(f"{current().location(line)} {_NOTES[kind]}")
+    current().notes.assumptions.append(f"{current().location(line)} {_NOTES[kind]}")
     flow.assume(guard)
 
 
@@ -104,7 +105,10 @@ def fixed_labels(kind: SiteKind, table: Table) -> list[tuple[Value, ...]] | None
 
 def exclude_branch(guard: Guard, line: int) -> None:
     """Rules out the side of an `if` that starts on a line, if this run asks for it and the dummy data allow it."""
-    if Site("branch", current().location(line)) in current().restrictions and is_taken(guard) is False:
+    if (
+        Site("branch", current().location(line)) in current().restrictions.applied
+        and is_taken(guard) is False
+    ):
         restrict("branch", negate(guard), line)
 
 
@@ -112,11 +116,11 @@ def exclude_branch(guard: Guard, line: int) -> None:
 def in_branch(line: int) -> Iterator[None]:
     """Notes that the code inside belongs to the side of an `if` that starts on a line."""
     session = current()
-    session.sides.append(Site("branch", session.location(line)))
+    session.restrictions.sides.append(Site("branch", session.location(line)))
     try:
         yield
     finally:
-        session.sides.pop()
+        session.restrictions.sides.pop()
 
 
 def is_taken(guard: Guard) -> bool | None:
@@ -144,7 +148,7 @@ def _dummy_flags(flags: Sequence[Col]) -> list[bool] | None:
 
 
 def _dummy_rows(rows: Rows, exprs: Sequence[Expr]) -> list[tuple[Value, ...]] | None:
-    if parameters_in(current().parameters, exprs, rows):
+    if parameters_in(current().control.parameters, exprs, rows):
         return None
     try:
         result = rows.result((str(number), expr) for number, expr in enumerate(exprs))

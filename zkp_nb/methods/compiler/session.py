@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from itertools import count
-from pathlib import Path
-from types import FrameType, ModuleType
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple, NoReturn, TypeAlias
+from types import FrameType
+from typing import TYPE_CHECKING, Final, NoReturn
 
 from zkp_nb.formats.plan.expressions import TRUE, Call, Expr
 from zkp_nb.frontends.pandas import cols as c
@@ -17,48 +16,21 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.relations.rows import FALSE
 from zkp_nb.frontends.symbolic import TypeUses, Unknown
 from zkp_nb.methods.compilation import Problem
+from zkp_nb.methods.compiler import state
 from zkp_nb.methods.compiler.guards import Guard, Test, negate
-from zkp_nb.methods.compiler.notes import Origins
 from zkp_nb.methods.compiler.schema.headers import HeaderWatch
 from zkp_nb.methods.compiler.values import HOOKS, Foreign, Value
-from zkp_nb.methods.script import Location, Script, SourceText
+from zkp_nb.methods.script import Location, Script
 
 if TYPE_CHECKING:
-    from zkp_nb.methods.compiler.flow import Join
-    from zkp_nb.methods.compiler.held_tables import Holding
-    from zkp_nb.methods.compiler.layouts import Layout
-    from zkp_nb.methods.compiler.merging import Alias
     from zkp_nb.methods.compiler.sources import DummyFiles
-    from zkp_nb.methods.compiler.twins import Watch
 
 
 MAX_OPERATIONS: Final = 30_000
-SiteKind: TypeAlias = Literal["columns", "labels", "loop", "branch", "while"]
-
-
-class Site(NamedTuple):
-    """A line at which a method may restrict its data; see `restrictions`."""
-
-    kind: SiteKind
-    location: Location
 
 
 class Stop(BaseException):
     """The script cannot be compiled any further. Its problem has been recorded."""
-
-
-class Failure(NamedTuple):
-    """A path on which the script raises.
-
-    Attributes:
-        guard: the data that a condition of the method must exclude, beyond those of earlier failures.
-        is_explicit: the script fails on purpose, as with `assert`.
-    """
-
-    path: Guard
-    location: Location
-    guard: Guard
-    is_explicit: bool = False
 
 
 @dataclass(eq=False)
@@ -66,100 +38,32 @@ class Session:
     """One run.
 
     Attributes:
-        path: the data on which the script gets to the current statement.
-        stack: where paths will meet again, the outermost first.
-        texts: the script's files, by their names in code objects.
-        written: the table in each file. It is part of the script's state, so branches apply to it.
-        shown: what the running statement has shown, if that is an output. Branches and loops apply to it.
-        layouts: of the tables in `written`, by the same keys.
-        assignments: where each name was last given a value of the data.
-        tested_files: where the script asked whether they exist.
-        changed_files: those that it has opened for writing.
-        parameters: the names of the columns that stand for the values of a loop.
-        is_in_library: a stand-in is running, so a function of the script is its callback.
-        is_on_scalars: the running stand-in was given no table.
-        callbacks: how often stand-ins have called the script.
-        merges_callbacks: the paths of a row function are merged by the compiler, since it has too many to list.
-        needs_loop: a callback has done what only the body of a loop can; see `applying`.
-        answers: to `input`. All runs of a compilation share them, and `questions` counts those of this one.
-        environment: the variables that the script has set; with `changes_environment` there may be others.
         has_placeholders: they stand for the labels of pivots; see `passes`.
-        handled: the exceptions whose `except` clauses are running.
-        folders: those that the script has made.
-        search_path: what the script sees as `sys.path`.
-        substitutes: the functions of that module, compiled.
-        restrictions: the sites at which this run restricts the data. `sites` has all that it came to.
-        sides: the branches on the data that are running. `sides_at` has those around each line that may be a problem.
-        library_names: by their ids, members of libraries with their names.
-        unsupported_members: the dotted names that the script took from unknown libraries.
-        compiled_libraries: those that this run compiles like local modules. Their `library_files` are not among
-            `texts`, so a location is always a line of the script.
-        shadows: see `public_polars`.
-        skipped: by their lines, the top-level statements that this run skips, each with its problem.
-        skipped_to: the last line that it has skipped.
-        shell_command: the problem of one that has run, after which no file is known.
-        doubts: the causes of those that made a value unknown. The `assumed` ones are only noted; see `doubts`.
-        holdings: see `held_tables`.
-        unfinished_line: that of the running top-level statement, if shown results are outputs.
+        shown: what the running statement has shown, if that is an output. Branches and loops apply to it.
+        causes: the problems behind each `reason` of an unknown value.
     """
 
     script: Script
     files: DummyFiles
-    path: Guard = True
-    stack: list[Join] = field(default_factory=list)
-    failures: list[Failure] = field(default_factory=list)
-    modules: dict[str, ModuleType] = field(default_factory=dict)
-    texts: dict[str, SourceText] = field(default_factory=dict)
-    written: dict[Path, Value] = field(default_factory=dict)
-    shown: list[object] = field(default_factory=list)
-    layouts: dict[Path, Layout] = field(default_factory=dict)
-    assignments: dict[str, Location] = field(default_factory=dict)
-    write_locations: dict[Path, Location] = field(default_factory=dict)
-    tested_files: dict[Path, Location] = field(default_factory=dict)
-    changed_files: set[Path] = field(default_factory=set)
-    aliases: list[Alias] = field(default_factory=list)
-    watches: list[Watch] = field(default_factory=list)
-    parameters: set[str] = field(default_factory=set)
-    is_in_library: bool = False
-    is_on_scalars: bool = False
+    has_placeholders: bool = False
+
+    control: state.Control = field(default_factory=state.Control)
+    code: state.LoadedCode = field(default_factory=state.LoadedCode)
+    libraries: state.Libraries = field(default_factory=state.Libraries)
+    calls: state.StandInCalls = field(default_factory=state.StandInCalls)
+    disk: state.Disk = field(default_factory=state.Disk)
+    environment: state.EnvironmentState = field(default_factory=state.EnvironmentState)
+    links: state.Links = field(default_factory=state.Links)
+    skipping: state.Skipping = field(default_factory=state.Skipping)
+    doubts: state.Doubts = field(default_factory=state.Doubts)
+    restrictions: state.Restrictions = field(default_factory=state.Restrictions)
+    notes: state.Observations = field(default_factory=state.Observations)
     types: TypeUses = field(default_factory=TypeUses)
     headers: HeaderWatch = field(default_factory=HeaderWatch)
+
+    shown: list[object] = field(default_factory=list)
     operations: int = 0
-    callbacks: int = 0
-    needs_loop: bool = False
-    merges_callbacks: bool = False
-    answers: list[str] = field(default_factory=list)
-    questions: int = 0
-    environment: dict[str, Value] = field(default_factory=dict)
-    changes_environment: bool = False
-    has_placeholders: bool = False
-    handled: list[Value] = field(default_factory=list)
-    folders: set[Path] = field(default_factory=set)
-    search_path: list[Value] = field(default_factory=list)
-    builtins: dict[str, Value] = field(default_factory=dict)
-    substitutes: dict[str, Value] = field(default_factory=dict)
-    library_names: dict[int, tuple[str, Value]] = field(default_factory=dict)
-    unsupported_members: set[str] = field(default_factory=set)
-    compiled_libraries: frozenset[str] = frozenset()
-    library_files: set[str] = field(default_factory=set)
-    shadows: dict[int, tuple[Value, Value]] = field(default_factory=dict)
-    skipped: Mapping[int, Problem] = field(default_factory=dict)
-    skipped_to: int = 0
-    shell_command: Problem | None = None
-    doubts: set[str] = field(default_factory=set)
-    assumed: frozenset[str] = frozenset()
-    holdings: list[Holding] = field(default_factory=list)
-    unfinished_line: int = 0
-    restrictions: frozenset[Site] = frozenset()
-    sites: set[Site] = field(default_factory=set)
-    sides: list[Site] = field(default_factory=list)
-    sides_at: dict[Location, set[Site]] = field(default_factory=dict)
-    assumptions: list[str] = field(default_factory=list)
     problems: list[Problem] = field(default_factory=list)
-    constants: set[object] = field(default_factory=set)
-    branches: set[Location] = field(default_factory=set)
-    fallible: set[Location] = field(default_factory=set)
-    origins: Origins = field(default_factory=Origins)
     causes: dict[str, tuple[Problem, ...]] = field(default_factory=dict)
     _tests: dict[Expr, Test] = field(default_factory=dict)
     _numbers: Iterator[int] = field(default_factory=count)
@@ -169,7 +73,7 @@ class Session:
         frame: FrameType | None = sys._getframe(1)
         while frame is not None:
             file = frame.f_code.co_filename
-            if file in self.texts or (with_libraries and file in self.library_files):
+            if file in self.code.texts or (with_libraries and file in self.libraries.files):
                 yield frame
             frame = frame.f_back
 
@@ -189,21 +93,21 @@ class Session:
         frame: FrameType | None = sys._getframe(1)
         while frame and HOOKS not in frame.f_builtins:
             frame = frame.f_back
-        if frame and frame.f_code.co_filename in self.texts:
-            self.assignments[name] = self.location()
-            self.origins.add_name(name, value, self.assignments[name])
+        if frame and frame.f_code.co_filename in self.code.texts:
+            self.notes.assignments[name] = self.location()
+            self.notes.origins.add_name(name, value, self.notes.assignments[name])
 
     def location(self, line: int | None = None) -> Location:
         """The line that is running, or another of its file."""
         for frame in self.frames():
-            return self.texts[frame.f_code.co_filename].location(line or frame.f_lineno)
+            return self.code.texts[frame.f_code.co_filename].location(line or frame.f_lineno)
         return Location(self.script.path, 1)
 
     def location_of(self, error: BaseException) -> Location:
         """The line of the script that raised."""
         location, trace = self.location(), error.__traceback__
         while trace is not None:
-            if text := self.texts.get(trace.tb_frame.f_code.co_filename):
+            if text := self.code.texts.get(trace.tb_frame.f_code.co_filename):
                 location = text.location(trace.tb_lineno)
             trace = trace.tb_next
         return location
@@ -239,13 +143,13 @@ class Session:
 
     def require_known_files(self) -> None:
         """Ends the run if a shell command may have changed files."""
-        if self.shell_command:
-            self.stop(self.reason_for(self.shell_command))
+        if self.skipping.shell_command:
+            self.stop(self.reason_for(self.skipping.shell_command))
 
     def note_sides(self) -> None:
         """Notes the branches around the running line."""
-        if self.sides:
-            self.sides_at.setdefault(self.location(), set()).update(self.sides)
+        if self.restrictions.sides:
+            self.restrictions.sides_at.setdefault(self.location(), set()).update(self.restrictions.sides)
 
     def count_operation(self, weight: int = 1) -> None:
         """Ends a run that would take too long."""

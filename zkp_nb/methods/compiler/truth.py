@@ -20,8 +20,12 @@ from zkp_nb.methods.compiler.values import Choice, Items, Thunk, Value, is_open,
 
 def is_in_row_function() -> bool:
     """Whether a stand-in runs the current code once for each path, and merges the results itself."""
-    barriers = [join.kind for join in current().stack if join.is_barrier]
-    return barriers[-1:] == ["callback"] and branches.in_a_row_function() and not current().merges_callbacks
+    barriers = [join.kind for join in current().control.stack if join.is_barrier]
+    return (
+        barriers[-1:] == ["callback"]
+        and branches.in_a_row_function()
+        and not current().calls.merges_callbacks
+    )
 
 
 def truth_of(value: Value) -> Guard:

@@ -29,7 +29,7 @@ class Watch:
 def link_twins(copy: Value, originals: Iterable[Value]) -> None:
     """Notes that the records in a copy may be any of those in the originals."""
     records = {id(part): part for original in originals for part in _records_in(original)}
-    for watch in [watch for watch in current().watches if id(watch.record) in records]:
+    for watch in [watch for watch in current().links.watches if id(watch.record) in records]:
         records |= watch.twins
     for part in _records_in(copy):
         for record in records.values():
@@ -43,7 +43,7 @@ def _records_in(value: Value) -> list[Value]:
 
 
 def _watch(record: Value) -> Watch:
-    watches, contents = current().watches, heap.read(record)
+    watches, contents = current().links.watches, heap.read(record)
     for watch in watches:
         if watch.record is record and heap.has_same_contents(watch.contents, contents):
             return watch
@@ -53,7 +53,7 @@ def _watch(record: Value) -> Watch:
 
 def spoil_twins() -> None:
     """Makes each field that the script has changed in a record unknown in its twins."""
-    for watch in current().watches:
+    for watch in current().links.watches:
         old, new = watch.contents, heap.read(watch.record)
         if heap.has_same_contents(old, new):
             continue

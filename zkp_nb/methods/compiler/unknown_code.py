@@ -150,7 +150,7 @@ def derive(
         with suppress(Exception):
             result.real = compute(*real)
     if result.is_display or result.real is not ABSENT:
-        current().fallible.add(current().location())
+        current().notes.fallible.add(current().location())
     else:
         flow.may_raise(result)
     return result
@@ -160,9 +160,9 @@ def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str,
     """Calls a function that is not compiled."""
     known = function if isinstance(function, Foreign) else Foreign(function.reason)
     given = [*args, *options.values()]
-    if current().library_files:
+    if current().libraries.files:
         caller = next(current().frames(with_libraries=True), None)
-        if caller and caller.f_code.co_filename in current().library_files:
+        if caller and caller.f_code.co_filename in current().libraries.files:
             current().count_operation(_UNKNOWN_CALL_IN_LIBRARY)
     if not known.is_display or known.aliases:
         run_callbacks([*given, *known.aliases], known)

@@ -28,7 +28,7 @@ from zkp_nb.methods.variables import model_table, variable_path
 
 def computed_variables() -> dict[str, Value]:
     """The global variables of the script that may depend on the data."""
-    variables = getattr(current().modules.get("__main__"), "__dict__", {})
+    variables = getattr(current().code.modules.get("__main__"), "__dict__", {})
     return {
         name: value for name, value in variables.items() if isinstance(value, Symbolic) and name[0] != "_"
     }
@@ -39,7 +39,7 @@ def write_variables() -> None:
     session, variables = current(), computed_variables()
     for name in session.script.variables:
         path = session.script.folder.resolve() / variable_path(name)
-        if path in session.written:
+        if path in session.disk.written:
             value = session.unknown(
                 f"The script itself writes {variable_path(name)}.", "Rename the variable."
             )
@@ -52,8 +52,8 @@ def write_variables() -> None:
                 "Assign it outside any function.",
             )
         flow.distribute(partial(_store, name, path), value)
-        if name in session.assignments:
-            session.write_locations[path] = session.assignments[name]
+        if name in session.notes.assignments:
+            session.disk.write_locations[path] = session.notes.assignments[name]
 
 
 def _store(name: str, path: Path, value: Value) -> None:

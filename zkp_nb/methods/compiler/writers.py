@@ -58,7 +58,7 @@ def write(table: Value, writer: str, /, *args: Value, **options: Value) -> Value
     if file is None or (isinstance(file, Foreign) and file.is_display and file.name in ("stdout", "stderr")):
         return Foreign(session.reason("The text of a table cannot be computed."), is_display=True)
     if format_ is None or writer == "sink_ndjson":
-        return session.assumptions.append(
+        return session.notes.assumptions.append(
             f"{session.location()} writes with `{writer}`, which gives no output."
         )
     return store(file, *_laid_out(writer, options, table), options.get("mode", "w"))

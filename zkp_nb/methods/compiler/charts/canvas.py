@@ -57,7 +57,7 @@ def path_condition() -> Guard:
 
 def loop_depth() -> int:
     """The number of loops over the data around the running line."""
-    return sum(join.is_barrier for join in current().stack)
+    return sum(join.is_barrier for join in current().control.stack)
 
 
 @dataclass(eq=False)

@@ -148,7 +148,7 @@ def observe_chart_call(
     log = LOG.get()
     if isinstance(function, partial) and function.func is figure_and_axes:
         _add_subplots(result)
-    elif function is range or current().library_names.get(id(function), ("",))[0] == "numpy.arange":
+    elif function is range or current().libraries.names.get(id(function), ("",))[0] == "numpy.arange":
         if len(args) == 1 and not is_constant(result):
             log.remember(result, PLACES)
     elif (handle := _handle_of(function)) and handle.path:

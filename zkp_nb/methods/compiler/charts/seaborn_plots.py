@@ -209,7 +209,7 @@ def _estimator(arguments: Arguments) -> str:
         return estimator.replace("size", "count")
     if any(estimator is function for function in (len, sum, min, max)):
         return str(getattr(estimator, "__name__", "")).replace("len", "count")
-    library, _, name = current().library_names.get(id(estimator), ("",))[0].partition(".")
+    library, _, name = current().libraries.names.get(id(estimator), ("",))[0].partition(".")
     if library != "numpy" or name not in _STATISTICS:
         refuse_option("estimator")
     return name

@@ -58,7 +58,7 @@ def _is_harmless(use: Use) -> bool:
         case "compare", ((name,), dtype, other) if is_constant(other) and not _holds_number_type(other):
             return _has_one_answer(dtype, lambda probe: probe in other if "in" in name else probe == other)
         case "call", (function, dtype, *others):
-            name = current().library_names.get(id(function), ("",))[0]
+            name = current().libraries.names.get(id(function), ("",))[0]
             if _TYPE_TEST.search(name):
                 return _has_one_answer(dtype, lambda probe: function(probe, *others))
             # `display` and the last value of a cell give nothing back to the script.

@@ -72,7 +72,7 @@ def _function_name(function: object) -> str:
         return (
             function.name if function.is_display and function.name not in ("str", "format", "print") else ""
         )
-    builtins = current().builtins
+    builtins = current().code.builtins
     return next(
         (name for name in ("print", "display", "str", "repr", "format") if builtins[name] is function), ""
     )
@@ -80,7 +80,7 @@ def _function_name(function: object) -> str:
 
 def note_text(text: object, compute: Callable[[], Iterable[Piece]]) -> None:
     """Remembers the pieces of a string that depends on the data."""
-    if isinstance(text, Symbolic) and not any(join.kind == "callback" for join in current().stack):
+    if isinstance(text, Symbolic) and not any(join.kind == "callback" for join in current().control.stack):
         LOG.get().remember(text, attempt(compute))
 
 

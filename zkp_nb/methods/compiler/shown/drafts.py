@@ -212,8 +212,8 @@ def _with_outputs(compiled: CompiledResult, call: _Placed, is_reached: Guard) ->
         built = in_library("Showing this value", build, is_text=True)
         frame = built if isinstance(built, Unknown) else built[0].kept(column_of(is_reached))
         is_numbered = not isinstance(built, Unknown) and built[1]
-        LOG.get().frames[path] = ShownFrame(frame, compiled.site.location, len(session.failures))
-        session.layouts[path] = Layout(
+        LOG.get().frames[path] = ShownFrame(frame, compiled.site.location, len(session.control.failures))
+        session.disk.layouts[path] = Layout(
             "csv", file=folder / path.name, is_numbered=is_numbered, is_optional=True
         )
     return replace(compiled, result=result, outputs=tuple(paths))

@@ -90,7 +90,7 @@ def _within(manager: object, body: Callable[[object], None]) -> None:
 def _run_statement(line: int, body: Callable[[object], None]) -> None:
     session = current()
     log = LOG.get()
-    text = session.texts[next(session.frames()).f_code.co_filename]
+    text = session.code.texts[next(session.frames()).f_code.co_filename]
     if text.location(line).cell != log.statement.cell:
         log.canvas.end_cell(text.location(line).cell)
     log.statement = text.location(line)

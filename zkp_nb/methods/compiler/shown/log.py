@@ -112,7 +112,7 @@ class Log:
         if self.is_hidden and not file:
             return
         site = ShownSite(self.statement, session.location(), kind)
-        if any(join.is_barrier and not join.loop for join in session.stack):
+        if any(join.is_barrier and not join.loop for join in session.control.stack):
             unknown = session.unknown(
                 "It is shown in a function that a library calls, or in a loop that cannot be compiled.",
                 "Show it in a loop over groups or constants.",

@@ -24,7 +24,7 @@ def draft_shown() -> tuple[list[CompiledResult], dict[Path, Draft]]:
     session = current()
     log = LOG.get()
     drafts = {} if session.problems else draft_outputs()
-    table_files = {session.layouts[path].file for path, draft in drafts.items() if draft.plan}
+    table_files = {session.disk.layouts[path].file for path, draft in drafts.items() if draft.plan}
     results = []
     for compiled in log.results:
         if compiled.file is None and compiled.site.statement.cell in log.cleared_cells:
@@ -38,15 +38,17 @@ def draft_shown() -> tuple[list[CompiledResult], dict[Path, Draft]]:
             first, *others = log.encodings[compiled.file].values()
             results.append(replace(compiled, encoding=None if others or session.problems else first))
     text_files = {compiled.file for compiled in results}
-    drafts = {path: draft for path, draft in drafts.items() if session.layouts[path].file not in text_files}
+    drafts = {
+        path: draft for path, draft in drafts.items() if session.disk.layouts[path].file not in text_files
+    }
     for path in (path for compiled in results for path in compiled.outputs):
         frame, location, count = log.frames[path]
         later = (
             failure
-            for failure in session.failures[count:]
+            for failure in session.control.failures[count:]
             if failure.is_explicit and not any(test.is_unknown for test in tests_in(failure.guard))
         )
-        drafts[path] = draft_table([(True, frame)], location, [*session.failures[:count], *later])
+        drafts[path] = draft_table([(True, frame)], location, [*session.control.failures[:count], *later])
     return [*results, *_unreached_results()], drafts
 
 
@@ -57,7 +59,7 @@ def _unreached_results() -> Iterator[CompiledResult]:
     if not (session.problems and log.results):
         return
     stopped = log.statement
-    cells = next(text.cells for text in session.texts.values() if text.name == stopped.file)
+    cells = next(text.cells for text in session.code.texts.values() if text.name == stopped.file)
     later = [Location(stopped.file, 1, number) for number, code in enumerate(cells, 1) if code.strip()]
     cause = min(session.problems, key=lambda problem: problem.location.cell > stopped.cell)
     unreached = Problem(stopped, "Nothing from here on is compiled.", "Change that statement.")

@@ -38,17 +38,17 @@ def run_or_skip(text: SourceText, line: int, body: Callable[[object], None]) -> 
     session = current()
     if text.unknown_magics:
         _skip_magics(text, line)
-    if line <= session.skipped_to:
+    if line <= session.skipping.last_line:
         return
-    session.unfinished_line = line
-    if problem := session.skipped.get(line):
+    session.skipping.unfinished_line = line
+    if problem := session.skipping.statements.get(line):
         statements = _skipped_statements(text, line, problem)
         _skip(text, statements, problem)
-        session.skipped_to = statements[-1].lineno
-        session.fallible.update(text.location(statement.lineno) for statement in statements)
+        session.skipping.last_line = statements[-1].lineno
+        session.notes.fallible.update(text.location(statement.lineno) for statement in statements)
     else:
         body(None)
-    session.unfinished_line = 0
+    session.skipping.unfinished_line = 0
 
 
 @lru_cache(maxsize=1)
@@ -75,7 +75,7 @@ def _skip_magics(text: SourceText, line: int) -> None:
         is_whole_cell = cell.lstrip().startswith("%%")
         command = cell if is_whole_cell else re.split(r"\r\n?|\n", cell)[problem.location.line - 1]
         if _SHELL.match(command.strip()) and not _has_files_in_use():
-            session.shell_command = problem
+            session.skipping.shell_command = problem
             LOG.get().show("value", [Foreign(session.reason_for(problem))])
         elif magic == line and (timed := _TIMED.fullmatch(command.strip())):
             _skip(text, parse_statements(timed[1]), problem)
@@ -88,15 +88,15 @@ def _has_files_in_use() -> bool:
     session = current()
     is_lazy = any(
         re.search(r"\b(scan_\w+|duckdb|sqlite3|open|chunksize|ExcelFile)\b", text.code)
-        for text in session.texts.values()
+        for text in session.code.texts.values()
     )
-    return bool(session.written or session.changed_files or is_lazy)
+    return bool(session.disk.written or session.disk.changed_files or is_lazy)
 
 
 def _skip(text: SourceText, statements: Sequence[ast.stmt], problem: Problem) -> None:
     session = current()
     reason = session.reason_for(problem)
-    variables = vars(session.modules["__main__"])
+    variables = vars(session.code.modules["__main__"])
     effects = effects_of(statements, _module_of(text), variables) if statements else None
     if effects is None:
         session.stop(reason)
@@ -105,8 +105,8 @@ def _skip(text: SourceText, statements: Sequence[ast.stmt], problem: Problem) ->
     changed = [*parts_of([variables[name] for name in effects.changed])][1:]
     spoil_all([*changed, *_views_of(changed)], Foreign(reason))
     for part in changed:
-        if id(part) in session.shadows:
-            session.shadows.clear()
+        if id(part) in session.links.shadows:
+            session.links.shadows.clear()
         if isinstance(part, list | dict):  # It may now hold a table, which later code can change through it.
             spoil(part, Foreign(reason, aliases=aliases))
     for name in effects.assigned:

@@ -169,7 +169,7 @@ def _most_rows(frame: DataFrame) -> float:
 def number_format(formatter: object) -> NumberFormat:
     """The format of a string such as `%.2f` or `{:.2f}`, or of a function that applies one."""
     probe = Col(Column(name="number"), "float", nullable=False)
-    hooks = current().builtins[HOOKS]
+    hooks = current().code.builtins[HOOKS]
     if isinstance(formatter, str) and "{" not in formatter:
         text = hooks.operate("mod", formatter, Scalar(probe))
     elif isinstance(formatter, str):
