@@ -14,7 +14,7 @@ from datetime import date, datetime
 from decimal import Decimal
 from itertools import count
 from math import isinf, isnan
-from typing import TYPE_CHECKING, Any, Final, NoReturn, Protocol
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn, Protocol
 
 import numpy as np
 
@@ -198,6 +198,14 @@ class TypeUses:
     takes_texts_for_floats: bool = False
 
 
+class Doubt(NamedTuple):
+    """Something that a translation cannot know: the sentences of its problem and its note."""
+
+    cause: str
+    assumption: str
+    rewrite: str
+
+
 class Context:
     """One translation.
 
@@ -278,6 +286,9 @@ class Context:
             error: what the real library raises otherwise; None if the condition is an assumption of ours.
         """
         return call("checked", condition, value) if self.is_general and condition != TRUE else value
+
+    def raise_unless_assumed(self, doubt: Doubt) -> None:
+        """A method raises `Unsupported`, or notes the assumption. Other translations are compared with real results."""
 
     def catches(self, error: type[Exception]) -> bool:
         """Whether the script of a method would handle this exception here."""

@@ -5,8 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.methods.compiler.conftest import DUMMY
+from tests.methods.compiler.conftest import DUMMY, HEAD
 from zkp_nb.errors import MethodError
+from zkp_nb.methods.making import make_method
+from zkp_nb.methods.script import Script
 
 SCIPY = "from scipy import stats\n"
 
@@ -55,17 +57,52 @@ out = df.groupby('team').hours.apply(shares).count()
     job.assert_condition(code, DUMMY.assign(hours=-1))
 
 
-@pytest.mark.parametrize(
-    "code",
-    [
-        "out = df.groupby('team').pay.apply(lambda pay: None if len(pay) < 2 else pay * 2).size",
-        "out = df.groupby('team').pay.apply(lambda pay: pay * 2 if len(pay) > 1 else None).size",
-        "out = len(df) + isinstance(df.index, pd.RangeIndex)",
-    ],
-)
-def test_a_shape_that_the_data_decide_is_not_guessed(job, code):
-    with pytest.raises(MethodError, match=r"only some groups|RangeIndex"):
-        job.make(code)
+DOUBTFUL_SHAPES = {
+    "df.groupby('team').pay.apply(lambda pay: None if len(pay) > 99 else pay * 2).size": "only some groups",
+    "df.groupby('team').pay.apply(lambda pay: pay * 2 if len(pay) < 99 else None).sum()": "only some groups",
+    "df.groupby('team').pay.apply(lambda pay: pay.max() if len(pay) < 99 else pay).sum()": "only some groups",
+    "len(df) + isinstance(df.set_index('hours').index, pd.RangeIndex)": "RangeIndex",
+    "df.pay.max() if isinstance(df.set_index('hours').index, pd.RangeIndex) else len(df)": "RangeIndex",
+}
+
+
+def shown_statuses(job, code):
+    """Of the results that a script prints, and the report."""
+    Path("job.py").write_text(HEAD + code)
+    DUMMY.to_csv("staff.csv", index=False)
+    made = make_method(Script("job.py", job.folder), check=False)
+    return [result.status for result in made.method.notebook.results()], "\n".join(made.report)
+
+
+@pytest.mark.parametrize(("value", "cause"), DOUBTFUL_SHAPES.items())
+def test_a_written_table_notes_a_shape_that_the_data_decide(job, value, cause):
+    assert any(cause in line for line in job.make(f"out = {value}").report)
+    job.assert_same(f"out = {value}")
+
+
+@pytest.mark.parametrize(("value", "cause"), DOUBTFUL_SHAPES.items())
+def test_a_shown_result_of_doubtful_shape_is_left_out_unless_it_is_the_only_one(job, value, cause):
+    statuses, report = shown_statuses(job, f"print({value})\nprint(df.pay.sum())")
+    assert statuses == ["unconfirmed", "confirmed"]
+    assert cause in report
+    statuses, report = shown_statuses(job, f"print({value})")
+    assert statuses == ["confirmed"]
+    assert cause in report
+
+
+def test_an_assumed_shape_is_not_that_of_a_branch_that_raises(job):
+    job.assert_same("""
+        def doubled(pay):
+            if pay.min() < 0:
+                raise ValueError
+            return pay * 2 if len(pay) < 99 else None
+        out = df.groupby('team').pay.apply(doubled).sum()
+    """)
+
+
+def test_a_doubtful_test_that_guards_the_whole_script_does_not_stop_it(job):
+    code = "assert not isinstance(df.set_index('hours').index, pd.RangeIndex)\nout = df.pay.sum()"
+    job.assert_same(code)
 
 
 def test_fixed_widths_are_read_through_gzip(job):

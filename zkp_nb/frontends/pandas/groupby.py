@@ -36,10 +36,15 @@ from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows, shared
 from zkp_nb.frontends.signatures.binding import bound_method
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, ignore
+from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Symbolic, Unknown, ignore
 
 _TRANSFORMS: Final = (*SEQUENTIAL, "fillna", "cumprod")
 _RANKS: Final = ("row_number", "rank", "dense_rank", "lag")
+_MIXED_SHAPES: Final = Doubt(
+    "The function gives a series or a table for only some groups.",
+    "The method assumes that every group gives the shape of the first branch that returns a value.",
+    "Filter the groups before `apply`.",
+)
 
 
 class _DiffersInGroup(Exception):
@@ -404,22 +409,19 @@ class GroupBy(Symbolic):
             table = self.inside(self.whole)
         keys = [Scalar(c.present(key.col) if self.drops_nulls else key.col) for key in self.by]
         table = table.as_group(tuple(keys) if keys[1:] else keys[0])
-        gives_table: set[bool] = set()
+        branch_results: list[object] = []
 
         def result_for_group() -> object:
             result = invoked(func, table, *args, **options)
-            gives_table.add(isinstance(result, Table) and not result.by_position)
+            branch_results.append(result)
             # Only for the groups of a series does pandas unpack a dictionary.
             if isinstance(result, dict) and isinstance(table, Series):
                 return Row(result, map(constant, result.values()))
             return result
 
         found = attempted(result_for_group)
-        if c.is_general() and len(gives_table) > 1:
-            raise Unsupported(
-                "The function gives a series or a table for only some groups.",
-                todo="Filter the groups before `apply`.",
-            )
+        if c.is_general() and len({*map(_is_labelled_table, branch_results)}) > 1:
+            found = _in_assumed_shape(found, branch_results)
         if isinstance(found, Table) and found.by_position:
             found = Scalar(c.opaque("The function gives a list for each group."))
         if c.is_general() and isinstance(found, Series) and table.ndim == 2 and not found.has_index_of(table):
@@ -586,6 +588,24 @@ def every_interval(table: Table, grouper: Grouper, *, closed_end: bool = False) 
     numbers = counter(table.rows)
     edge, is_inside = intervals_of(table, grouper).following(numbers.col, closed_end=closed_end)
     return numbers.holding(edge).kept(require_end(numbers.col, is_inside))
+
+
+def _is_labelled_table(result: object) -> bool:
+    return isinstance(result, Table) and not result.by_position
+
+
+def _in_assumed_shape(merged: object, branch_results: list[object]) -> object:
+    """The merged result of a function that gives a table on only some branches."""
+    if isinstance(merged, Unknown):
+        return merged
+    CONTEXT.get().raise_unless_assumed(_MIXED_SHAPES)
+    first = next(result for result in branch_results if not _is_nothing(result))
+    return first.but(cols=merged.cols) if isinstance(first, Table) and isinstance(merged, Scalar) else merged
+
+
+def _is_nothing(result: object) -> bool:
+    """A branch that raises gives a null scalar."""
+    return result is None or (isinstance(result, Scalar) and result.col.kind == "null")
 
 
 def _key(table: Table, key: Any) -> Level:

@@ -16,7 +16,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed
 from zkp_nb.frontends.pandas.values import labels_index, method
-from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Symbolic
 
 _ABSENT: Final[Any] = object()
 _TIME_CLASSES: Final[dict[str, type]] = {
@@ -24,6 +24,11 @@ _TIME_CLASSES: Final[dict[str, type]] = {
     "period": pd.PeriodIndex,
     "time": pd.DatetimeIndex,
 }
+_RANGE_INDEX: Final = Doubt(
+    "The data can decide whether an index is a `RangeIndex`.",
+    "The method assumes that it is not.",
+    "Remove this test.",
+)
 
 
 class Index(Array):
@@ -55,9 +60,7 @@ class Index(Array):
         is_instance = issubclass(real_class, *args)
         may_be_range = real_class is pd.Index and self.col.kind == "int"
         if may_be_range and not is_instance and issubclass(pd.RangeIndex, *args):
-            raise Unsupported(
-                "The data can decide whether an index is a `RangeIndex`.", todo="Remove this test."
-            )
+            CONTEXT.get().raise_unless_assumed(_RANGE_INDEX)
         return is_instance
 
     def _real_class(self) -> type:

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Opaque, Unsupported, call, walk
+from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Opaque, call, walk
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -18,7 +18,7 @@ from zkp_nb.frontends.relations.rows import FALSE, Rows
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.cases import inline
-from zkp_nb.methods.compiler.doubts import UNKNOWN_LABEL, unknown_unless_assumed
+from zkp_nb.methods.compiler.doubts import UNKNOWN_LABEL, raise_unless_assumed
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import Foreign, Loop, Value
 
@@ -81,8 +81,7 @@ def require_row(table: Table, indexer: Indexer, key: Value) -> None:
     if not all(map(c.is_known, cols)):
         parts = walk(*(col.expr for col in cols))
         origins = [Unknown(part.reason) for part in parts if isinstance(part, Opaque)]
-        if (unknown := unknown_unless_assumed(UNKNOWN_LABEL, *origins)) is not None:
-            raise Unsupported(unknown.reason)
+        raise_unless_assumed(UNKNOWN_LABEL, *origins)
     else:
         matches = table.kept(c.logic("and", (arithmetic.compare("=", *pair) for pair in pairs)))
         flow.assume(session.guard_of((matches.as_argument_of("len") > 0).col))

@@ -1,25 +1,17 @@
 """Code whose effect is not known, though it mostly has none.
 
 The results that depend on it are left out. Where that would cost a written table or all results, `passes` compiles
-the script again, and the doubt becomes a note.
+the script again, and the doubt becomes a note. Stand-ins report theirs to `Context.raise_unless_assumed`.
 """
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import Final
 
-from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.frontends.symbolic import Doubt, Unknown
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import Foreign
-
-
-class Doubt(NamedTuple):
-    """The sentences of its problem and its note."""
-
-    cause: str
-    assumption: str
-    rewrite: str
-
 
 UNKNOWN_ROWS: Final = Doubt(
     "A column of this frame cannot be compiled, and its index could add rows to the others.",
@@ -51,3 +43,9 @@ def unknown_unless_assumed(doubt: Doubt, *origins: Unknown) -> Foreign | None:
         return None
     session.doubts.causes.add(doubt.cause)
     return Foreign(session.joint_reason([*origins, session.unknown(doubt.cause, doubt.rewrite)]))
+
+
+def raise_unless_assumed(doubt: Doubt, *origins: Unknown) -> None:
+    """As `unknown_unless_assumed`, inside an operation of a stand-in."""
+    if (unknown := unknown_unless_assumed(doubt, *origins)) is not None:
+        raise Unsupported(unknown.reason)

@@ -20,7 +20,7 @@ from zkp_nb.methods.compiler import flow, heap, polars_values
 from zkp_nb.methods.compiler.carried import Growing, extend_frame
 from zkp_nb.methods.compiler.constant_tables import constant_stand_in, is_constant_table
 from zkp_nb.methods.compiler.dictionaries import distinct_pairs
-from zkp_nb.methods.compiler.doubts import UNKNOWN_ROWS, unknown_unless_assumed
+from zkp_nb.methods.compiler.doubts import UNKNOWN_ROWS, raise_unless_assumed
 from zkp_nb.methods.compiler.guards import negate
 from zkp_nb.methods.compiler.iteration import KeyList, iterate
 from zkp_nb.methods.compiler.merging import is_scalar, note_change, with_none
@@ -257,8 +257,8 @@ def _require_known_rows(data: Value = None, index: Value = None, *_: Value, **__
     """Takes the arguments of `pd.DataFrame`."""
     columns = data.values() if isinstance(data, dict) and index is None else ()
     unknowns = [column for column in columns if isinstance(column, Unknown)]
-    if unknowns and (unknown := unknown_unless_assumed(UNKNOWN_ROWS, *unknowns)) is not None:
-        raise Unsupported(unknown.reason)
+    if unknowns:
+        raise_unless_assumed(UNKNOWN_ROWS, *unknowns)
 
 
 def _has_chosen_expressions(entries: Value) -> bool:

@@ -15,11 +15,10 @@ from typing import Final
 
 from pandas.api.typing import DataFrameGroupBy
 
-from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.resampling import Resampler
 from zkp_nb.frontends.pandas.table import Table
-from zkp_nb.methods.compiler.doubts import CHANGED_GROUPS, unknown_unless_assumed
+from zkp_nb.methods.compiler.doubts import CHANGED_GROUPS, raise_unless_assumed
 
 _READS_ONLY_KEYS: Final = ("size", "ngroups")
 _KEEPS_NO_COLUMNS: Final = ("__getitem__", "cumcount", "ngroup")
@@ -42,18 +41,18 @@ def current_groups(groups: GroupBy, member: str) -> GroupBy:
     if grouping is None or member in _READS_ONLY_KEYS:
         return groups
     if not isinstance(table, Table) or table.rows != grouping.table.rows:
-        _assume_old_values()
+        raise_unless_assumed(CHANGED_GROUPS)
         return groups
     if grouping.repeat is None:
         takes_all = grouping.selection is None and member not in ("__getitem__", *grouping.table.columns)
         if not _has_same_columns(table, grouping.table, None if takes_all else [*grouping.table.columns]):
-            _assume_old_values()
+            raise_unless_assumed(CHANGED_GROUPS)
         return groups
     if _may_keep_columns(table, grouping.selection, member):
         if not grouping.first_read:
             grouping.first_read.append(table.but())
         if not _has_same_columns(table, grouping.first_read[0], grouping.selection):
-            _assume_old_values()
+            raise_unless_assumed(CHANGED_GROUPS)
             table = grouping.first_read[0]
     if _has_same_columns(table, grouping.table, grouping.selection):
         return groups
@@ -75,8 +74,3 @@ def _has_same_columns(new: Table, old: Table, selection: object) -> bool:
         return [pair for pair in pairs if not isinstance(selection, list) or pair[0] in selection]
 
     return columns_of(new) == columns_of(old)
-
-
-def _assume_old_values() -> None:
-    if (unknown := unknown_unless_assumed(CHANGED_GROUPS)) is not None:
-        raise Unsupported(unknown.reason)
