@@ -203,70 +203,135 @@ def _are_constants(args: Sequence[Value], options: Mapping[str, Value]) -> bool:
 def _call_library(
     function: Value, name: str, owner: Value, args: Sequence[Value], options: Mapping[str, Value]
 ) -> Value:
+    """A call of code that is not the script's. No argument is a `Choice`."""
     given = [*args, *options.values()]
-    if name in _TIME_PARSERS and any(
-        isinstance(value, str) and value.lower() in ("now", "today") for value in given
-    ):
+    if name in _TIME_PARSERS and any(map(_means_now, given)):
         return from_environment("now")
     if has_constant_table([owner, given]):
         result = _call_with_constant_table(function, name, owner, args, options)
         if result is not NotImplemented:
             return result
     if isinstance(function, Bound) or is_stand_in(function):
-        if name == "concat" and (whole := concatenate_listing(args, options)) is not None:
-            return whole
-        if changed := [value.__self__ for value in given if isbuiltin(value) and value.__name__ in MUTATORS]:
-            spoil_all(changed, unknown := current().unknown(*HAS_EFFECTS))
-            return unknown
-        is_arithmetic = name in ("add", "subtract") and isinstance(owner, Table) and not owner.container
-        changes = is_in_place(options) or (name in MUTATORS and not is_arithmetic)
-        if is_in_place(options) and type(owner) is Row and not hasattr(Row, name):
-            heap.write(owner, heap.read(in_library(f"`{name}`", owner.to_series)))
-            return call(access.attribute(owner, name), *args, **options)
-        if name == "get" and type(owner) is Series and args and all(default is None for default in given[1:]):
-            return current().code.substitutes["series_get"](owner, args[0])
-        run = partial(
-            call_stand_in, name, function, args, options, options.get("out", owner) if changes else None
-        )
-        if name in ("apply", "map") and len(args) == 1 and is_script_function(args[0]):
-            return apply_function(partial(with_few_paths, run), owner, args[0], options)
-        if name == "to_dict" and is_constant(given) and given == ["index"]:
-            return current().code.substitutes["frame_to_dict_by_index"](owner)
-        return run() if changes else with_few_paths(run)
+        return _call_front_end(function, name, owner, args, options)
+    return _call_python(function, name, owner, args, options)
+
+
+def _means_now(value: Value) -> bool:
+    return isinstance(value, str) and value.lower() in ("now", "today")
+
+
+def _call_front_end(
+    function: Value, name: str, owner: Value, args: Sequence[Value], options: Mapping[str, Value]
+) -> Value:
+    """A function or method that has a stand-in."""
+    given = [*args, *options.values()]
+    if name == "concat" and (whole := concatenate_listing(args, options)) is not None:
+        return whole
+    if changed := _owners_of_mutators(given):
+        spoil_all(changed, unknown := current().unknown(*HAS_EFFECTS))
+        return unknown
+    if is_in_place(options) and type(owner) is Row and not hasattr(Row, name):
+        heap.write(owner, heap.read(in_library(f"`{name}`", owner.to_series)))
+        return call(access.attribute(owner, name), *args, **options)
+    if (result := _substitute_table_method(name, owner, args, given)) is not NotImplemented:
+        return result
+    changes = _changes_in_place(name, owner, options)
+    target = options.get("out", owner) if changes else None
+    run = partial(call_stand_in, name, function, args, options, target)
+    if name in ("apply", "map") and len(args) == 1 and is_script_function(args[0]):
+        return apply_function(partial(with_few_paths, run), owner, args[0], options)
+    return run() if changes else with_few_paths(run)
+
+
+def _owners_of_mutators(given: Sequence[Value]) -> list[Value]:
+    """Such as `seen` in `df.pay.apply(seen.append)`."""
+    return [value.__self__ for value in given if isbuiltin(value) and value.__name__ in MUTATORS]
+
+
+def _changes_in_place(name: str, owner: Value, options: Mapping[str, Value]) -> bool:
+    is_arithmetic = name in ("add", "subtract") and isinstance(owner, Table) and not owner.container
+    return is_in_place(options) or (name in MUTATORS and not is_arithmetic)
+
+
+def _substitute_table_method(name: str, owner: Value, args: Sequence[Value], given: list[Value]) -> Value:
+    """The calls whose results no stand-in can hold. `NotImplemented` for any other."""
+    substitutes = current().code.substitutes
+    if name == "get" and type(owner) is Series and args and all(default is None for default in given[1:]):
+        return substitutes["series_get"](owner, args[0])
+    if name == "to_dict" and is_constant(given) and given == ["index"]:
+        return substitutes["frame_to_dict_by_index"](owner)
+    return NotImplemented
+
+
+def _call_python(
+    function: Value, name: str, owner: Value, args: Sequence[Value], options: Mapping[str, Value]
+) -> Value:
+    """A real function, mostly of the standard library."""
     key = _key_of(function)
+    given = [*args, *options.values()]
     if (result := builtin_calls.call_builtin(function, key, args, options)) is not NotImplemented:
         return result
     if _are_constants([owner, *args], options) and function not in (map, filter):
         return _call_natively(function, owner, args, options)
-    if key == "str_join" and (
-        isinstance(args[0], Series) or (isinstance(args[0], list) and has_repeats(args[0]))
-    ):
-        return in_library("`join`", lambda: settle(args[0]).passed_to(function), is_text=True)
-    if key == "str_join" and isinstance(args[0], Parts):
-        return in_library("`join`", partial(args[0].join, owner), is_text=True)
-    is_fixed_join = (
-        key == "str_join" and isinstance(args[0], list) and not is_open(args[0]) and not is_constant(args)
-    )
-    if key in current().code.substitutes and not is_fixed_join:
-        return current().code.substitutes[key](*[owner] * isinstance(owner, str), *args, **options)
-    if key.startswith("operator_") and name.rstrip("_") in OPERATORS.values():
-        return operate(name.rstrip("_"), *args)
-    if isinstance(function, operator.itemgetter | operator.attrgetter):
-        read = access.item if isinstance(function, operator.itemgetter) else access.attribute
-        values = tuple(read(args[0], part) for part in function.__reduce__()[1])
-        return values if len(values) > 1 else values[0]
-    if key in ("itertools_combinations", "itertools_permutations", "itertools_pairwise"):
-        items = entries_of(args[0])
-        if not is_open(items) and is_constant(args[1:]):
-            return Items(function(items, *args[1:]))
-        if key == "itertools_combinations" and is_constant(args[1:]) and given[1:] == [2]:
-            return current().code.substitutes["list_pairs"](items)
+    if (result := _emulate(function, name, owner, args, options)) is not NotImplemented:
+        return result
     if is_constant([owner, given]):
         return _call_natively(function, owner, args, options)
     result = _call_on_data(function, name, owner, args, options)
     if isinstance(result, Unknown) and key.startswith(("collections_", "itertools_")):
         hold(result, result, [value for value in given if not isinstance(value, Table)])
     return result
+
+
+def _emulate(
+    function: Value, name: str, owner: Value, args: Sequence[Value], options: Mapping[str, Value]
+) -> Value:
+    """Runs the compiler's own version of a function. `NotImplemented` if there is none for these arguments."""
+    key = _key_of(function)
+    if key == "str_join":
+        return _join(function, owner, args, options)
+    if key in current().code.substitutes:
+        return _substitute(key, owner, args, options)
+    if key.startswith("operator_") and name.rstrip("_") in OPERATORS.values():
+        return operate(name.rstrip("_"), *args)
+    if isinstance(function, operator.itemgetter | operator.attrgetter):
+        return _apply_getter(function, args[0])
+    if key in ("itertools_combinations", "itertools_permutations", "itertools_pairwise"):
+        return _combine_items(function, args, options)
+    return NotImplemented
+
+
+def _substitute(key: str, owner: Value, args: Sequence[Value], options: Mapping[str, Value]) -> Value:
+    owners = [owner] if isinstance(owner, str) else []
+    return current().code.substitutes[key](*owners, *args, **options)
+
+
+def _join(function: Value, separator: Value, args: Sequence[Value], options: Mapping[str, Value]) -> Value:
+    items = args[0]
+    if isinstance(items, Series) or (isinstance(items, list) and has_repeats(items)):
+        return in_library("`join`", lambda: settle(items).passed_to(function), is_text=True)
+    if isinstance(items, Parts):
+        return in_library("`join`", partial(items.join, separator), is_text=True)
+    if isinstance(items, list) and not is_open(items) and not is_constant(args):
+        return NotImplemented  # The stand-ins join a fixed number of scalars.
+    return _substitute("str_join", separator, args, options)
+
+
+def _apply_getter(getter: Value, owner: Value) -> Value:
+    read = access.item if isinstance(getter, operator.itemgetter) else access.attribute
+    values = tuple(read(owner, part) for part in getter.__reduce__()[1])
+    return values if len(values) > 1 else values[0]
+
+
+def _combine_items(function: Value, args: Sequence[Value], options: Mapping[str, Value]) -> Value:
+    items = entries_of(args[0])
+    if not is_constant(args[1:]):
+        return NotImplemented
+    if not is_open(items):
+        return Items(function(items, *args[1:]))
+    if _key_of(function) == "itertools_combinations" and [*args[1:], *options.values()] == [2]:
+        return current().code.substitutes["list_pairs"](items)
+    return NotImplemented
 
 
 def _call_with_constant_table(
