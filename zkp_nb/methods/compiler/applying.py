@@ -36,19 +36,19 @@ from zkp_nb.methods.compiler.values import Thunk, Value
 def apply_function(at_once: Thunk, owner: Value, function: Value, options: Mapping[str, Value]) -> Value:
     """`owner.apply(function, **options)`. `at_once` is that call of the stand-in."""
     session = current()
-    before = session.control.path, [*session.control.failures]
+    undo_attempt = session.control.checkpoint()
     result = _apply_or_loop(at_once, owner, function, options)
     has_failed = isinstance(owner, GroupBy) and isinstance(result, Unknown)
     # A handler has already been given the paths of the failed attempt.
     if not has_failed or session.calls.merges_callbacks or any(flow.handlers()):
         return result
     # A branch that only raises has no shape of its own, and merging turns it into a condition.
-    after_failure = session.control.path, [*session.control.failures]
-    session.control.path, session.control.failures[:] = before
+    undo_merging = session.control.checkpoint()
+    undo_attempt()
     merged = with_merged_paths(at_once)
     if _is_known(merged):
         return merged
-    session.control.path, session.control.failures[:] = after_failure
+    undo_merging()
     return result
 
 
@@ -60,7 +60,7 @@ def _apply_or_loop(at_once: Thunk, owner: Value, function: Value, options: Mappi
     is_nested = any(join.kind == "callback" for join in session.control.stack)
     if not needs_loop or is_nested or _is_known(result) or not _has_loop(owner, options):
         return result
-    path, known_failures = session.control.path, len(session.control.failures)
+    undo_loop = session.control.checkpoint()
     extra = {name: value for name, value in options.items() if name not in ("axis", "args", "include_groups")}
     pairs = comprehend(
         _labelled_items(owner),
@@ -69,7 +69,7 @@ def _apply_or_loop(at_once: Thunk, owner: Value, function: Value, options: Mappi
     )
     looped = in_library("`apply`", partial(_combine, owner, pairs))
     if not _is_known(looped):  # Its conditions must not spoil the outputs that do not read it.
-        session.control.path, session.control.failures[known_failures:] = path, []
+        undo_loop()
     return result if isinstance(looped, Unknown) else looped
 
 

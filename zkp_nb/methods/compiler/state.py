@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import ModuleType
@@ -61,6 +61,17 @@ class Control:
     failures: list[Failure] = field(default_factory=list)
     handled: list[Value] = field(default_factory=list)
     parameters: set[str] = field(default_factory=set)
+
+    def checkpoint(self) -> Callable[[], None]:
+        """A function that restores the present path and failures, and so drops the conditions of an attempt."""
+        path = self.path
+        failures = [*self.failures]
+
+        def restore() -> None:
+            self.path = path
+            self.failures[:] = failures
+
+        return restore
 
 
 @dataclass(eq=False)
