@@ -60,7 +60,6 @@ out = df.groupby('team').hours.apply(shares).count()
 DOUBTFUL_SHAPES = {
     "df.groupby('team').pay.apply(lambda pay: None if len(pay) > 99 else pay * 2).size": "only some groups",
     "df.groupby('team').pay.apply(lambda pay: pay * 2 if len(pay) < 99 else None).sum()": "only some groups",
-    "df.groupby('team').pay.apply(lambda pay: pay.max() if len(pay) < 99 else pay).sum()": "only some groups",
     "len(df) + isinstance(df.set_index('hours').index, pd.RangeIndex)": "RangeIndex",
     "df.pay.max() if isinstance(df.set_index('hours').index, pd.RangeIndex) else len(df)": "RangeIndex",
 }
@@ -88,6 +87,10 @@ def test_a_shown_result_of_doubtful_shape_is_left_out_unless_it_is_the_only_one(
     statuses, report = shown_statuses(job, f"print({value})")
     assert statuses == ["confirmed"]
     assert cause in report
+
+
+def test_an_assumed_shape_can_be_one_value_for_each_group(job):
+    job.assert_same("out = df.groupby('team').pay.apply(lambda pay: pay.max() if len(pay) < 99 else pay)")
 
 
 def test_an_assumed_shape_is_not_that_of_a_branch_that_raises(job):
