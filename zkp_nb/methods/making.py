@@ -12,6 +12,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import output_name
+from zkp_nb.formats.methods.table_calls import TABLE_WRITERS, writers_of
 from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule
 from zkp_nb.methods.assembling import MadeMethod, assemble_method, method_notes, reporting_invalid_names
 from zkp_nb.methods.assembling import ScriptRefused as ScriptRefused
@@ -34,7 +35,7 @@ from zkp_nb.verification.standard.binding import bind_method
 from zkp_nb.verification.standard.catalogue import STANDARDS
 from zkp_nb.verification.standard.settings import choose_edition, parse_settings
 
-_WRITES_TABLE: Final = re.compile(r"\b(to|write|sink)_(csv|parquet|feather|ipc|excel)\(")
+_WRITES_TABLE: Final = re.compile(rf"\b({'|'.join(TABLE_WRITERS | writers_of('excel'))})\(")
 
 
 @sharing_work()

@@ -8,16 +8,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Final
 
-from zkp_nb.formats.methods.files import Format, WriteOptions
-
-FORMATS: Final[dict[str, Format]] = {
-    "csv": "csv", "parquet": "parquet", "feather": "arrow", "ipc": "arrow", "excel": "excel", "json": "json",
-    "ndjson": "json", "latex": "latex", "markdown": "markdown",
-}  # fmt: skip
-"""By the end of a writer's name."""
-
-TABLE_FORMATS: Final = ("csv", "parquet", "arrow")
-"""A file of any other format is often a by-product, which a method can do without."""
+from zkp_nb.formats.methods.files import WriteOptions
 
 FILE_ARGUMENTS: Final = ("path_or_buf", "path", "file", "buf", "excel_writer", "workbook")
 

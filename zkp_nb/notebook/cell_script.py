@@ -13,6 +13,7 @@ from types import FunctionType, ModuleType
 from typing import Any, Final
 
 from zkp_nb.errors import MethodError
+from zkp_nb.formats.methods.table_calls import OUTPUT_WRITERS
 from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.methods.script import without_magics
 from zkp_nb.notebook.cell_history import Cell, cells_so_far
@@ -25,7 +26,10 @@ _NOTEBOOK_HEADER: Final = (
 )
 _BEGIN: Final = re.compile(r"^%zkp_begin\b", re.MULTILINE)
 _MAGIC: Final = re.compile(r"^([ \t]*(?:[\w, ]+=[ \t]*)?)%zkp.*", re.MULTILINE)
-_WRITER: Final = re.compile(r"to_(csv|excel|parquet|feather|json|html|markdown|latex)|(write|sink)_\w+")
+# This is searched for in the text, so it leaves out the names that pandas lacks.
+_WRITER: Final = re.compile(
+    "|".join([*OUTPUT_WRITERS - {"to_ipc", "to_ndjson"}, "to_html", r"(write|sink)_\w+"])
+)
 _DISPLAYS: Final = frozenset({"print", "display", "str", "repr", "len", "list", "sorted"})
 _START_AGAIN: Final = "Then put %zkp_begin above the analysis, and run the cells from there again."
 

@@ -14,13 +14,8 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import Frozen, first_error_text, sha256_hex
 from zkp_nb.formats.methods.heading_rules import READER, HeadingRules, match_key
+from zkp_nb.formats.methods.table_calls import READERS
 
-READERS: Final = re.compile(
-    r"pandas\.read_(csv|table|fwf|excel|json|parquet|feather|orc|stata|spss|sas|sql)"
-    r"|polars\.((read|scan)_(csv|parquet|ipc|ndjson|delta)|read_(json|excel|ods|avro|ipc_stream))"
-    r"|pyreadstat\.read_(dta|sav|por|sas7bdat|xport)"
-    r"|pyarrow\.(parquet\.read_table|feather\.read_(table|feather)|csv\.read_csv)"
-)
 MAX_OPTION_LENGTH: Final = 50_000
 
 

@@ -14,6 +14,7 @@ from io import BytesIO, TextIOWrapper
 from pathlib import Path, PurePath
 from typing import Final
 
+from zkp_nb.formats.methods.table_calls import TABLE_FORMATS
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler.layouts import Layout
 from zkp_nb.methods.compiler.records import has_items
@@ -21,7 +22,7 @@ from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.truth import flag_of
 from zkp_nb.methods.compiler.unknown_code import derive
 from zkp_nb.methods.compiler.values import ABSENT, Foreign, Value, is_constant
-from zkp_nb.methods.write_options import TABLE_FORMATS, recorded_options
+from zkp_nb.methods.write_options import recorded_options
 
 _MAX_SETTINGS_BYTES: Final = 2**20
 _SETTINGS: Final = re.compile(r"(?i).*\.(ya?ml|toml)|.*(config|settings|params|parameters).*\.json")

@@ -13,7 +13,7 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.formats.methods.reading import READERS
+from zkp_nb.formats.methods.table_calls import READERS
 from zkp_nb.frontends.equivalents.registry import has_equivalents
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
 from zkp_nb.frontends.symbolic import CONTEXT, NO_FITTING, Unknown

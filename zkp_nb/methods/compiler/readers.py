@@ -13,7 +13,7 @@ from pkgutil import resolve_name
 from typing import Final, Self
 
 from zkp_nb.errors import TableError
-from zkp_nb.formats.methods.reading import READERS
+from zkp_nb.formats.methods.table_calls import READERS
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python.libraries import front_end, stand_in
 from zkp_nb.frontends.symbolic import Source

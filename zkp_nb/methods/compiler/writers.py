@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Final
 
 import pandas as pd
 
 from zkp_nb.formats.methods.files import Format
+from zkp_nb.formats.methods.table_calls import FORMATS, TABLE_FORMATS, WRITERS
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
@@ -27,21 +26,15 @@ from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import Choice, Foreign, Value, is_constant
 from zkp_nb.methods.write_options import (
     FILE_ARGUMENTS,
-    FORMATS,
-    TABLE_FORMATS,
     fixed_point,
     json_arguments,
     recorded_options,
 )
 
-_WRITERS: Final = re.compile(
-    rf"(to|write|sink)_({'|'.join(FORMATS)}|html|string|stata|pickle|hdf|sql|xml|clipboard)"
-)
-
 
 def is_writer(name: str) -> bool:
     """Whether a method of a table with this name writes it."""
-    return bool(_WRITERS.fullmatch(name))
+    return name in WRITERS
 
 
 def write(table: Value, writer: str, /, *args: Value, **options: Value) -> Value:

@@ -18,14 +18,15 @@ from unittest.mock import patch
 import pandas as pd
 
 from zkp_nb.formats.methods.files import OutputFile
+from zkp_nb.formats.methods.table_calls import OUTPUT_WRITERS, TABLE_WRITERS
 from zkp_nb.methods.running.reads import ReadCall as ReadCall
 from zkp_nb.methods.running.reads import describe_call, reader_targets, replay, tables_read
 from zkp_nb.methods.running.reports import Reports
 from zkp_nb.methods.running.written import Frame, frame_as_written
 from zkp_nb.util.lazy_polars import pl
 
-_WRITERS: Final = re.compile(r"(to|write|sink)_(csv|parquet|feather|ipc)")
-_REPORT_WRITERS: Final = re.compile(r"(to|write)_(excel|json|ndjson|latex|markdown)")
+_WRITERS: Final = re.compile("|".join(TABLE_WRITERS))
+_REPORT_WRITERS: Final = re.compile("|".join(OUTPUT_WRITERS - TABLE_WRITERS))
 _SLOW_READERS: Final = ("read_excel", "read_ods", "parse", "read_stata", "read_spss", "read_sas")
 
 Function: TypeAlias = Callable[..., object]

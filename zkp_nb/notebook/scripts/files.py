@@ -8,17 +8,10 @@ from dataclasses import dataclass
 from types import FrameType
 from typing import Any, Final
 
+from zkp_nb.formats.methods.table_calls import TABLE_WRITERS, TRACKED_READERS
 from zkp_nb.table.exports import is_of
 
-_READ: Final = (
-    *("read_csv", "read_table", "read_parquet", "read_feather", "read_ipc", "read_excel", "read_json"),
-    *("scan_csv", "scan_parquet", "scan_ipc"),
-)
-_WRITE: Final = (
-    *("to_csv", "to_parquet", "to_feather", "write_csv", "write_parquet", "write_ipc"),
-    *("sink_csv", "sink_parquet", "sink_ipc"),
-)
-FUNCTIONS: Final = frozenset({*_READ, *_WRITE})
+FUNCTIONS: Final = TRACKED_READERS | TABLE_WRITERS
 
 
 @dataclass(frozen=True)
@@ -44,10 +37,10 @@ def file_call(frame: FrameType) -> FileCall | None:
     if str(frame.f_globals.get("__name__")).partition(".")[0] not in ("pandas", "polars"):
         return None
     given = [frame.f_locals.get(name) for name in code.co_varnames[:2]]
-    written, path = (None, given[0]) if code.co_name in _READ else given
+    written, path = (None, given[0]) if code.co_name in TRACKED_READERS else given
     if not isinstance(path, (str, os.PathLike)):
         return None
-    if code.co_name in _WRITE and not (
+    if code.co_name in TABLE_WRITERS and not (
         is_of(written, "pandas", "DataFrame", "Series") or _is_of_polars(written)
     ):
         return None
