@@ -3,6 +3,7 @@
 import gzip
 from pathlib import Path
 
+import pandas as pd
 import pytest
 
 from tests.methods.compiler.conftest import DUMMY, HEAD
@@ -112,3 +113,37 @@ def test_fixed_widths_are_read_through_gzip(job):
     Path("more.txt.gz").write_bytes(gzip.compress(b" 1 20\n 2  3\n"))
     code = "import gzip\nout = pd.read_fwf(gzip.open('more.txt.gz', 'rt'), widths=[2, 3], names=['a', 'b']).b.sum()"
     assert job.make(code).dummies["more"].table.n_rows == 2
+
+
+UNKNOWN_SERIES = "pd.DataFrame(df.copy().to_records()).pay"
+UNKNOWN_DICT = "s = df.pay * 1; box = df.sample(2).to_dict(); box['a'] = s"
+SHARES_ARRAYS = pd.__version__.startswith("2.")
+
+
+@pytest.mark.parametrize(
+    ("change", "value", "is_in_doubt"),
+    [
+        ("g = df.groupby('sex'); df.loc[df.pay > 30, 'sex'] = 'X'", "g.pay.sum()", SHARES_ARRAYS),
+        ("g = df.groupby('sex'); df.replace({'sex': {'F': 'X'}}, inplace=True)", "g.size()", SHARES_ARRAYS),
+        ("g = df.groupby('sex').pay; df['pay'] *= 2", "g.sum()", SHARES_ARRAYS),
+        ("g = df.groupby('sex'); df['sex'] = 'X'; df.loc[df.pay > 30, 'pay'] = 0", "g.pay.sum()", False),
+        ("df.loc[df.pay > 30, 'sex'] = 'F'; g = df.groupby('sex')", "g.pay.sum()", False),
+        (f"{UNKNOWN_DICT}; box['a'] *= 2", "s.sum()", True),
+        (f"{UNKNOWN_DICT}; box['a'].iloc[0] = 0", "s.sum()", True),
+        (f"{UNKNOWN_DICT}; box['pay'][0] = box['a'].sum()", "s.sum()", False),
+        (
+            "s = df.pay * 1; box = df.sex.value_counts().to_dict(); box['a'] = s; box['a'] *= 2",
+            "s.sum()",
+            True,
+        ),
+        (f"df.loc[{UNKNOWN_SERIES}.apply('sum'), 'x'] = 1", "len(df)", True),
+        (f"df.loc[{UNKNOWN_SERIES}.sum().astype(int), 'x'] = 1", "len(df)", True),
+        (f"df.loc[{UNKNOWN_SERIES}.apply(lambda pay: pay > 30), 'x'] = 1", "len(df)", False),
+        (f"df.loc[{UNKNOWN_SERIES}.astype(bool), 'x'] = 1", "len(df)", False),
+    ],
+)
+def test_only_an_uncertain_change_costs_a_result(job, change, value, is_in_doubt):
+    statuses, _ = shown_statuses(job, f"print(df.hours.sum())\n{change}\nprint({value})")
+    assert statuses == ["confirmed", "unconfirmed" if is_in_doubt else "confirmed"]
+    report = job.make(f"{change}\nout = {value}").report
+    assert any("job.py:" in line and ". The method " in line for line in report) == is_in_doubt

@@ -38,13 +38,13 @@ from zkp_nb.methods.compiler.containers import add_pairs, call_method, entries_o
 from zkp_nb.methods.compiler.doubts import UNKNOWN_LABEL, unknown_unless_assumed
 from zkp_nb.methods.compiler.environment import Environment, from_environment
 from zkp_nb.methods.compiler.exceptions import explicit
-from zkp_nb.methods.compiler.held_tables import hold, is_container
+from zkp_nb.methods.compiler.held_tables import StoredSeries, hold, is_container, link_stored_series
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import in_library, settle
 from zkp_nb.methods.compiler.modules import Module, display, set_member
 from zkp_nb.methods.compiler.operators import as_single_scalar
 from zkp_nb.methods.compiler.polars_lists import list_method
-from zkp_nb.methods.compiler.regrouping import regrouped
+from zkp_nb.methods.compiler.regrouping import overwriting, regrouped
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.subplots import AxesArray
 from zkp_nb.methods.compiler.truth import is_in_row_function
@@ -193,9 +193,10 @@ def item(owner: Value, key: Value) -> Value:
         with suppress(IndexError):  # A run with placeholders has more categories than the data.
             return owner.arranged(owner.layout[key])
     if isinstance(owner, Unknown) or unknowns_in(key):
-        return derive(
-            [owner, key], operator.getitem, is_part=isinstance(owner, Unknown) or not is_stand_in(owner)
-        )
+        is_part = isinstance(owner, Unknown) or not is_stand_in(owner)
+        unknown = derive([owner, key], operator.getitem, is_part=is_part)
+        link_stored_series(unknown, owner, key)
+        return unknown
     if isinstance(owner, DataFrame) and isinstance(key, Scalar) and key.col.kind == "string":
         return item(owner, chosen_column(owner, key))
     if isinstance(owner, GroupBy | Resampler):
@@ -306,6 +307,8 @@ def set_item(owner: Value, key: Value, value: Value) -> None:
         )
         rebind(owner.base if isinstance(owner, np.ndarray) else getattr(owner, "obj", owner), unknown)
         rebind(owner, unknown)
+    if isinstance(owner, Unknown) and isinstance(value, Series):  # The assignment may have made it unknown.
+        current().links.stored_series.append(StoredSeries(owner, key, value))
 
 
 def _set_cells(owner: Value, key: Value, value: Value) -> None:
@@ -329,7 +332,9 @@ def _set_cells(owner: Value, key: Value, value: Value) -> None:
             require_row(table, indexer, settle(key))
         owner[settle(key)] = value
 
-    in_library("This assignment", assign, table, [owner, key, value])
+    replaces_columns = isinstance(owner, DataFrame) and is_constant(key)
+    with overwriting(None if replaces_columns else table):
+        in_library("This assignment", assign, table, [owner, key, value])
 
 
 def delete_item(owner: Value, key: Value) -> None:

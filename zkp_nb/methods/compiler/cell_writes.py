@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from typing import Final
 
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Opaque, call, walk
 from zkp_nb.frontends.pandas import arithmetic
@@ -21,12 +19,6 @@ from zkp_nb.methods.compiler.cases import inline
 from zkp_nb.methods.compiler.doubts import UNKNOWN_LABEL, raise_unless_assumed
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import Foreign, Loop, Value
-
-_GIVES_SELECTION: Final = re.compile(
-    r"eq|ne|[lg][te]|and|x?or|invert|logical_\w+|is\w+|not(na|null)|between|duplicated|contains|(full)?match|\w+swith"
-    r"|any|all|apply|map|transform|fillna|astype|where|to_numpy|to_?list|unique|(as)?array|flatnonzero"
-)
-"""Operations that give a mask or several labels, for which `loc` adds no row."""
 
 
 def written_column(loop: Loop, rows: Rows, updated: Col, previous: Col, initial: Col) -> Col | None:
@@ -92,7 +84,7 @@ def may_add_row(rows: object) -> bool:
     if isinstance(rows, tuple):
         return all(map(may_add_row, rows))
     if isinstance(rows, Foreign):
-        return not (rows.name in ("index", "values") or _GIVES_SELECTION.fullmatch(rows.made_by))
+        return not (rows.name in ("index", "values") or rows.is_selection)
     return not isinstance(rows, list | slice | Table)
 
 

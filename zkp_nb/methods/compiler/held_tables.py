@@ -13,8 +13,9 @@ from typing import NamedTuple
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compilation import Problem
+from zkp_nb.methods.compiler.doubts import HELD_TABLE
 from zkp_nb.methods.compiler.session import current
-from zkp_nb.methods.compiler.values import parts_of, unknowns_in
+from zkp_nb.methods.compiler.values import Foreign, is_constant, parts_of, unknowns_in
 
 
 class Holding(NamedTuple):
@@ -23,6 +24,32 @@ class Holding(NamedTuple):
     container: object
     problems: frozenset[Problem]
     tables: list[Table]
+
+
+class StoredSeries(NamedTuple):
+    """After `container[key] = series`. A frame would copy it, so only a change through that key is in doubt."""
+
+    container: object
+    key: object
+    series: Table
+
+
+def link_stored_series(item: Foreign, container: object, key: object) -> None:
+    """Lets a change of `container[key]` reach the series that were stored there."""
+    series = [
+        stored.series
+        for stored in current().links.stored_series
+        if stored.container is container and _is_same_key(stored.key, key)
+    ]
+    if series:
+        # It has a problem of its own, which other items of the container do not inherit.
+        link = current().unknown("This item may be a series that has another name too.", HELD_TABLE.rewrite)
+        hold(link, link, series)
+        item.aliases = [*item.aliases, link]
+
+
+def _is_same_key(first: object, second: object) -> bool:
+    return first is second or (is_constant([first, second]) and repr(first) == repr(second))
 
 
 def hold(container: object, unknown: Unknown, contents: object, *, may_be_frame: bool = False) -> None:

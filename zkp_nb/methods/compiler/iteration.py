@@ -72,7 +72,7 @@ def iterate(value: Value) -> Iterable[Value]:
         return value.entries()
     if isinstance(value, Unknown):
         item = heap.read(value).copy()  # An item of a container or mask is not itself one.
-        vars(item).update(name="", made_by="")
+        vars(item).update(name="", is_selection=False)
         return [Gap(item)]
     if isinstance(value, Choice):
         sides = live_options(value)

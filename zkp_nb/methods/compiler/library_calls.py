@@ -36,8 +36,9 @@ from zkp_nb.methods.compiler.records import (
     tables_of_list,
     varies_by_row,
 )
+from zkp_nb.methods.compiler.regrouping import overwriting
 from zkp_nb.methods.compiler.session import current
-from zkp_nb.methods.compiler.unknown_code import derive, run_callbacks, spoil_all
+from zkp_nb.methods.compiler.unknown_code import derive, gives_selection, run_callbacks, spoil_all
 from zkp_nb.methods.compiler.values import (
     ABSENT,
     Bound,
@@ -247,9 +248,10 @@ def call_stand_in(
 
             return flow.distribute(call_with, *entries)
     owners = [function.owner] if isinstance(function, Bound) else []
-    result = in_library(f"`{name}`", operation, changed, [*owners, *args, *options.values()])
+    with overwriting(changed):
+        result = in_library(f"`{name}`", operation, changed, [*owners, *args, *options.values()])
     if type(result) is Foreign:
-        result.made_by = name
+        result.is_selection = gives_selection(name, [*args, *options.values()])
     return result
 
 

@@ -26,9 +26,10 @@ from zkp_nb.methods.compiler.held_tables import hold, is_container
 from zkp_nb.methods.compiler.iteration import require_fresh
 from zkp_nb.methods.compiler.library_calls import in_library, settle
 from zkp_nb.methods.compiler.merging import is_scalar
+from zkp_nb.methods.compiler.regrouping import overwriting
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.truth import decide_all, flag_of, truth_of
-from zkp_nb.methods.compiler.unknown_code import derive, rebind, spoil_all
+from zkp_nb.methods.compiler.unknown_code import derive, gives_selection, rebind, spoil_all
 from zkp_nb.methods.compiler.values import (
     Choice,
     Foreign,
@@ -68,7 +69,7 @@ def _operate(name: str, *operands: Value) -> Value:
         result = derive(
             operands, function, is_part=isinstance(left, list | dict) or isinstance(right, list | dict)
         )
-        result.made_by = name
+        result.is_selection = gives_selection(name)
         return result
     if name in _COMPARISONS and (unknown := unknown_probe(name, operands, ())) is not None:
         return unknown
@@ -133,7 +134,8 @@ def augment(name: str, left: Value, right: Value) -> Value:
         if adds_items:
             hold(result, left, right)
     elif isinstance(left, Values) and left.dimensions and isinstance(result, Symbolic):
-        in_library(f"The operator `{name}`", partial(_change_in_place, left, result), left)
+        with overwriting(left):
+            in_library(f"The operator `{name}`", partial(_change_in_place, left, result), left)
         return left
     elif isinstance(left, list | set | dict | np.ndarray | pd.Series | pd.DataFrame | Table):
         rebind(left, result)

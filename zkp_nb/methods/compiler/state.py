@@ -8,6 +8,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
 
+from zkp_nb.formats.plan.expressions import Expr
 from zkp_nb.methods.compilation import Problem
 from zkp_nb.methods.compiler.guards import Guard
 from zkp_nb.methods.compiler.notes import Origins
@@ -16,7 +17,7 @@ from zkp_nb.methods.script import Location, SourceText
 
 if TYPE_CHECKING:
     from zkp_nb.methods.compiler.flow import Join
-    from zkp_nb.methods.compiler.held_tables import Holding
+    from zkp_nb.methods.compiler.held_tables import Holding, StoredSeries
     from zkp_nb.methods.compiler.layouts import Layout
     from zkp_nb.methods.compiler.merging import Alias
     from zkp_nb.methods.compiler.twins import Watch
@@ -171,12 +172,16 @@ class Links:
         aliases: see `merging`.
         watches: see `twins`.
         holdings: see `held_tables`.
+        stored_series: see `held_tables`.
+        overwritten: tables, each with a former column; see `regrouping`.
         shadows: see `public_polars`.
     """
 
     aliases: list[Alias] = field(default_factory=list)
     watches: list[Watch] = field(default_factory=list)
     holdings: list[Holding] = field(default_factory=list)
+    stored_series: list[StoredSeries] = field(default_factory=list)
+    overwritten: list[tuple[object, Expr]] = field(default_factory=list)
     shadows: dict[int, tuple[Value, Value]] = field(default_factory=dict)
 
 

@@ -55,6 +55,21 @@ _READS: Final = re.compile(
 )
 """Calls on values of the environment that are really made, since their results may name files."""
 
+_GIVES_SELECTION: Final = re.compile(
+    r"eq|ne|[lg][te]|and|x?or|invert|logical_\w+|is(?!o)\w+|not(na|null)|between|duplicated|contains|(full)?match"
+    r"|\w+swith|any|all|map|transform|fillna|where|to_numpy|to_?list|unique|(as)?array|flatnonzero"
+)
+
+
+def gives_selection(name: str, given: Sequence[Value] = ()) -> bool:
+    """Whether an operation that is not compiled gives a mask or several labels. Only its name and arguments tell."""
+    first = next(iter(given), None)
+    if name == "apply":  # `apply("idxmax")` gives one label.
+        return not isinstance(first, str)
+    if name == "astype":  # Scalars of numpy have it too.
+        return first is bool or (isinstance(first, str) and first.startswith("bool"))
+    return bool(_GIVES_SELECTION.fullmatch(name))
+
 
 def rebind(old: Value, new: Value) -> None:
     """Puts an object in every place that holds another, which cannot become it."""
@@ -180,7 +195,7 @@ def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str,
     result = derive(
         [known, *unknowns_in(given)], is_part=known.name in ("get", "pop", "items", "values", "pipe")
     )
-    result.made_by = known.name
+    result.is_selection = gives_selection(known.name, given)
     # An estimator with `copy=False` changes what it is given later.
     result.only_reads &= options.get("copy") is not False
     return result

@@ -42,10 +42,10 @@ class Foreign(Unknown):
         aliases: objects that it may be, or be a part of.
         real: its value on this machine, if it comes from the environment. That may only name files.
         dotted_name: its full name, if it is a member of a library that only shows things.
-        made_by: the name of the function or operator that returned it, if that is known.
+        is_selection: it is taken for a mask or several labels, for which `loc` adds no row.
     """
 
-    made_by = ""
+    is_selection = False
 
     def __init__(
         self, reason: str, *, only_reads: bool = True, is_display: bool = False, aliases: Sequence[Value] = (),
