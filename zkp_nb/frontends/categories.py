@@ -30,6 +30,7 @@ class Spread(NamedTuple):
         labels: those that the translation got, between the placeholders.
         is_ordered: the real columns are in the order of the labels.
         has_empty_category: the code lists a category, such as a bin, that the data lack.
+        is_unstacked: pandas orders the columns by first appearance if the index has lost one of its labels.
     """
 
     name: str
@@ -39,6 +40,7 @@ class Spread(NamedTuple):
     drop_first: bool
     is_ordered: bool = True
     has_empty_category: bool = False
+    is_unstacked: bool = False
 
     @property
     def named(self) -> list[Literal]:
@@ -98,6 +100,11 @@ class Spreads:
             self.all[number] = self.all[number]._replace(is_ordered=False)
         known = self.all[number].labels
         return [placeholder(number, "<"), *known, placeholder(number, ">")] if is_written else [*known]
+
+    def note_unstacked(self, rows: Rows, expr: Expr) -> None:
+        """Marks the spread that `labels` has made for an expression."""
+        number = self._numbers[rows.members, expr, False]
+        self.all[number] = self.all[number]._replace(is_unstacked=True)
 
     def peek(self, rows: Rows, scalar: Expr) -> Literal:
         """The value of an aggregate in the data at hand. A plan that relies on it needs a condition."""

@@ -147,3 +147,18 @@ def test_only_an_uncertain_change_costs_a_result(job, change, value, is_in_doubt
     assert statuses == ["confirmed", "unconfirmed" if is_in_doubt else "confirmed"]
     report = job.make(f"{change}\nout = {value}").report
     assert any("job.py:" in line and ". The method " in line for line in report) == is_in_doubt
+
+
+@pytest.mark.parametrize(
+    ("use", "is_noted"),
+    [
+        ("unstack().iloc[:, 0]", True),
+        ("unstack(fill_value=0).cumsum(axis=1)", True),
+        ("unstack()", False),
+        ("unstack()[['F', 'M']].iloc[:, 0]", False),
+        ("reset_index().pivot(index='team', columns='sex', values='pay').iloc[:, 0]", False),
+    ],
+)
+def test_the_order_of_unstacked_columns_is_noted_where_it_may_matter(job, use, is_noted):
+    made = job.make(f"out = df.groupby(['team', 'sex']).pay.sum().{use}")
+    assert any("`unstack` makes" in line for line in made.report) == is_noted

@@ -105,6 +105,7 @@ def _pivoted(
     fill_value: Any,
     *,
     outer: bool,
+    may_have_lost_labels: bool = False,
 ) -> Any:
     """One column for each column of the groups and each value of the keys in `rows`. With `outer`, labels name both."""
     table = groups.inside()
@@ -112,6 +113,9 @@ def _pivoted(
         keys = [Level(name, times.period_text(col) if col.kind == "period" else col) for name, col in keys]
     others = [*(table.columns if outer else ()), *(each.name for each in groups.by)]
     values = [_occurring(rows, each.col, others) for each in keys]
+    if may_have_lost_labels and (spreads := CONTEXT.get().spreads):
+        for key in keys:
+            spreads.note_unstacked(rows, key.col.expr)
     combinations = list(product(*values))
     if len(keys) > 1:
         shown = {each[-len(keys) :] for each in CONTEXT.get().result_labels if isinstance(each, tuple)}
@@ -148,6 +152,12 @@ def _require_only(series: Series) -> Col:
 
 @method(Table)
 def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
+    return _unstacked(self, level, fill_value, may_have_lost_labels="stacked_from" not in vars(self))
+
+
+def _unstacked(
+    self: Table, level: object, fill_value: object = None, *, may_have_lost_labels: bool = False
+) -> Any:
     if len(self.levels) == 1:
         return stack(self, by_row=False).swaplevel()
     is_unique = conditions.is_key(self, [level.col.expr for level in self.levels]) if c.is_general() else True
@@ -165,6 +175,7 @@ def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
         _only if is_unique else _require_only,
         fill_value,
         outer=isinstance(self, DataFrame),
+        may_have_lost_labels=may_have_lost_labels,
     )
     rows, levels, labels = vars(self).get("stacked_from", (None, None, None))
     if rows is self.rows and levels is self.levels and self.ndim == 1 and moved == [len(self.levels) - 1]:
@@ -190,7 +201,7 @@ def pivot(data: DataFrame, *, columns: Any, index: Any = None, values: Any = Non
     indexed = data.set_index([*listed(index), *listed(columns)], append=index is None)
     if values is not None:
         indexed = data[values].but(levels=indexed.levels)
-    return unstack(indexed, list(range(-len(listed(columns)), 0)))
+    return _unstacked(indexed, list(range(-len(listed(columns)), 0)))
 
 
 @method(DataFrame)
@@ -230,7 +241,7 @@ def pivot_table(
         is_single = columns and values is not None and not isinstance(values, list | tuple)
         cells = groups[values if is_single else sorted(listed(values) or keys.table.columns)].agg(aggfunc)
         cells = cells.dropna(how="all") if dropna else cells
-        cells = unstack(cells, [*range(-len(columns), 0)]) if columns else cells
+        cells = _unstacked(cells, [*range(-len(columns), 0)]) if columns else cells
         return cells.each(c.filled, constant(fill_value))
     data = data.kept(
         c.logic("and", (c.not_null(each.col) for each in keys.by[len(index) :] + keys.by * margins))
@@ -413,7 +424,7 @@ def stack(
 ) -> Any:
     state, original = vars(self).get("transpose_of", (None, None))
     if by_row and state and state == _state_of(self):  # This needs no list of the original's row labels.
-        cells = unstack(original)
+        cells = _unstacked(original)
         return cells if future_stack or dropna is False else cells.dropna()
     columns = self.columns
     alone = columns.nlevels == 1

@@ -353,6 +353,12 @@ class _Passes:
                 "The script takes the columns of a pivot or transpose one by one, and their order is not known.",
                 todo="Select them by name first.",
             )
+        self._first.session.notes.assumptions.extend(
+            f"The method sorts the columns that `unstack` makes of {fence(spread.name)}. pandas may not, if a filter "
+            "or an empty key drops a whole category. If their order matters, select them by name."
+            for spread in spreads
+            if spread.is_unstacked
+        )
         is_shown = any(path in result.outputs for result in self._first.shown)
         if is_shown and any(
             spread.has_empty_category or self._files.has_rare_value(self._canonical(spread.rows))
