@@ -256,6 +256,21 @@ class Method(Document):
 
     @model_validator(mode="after")
     def _check(self, info: ValidationInfo) -> Self:
+        self._check_later_fields()
+        self._check_size(is_from_json=info.mode == "json")
+        self._check_names()
+        self._check_rule()
+        self._check_handover_terms()
+        self._check_files()
+        self._check_shown_results()
+        self._check_paths()
+        self._check_templates()
+        self._check_sources()
+        self._check_endorsements()
+        return self
+
+    def _check_later_fields(self) -> None:
+        """What versions 3 and 4 added appears only where it is allowed."""
         for field in _VERSION_3_FIELDS:
             if self.version < 3 and getattr(self, field):
                 raise MethodError(f"A method of version {self.version} has no field `{field}`.")
@@ -268,24 +283,29 @@ class Method(Document):
         readings = (source.reading for source in self.sources.values() if source.reading)
         if self.version < 3 and any(reading.is_by_headings for reading in readings):
             raise MethodError(f"A method of version {self.version} reads its sources only with a library.")
+
+    def _check_size(self, *, is_from_json: bool) -> None:
+        if self.version == 1:
+            return
         templates = self.outputs.values()
-        if self.version > 1:
-            # Many outputs, each within the limits, would still take too long to print.
-            with as_method_error():
-                check_extent([*templates])
-                check_extent(
-                    [it.predicate for template in templates for it in conditions_of(*template.plans)]
-                )
-            if info.mode != "json":
-                _check_plans_size({name: to_shared(template) for name, template in self.outputs.items()})
-        rules = [rule for template in templates for rule in template.categories]
-        if not all(
-            map(is_printable, (self.name, *self.sources, *self.outputs, *(rule.name for rule in rules)))
-        ):
+        # Many outputs, each within the limits, would still take too long to print.
+        with as_method_error():
+            check_extent([*templates])
+            conditions = (condition for template in templates for condition in conditions_of(*template.plans))
+            check_extent([condition.predicate for condition in conditions])
+        if not is_from_json:  # `_read_outputs` has measured a file's plans.
+            _check_plans_size({name: to_shared(template) for name, template in self.outputs.items()})
+
+    def _check_names(self) -> None:
+        templates = self.outputs.values()
+        categories = [rule.name for template in templates for rule in template.categories]
+        if not all(map(is_printable, (self.name, *self.sources, *self.outputs, *categories))):
             raise MethodError("A name in the method has an unprintable character.", todo="Rename it.")
         read = {table for template in templates for table in template.sources}
         if read != self.sources.keys() or read & self.outputs.keys():
             raise MethodError("The sources of the method are not the tables that its outputs read.")
+
+    def _check_rule(self) -> None:
         if self.rule and self.version == 1:
             raise MethodError("A method of version 1 has no output rule.")
         if self.rule and (unknown := {*self.rule.lookups} - self.sources.keys()):
@@ -293,6 +313,8 @@ class Method(Document):
                 f"The lookup table {min(unknown)!r} is no source of the method.",
                 todo="Correct the output rule.",
             )
+
+    def _check_handover_terms(self) -> None:
         if (self.handover_terms or self.setup) and self.version == 1:
             raise MethodError("A method of version 1 requires nothing of handovers or the setup.")
         if self.handover_terms and not all(source.signed_by for source in self.sources.values()):
@@ -300,31 +322,42 @@ class Method(Document):
                 "The method sets terms for handovers, but a source has no custodian.",
                 todo="Add --custodian KEY.",
             )
+
+    def _check_files(self) -> None:
         if self.files and self.version == 1:
             raise MethodError("A method of version 1 records no files.")
         if any(table.output not in self.outputs for file in self.files for table in file.tables):
             raise MethodError("A file of the method holds a table that is not one of its outputs.")
+
+    def _check_shown_results(self) -> None:
         shown = {result.name: result for result in self.notebook.results()} if self.notebook else {}
         if any(name not in self.outputs for result in shown.values() for name in result.outputs):
             raise MethodError("A shown result of the method holds a table that is not one of its outputs.")
         if any(shown.get(result.name) != result for file in self.files for result in file.shown):
             raise MethodError("A text file of the method holds a result that its notebook does not list.")
+
+    def _check_paths(self) -> None:
         if len({file.path.lower() for file in self.files}) < len(self.files):
             raise MethodError("Two files of the method have the same path.", todo="Rename one.")
-        for template in templates:
+
+    def _check_templates(self) -> None:
+        for template in self.outputs.values():
             template.check(self.version)
             if template.notes and self.version == 1:
                 raise MethodError("A method of version 1 has no notes.")
             check_notes(template)
+
+    def _check_sources(self) -> None:
         if self.version == 1 and any(source.reading for source in self.sources.values()):
             raise MethodError("A method of version 1 does not say how its sources are read.")
         for key in (key for source in self.sources.values() for key in source.signed_by):
             VerifierKey.parse(key, "signer")
+
+    def _check_endorsements(self) -> None:
         for approval in self.approvals:
             self.check_approval(approval)
         for response in self.timestamps:
             decode_base64(response, "a timestamp")
-        return self
 
     @cached_property
     def message(self) -> bytes:

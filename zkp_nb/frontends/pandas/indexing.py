@@ -208,77 +208,128 @@ def _looked_up(self: Table, keys: tuple[Any, ...], by_place: bool, *, must_exist
 
 
 def select_rows(self: Table, key: Any, by_place: bool) -> Any:
+    """`self.loc[key]`, or with `by_place`, `self.iloc[key]`. The first kind of key that fits decides."""
     if is_all(key):
         return self.but()
     if isinstance(key, Draw):  # As labels, it fits the data only if the index is 0, 1, 2, ...
         return self.with_rows(key.of(self.rows))
-    if isinstance(key, slice) and (by_place or key.start is key.stop is None):
-        return sliced(self, key)
-    if isinstance(key, slice) and self.levels[0].col.kind == "string" and len(self.levels) == 1:
-        if key.step is not None:
-            raise Unsupported("A slice of labels with a step is not supported.")
-        if terms := terms_between(self, key.start, key.stop):
-            return select_rows(self, [*terms], False)
-        start, stop = (
-            it and self.as_type(Series, cols=[self.places()]).loc[it] for it in (key.start, key.stop)
-        )
-        return sliced(self, slice(start, None if stop is None else stop + 1))
+    if isinstance(key, slice):
+        return _select_slice(self, key, by_place)
     if isinstance(key, Series) and not is_mask(key):
-        if (
-            not by_place
-            and self.has_index_of(key)
-            and key.rows.is_within(self.rows)
-            and isinstance(key, Index)
-            and (not c.is_general() or [col.expr for col in key.cols] == [col.expr for _, col in key.levels])
-        ):
-            selected = key.rows.filter(conditions.require_distinct_labels(self, constant(True)).expr)
-            return self.with_rows(selected).but(group_scope=key.group_scope or self.group_scope)
-        if by_place and key.rows.is_within(self.rows) and key.col.expr == self.places().expr:
-            return self.with_rows(key.rows)
-        if not c.is_general():
-            return _taken(self, key, by_place)
-        taken = _taken(self.but(cols=[*self.cols, constant(True)]), key, by_place)
-        *cols, exists = taken.cols
-        if not by_place and not isinstance(key, Index) and len(self.levels) == 1:
-            taken.levels = [Level(self.levels[0].name, key.col)]
-        return taken.but(cols=[c.require(exists, col, None if by_place else KeyError) for col in cols])
-    rows, cols, first = self.__dict__.get("first_row", (None,) * 3)
-    if rows is self.rows and cols is self.cols and isinstance(key, int) and key == 0:
-        return _row(self, [c.require_present(col) for col in first], 0)
-    if (grid := grid_of(self)) and isinstance(key, str) and key in grid[0] and grid[0].nlevels == 1:
-        return Row(self.columns, grid[1][grid[0].get_loc(key)], key)
+        return _select_by_series(self, key, by_place)
+    if (row := _known_row(self, key)) is not None:
+        return row
     keys = key if isinstance(key, tuple) else (key,)
-    is_whole = (by_place or len(keys) == len(self.levels)) and not any(map(is_several, keys))
-    if is_whole and any(isinstance(each, Scalar) for each in keys):
+    if _is_lookup(self, keys, by_place):
         return _looked_up(self, keys, by_place)
-    test = condition(self, key, by_place)
     if is_several(key):
-        if by_place and isinstance(key, list) and key and not is_mask(key):
-            test = conditions.require_count(self, test, "=", len(key), test)
-        found = self.kept(test if by_place else _require_labels(self, key, test))
-        if isinstance(key, slice | Symbolic) or is_mask(key):
-            return found
-        if c.is_general() and len({*key}) < len(key):
-            raise Unsupported("A row is selected twice. Use `reindex` or `concat`.")
-        if by_place and min(key, default=0) < 0:
-            ranks = [(condition(self, place, True), constant(rank)) for rank, place in enumerate(key)]
-            return found.with_rows(found.rows.sort(sort_keys([c.case(ranks, constant(None))])))
-        order = c.mapped(
-            self.places() if by_place else self.levels[0].col, {it: at for at, it in enumerate(key)}
-        )
-        return found.with_rows(found.rows.sort(sort_keys([order])))
-    if by_place:
-        ends = isinstance(key, int) and key in (0, -1) and not any(each.nullable for each in self.cols)
-        row = _cells(self, None, function="last" if key else "first") if ends else _cells(self, test)
-        return row.but(name=self.index[key]) if type(self) is DataFrame and c.is_general() else row
-    if any(map(is_several, keys)) or _names_several(self, keys):
-        selection = self.kept(_require_labels(self, key, test))
-        named = [at for at, part in enumerate(keys) if not is_several(part)]
-        drops_levels = self.ndim == 1 and 0 < len(named) == len(keys) - sum(map(is_all, keys)) < len(keys)
+        return _select_several(self, key, by_place)
+    return _select_position(self, key) if by_place else _select_label(self, key, keys)
+
+
+def _select_slice(table: Table, key: slice, by_place: bool) -> Any:
+    """`iloc[2:5]` or `loc["a":"c"]`. Two string labels give the rows between their positions."""
+    if by_place or key.start is key.stop is None:
+        return sliced(table, key)
+    if table.levels[0].col.kind != "string" or len(table.levels) > 1:
+        return _select_several(table, key, False)
+    if key.step is not None:
+        raise Unsupported("A slice of labels with a step is not supported.")
+    if terms := terms_between(table, key.start, key.stop):
+        return select_rows(table, [*terms], False)
+    start, stop = (
+        label and table.as_type(Series, cols=[table.places()]).loc[label] for label in (key.start, key.stop)
+    )
+    return sliced(table, slice(start, None if stop is None else stop + 1))
+
+
+def _select_by_series(table: Table, key: Series, by_place: bool) -> Any:
+    """`loc[other.index]` or `iloc[positions]`. A key that comes from the table's own rows needs no lookup."""
+    if not by_place and _is_index_of_subset(table, key):
+        selected = key.rows.filter(conditions.require_distinct_labels(table, constant(True)).expr)
+        return table.with_rows(selected).but(group_scope=key.group_scope or table.group_scope)
+    if by_place and key.rows.is_within(table.rows) and key.col.expr == table.places().expr:
+        return table.with_rows(key.rows)
+    if not c.is_general():
+        return _taken(table, key, by_place)
+    # The extra column is null where the key names no row.
+    taken = _taken(table.but(cols=[*table.cols, constant(True)]), key, by_place)
+    *cols, exists = taken.cols
+    if not by_place and not isinstance(key, Index) and len(table.levels) == 1:
+        taken.levels = [Level(table.levels[0].name, key.col)]
+    return taken.but(cols=[c.require(exists, col, None if by_place else KeyError) for col in cols])
+
+
+def _is_index_of_subset(table: Table, key: Series) -> bool:
+    """Whether the key is like `table[mask].index`."""
+    if not (table.has_index_of(key) and key.rows.is_within(table.rows) and isinstance(key, Index)):
+        return False
+    return not c.is_general() or [col.expr for col in key.cols] == [col.expr for _, col in key.levels]
+
+
+def _known_row(table: Table, key: Any) -> Any:
+    """The row, if the table already holds its cells, as its first row or in a grid. Otherwise None."""
+    rows, cols, first = table.__dict__.get("first_row", (None,) * 3)
+    if rows is table.rows and cols is table.cols and isinstance(key, int) and key == 0:
+        return _row(table, [c.require_present(col) for col in first], 0)
+    if (grid := grid_of(table)) and isinstance(key, str) and key in grid[0] and grid[0].nlevels == 1:
+        return Row(table.columns, grid[1][grid[0].get_loc(key)], key)
+    return None
+
+
+def _is_lookup(table: Table, keys: tuple[Any, ...], by_place: bool) -> bool:
+    """Whether the keys name one row by a value of the data, as in `loc[pay.idxmax()]`."""
+    is_whole = (by_place or len(keys) == len(table.levels)) and not any(map(is_several, keys))
+    return is_whole and any(isinstance(part, Scalar) for part in keys)
+
+
+def _select_several(table: Table, key: Any, by_place: bool) -> Any:
+    """`loc[mask]`, `loc[1:5]` or `iloc[[3, 0]]`. Only a list of labels or positions changes the order."""
+    test = condition(table, key, by_place)
+    if not by_place:
+        test = _require_labels(table, key, test)
+    elif isinstance(key, list) and key and not is_mask(key):
+        test = conditions.require_count(table, test, "=", len(key), test)
+    selection = table.kept(test)
+    if isinstance(key, slice | Symbolic) or is_mask(key):
+        return selection
+    if c.is_general() and len({*key}) < len(key):
+        raise Unsupported("A row is selected twice. Use `reindex` or `concat`.")
+    order = sort_keys([_rank_in_key(table, key, by_place)])
+    return selection.with_rows(selection.rows.sort(order))
+
+
+def _rank_in_key(table: Table, key: Any, by_place: bool) -> Col:
+    """Where a list names each row."""
+    if by_place and min(key, default=0) < 0:
+        ranks = [(condition(table, place, True), constant(rank)) for rank, place in enumerate(key)]
+        return c.case(ranks, constant(None))
+    labels = table.places() if by_place else table.levels[0].col
+    return c.mapped(labels, {label: rank for rank, label in enumerate(key)})
+
+
+def _select_position(table: Table, key: Any) -> Any:
+    """`iloc[3]`."""
+    test = condition(table, key, True)
+    if isinstance(key, int) and key in (0, -1) and not any(col.nullable for col in table.cols):
+        row = _cells(table, None, function="last" if key else "first")
+    else:
+        row = _cells(table, test)
+    return row.but(name=table.index[key]) if type(table) is DataFrame and c.is_general() else row
+
+
+def _select_label(table: Table, key: Any, keys: tuple[Any, ...]) -> Any:
+    """`loc["a"]`, or with a part for each level, `loc[("a", [1, 2])]`. Either may give several rows."""
+    test = condition(table, key, False)
+    if any(map(is_several, keys)) or _names_several(table, keys):
+        selection = table.kept(_require_labels(table, key, test))
+        named = [level for level, part in enumerate(keys) if not is_several(part)]
+        # A series loses its named levels if all other parts are `:`.
+        drops_levels = table.ndim == 1 and 0 < len(named) == len(keys) - sum(map(is_all, keys)) < len(keys)
         return selection.droplevel(named) if drops_levels else selection
-    if len(keys) < len(self.levels):
-        return self.kept(_require_labels(self, key, test)).droplevel(list(range(len(keys))))
-    return _cells(self, test, key)
+    if len(keys) < len(table.levels):
+        return table.kept(_require_labels(table, key, test)).droplevel(list(range(len(keys))))
+    return _cells(table, test, key)
 
 
 def _names_several(self: Table, keys: tuple[Any, ...]) -> bool:

@@ -145,8 +145,12 @@ def _group_by_file(
     yield from ((it.file, None, [it]) for it in tables if (it.file.parent, it.name) not in computed)
 
 
-def _namesakes_note(outputs: Sequence[Output], names: set[str]) -> str:
+def _namesakes_note(outputs: Sequence[Output], public: Sequence[WrittenTable], method: Method | None) -> str:
     """Warns of files, such as a chart, that lie beside an output and have its name."""
+    is_audit_strict = (method and method.version > 1) or any(table.rule for table in public)
+    if not is_audit_strict:
+        return ""
+    names = {table.name for table in public}
     own = {output.file for output in outputs}
     beside = (file for folder in {file.parent for file in own} for file in folder.glob("[!.]*"))
     namesakes = sorted(
@@ -206,52 +210,93 @@ def run_outputs(
     code, tables, trouble = job.finish(ran) if ran else job.run(out, method)
     if code == INTERRUPTED:
         return Followed(code)
-    agreed = method.outputs if method else {}
-    public = [it for it in tables if it.name in agreed or any(job.matches(it, path) for path in publish)]
-    if not (method or publish):
-        public = [table for table in tables if table.rule]
+    public = _public_tables(job, tables, method, publish)
     chosen = public if method or publish else tables
-    outputs: list[Output] = []
-    receipts: list[Receipt] = []
-    shared: dict[object, Receipt] = {}
-    notes = [trouble]
     compiled = CompiledScript(job.script) if job.script and not method else None
     with progress_bar(quiet) as bar:
-        progress = progress or bar
+        proofs = _FileProofs(job, method, compiled, out, progress or bar)
         for path, file, parts in _group_by_file(chosen, method):
-            is_public = bool(file) or parts[0] in public
-            parts = [replace(table, proven=shared) for table in parts] if is_public else parts
-            try:
-                may_have_receipt = path in job.published or not is_public
-                if may_have_receipt and (own := published_receipt(path)):
-                    proven = [own]
-                elif method and file:
-                    proven, note = publish_file(method, file, path, parts, progress)
-                    notes.append(note)
-                else:
-                    proven, note = _prove_table(parts[0], method, compiled, progress, is_public=is_public)
-                    notes.append(note)
-            except ZkpError as error:
-                outputs.append(Output(path, "failed", reasons=(str(error),)))
-                continue
-            receipts += proven
-            outputs += (
-                job.save(table, path, receipt, out) for table, receipt in zip(parts, proven, strict=True)
-            )
-    missing = [*job.unmatched(tables, publish), *sorted(agreed.keys() - {table.name for table in tables})]
-    others = [table.file.name for table in tables if table not in chosen]
-    notes += [
-        f"The script wrote no table for {listed(map(fence, missing))}." if missing else "",
-        f"Not published, and without a receipt: {listed(others)}." if others else "",
+            proofs.add(path, file, parts, is_public=bool(file) or parts[0] in public)
+
+    missing = _missing_tables(job, tables, method, publish)
+    notes = [trouble, *proofs.notes, *_omission_notes(missing, tables, chosen)]
+    notes.append(_namesakes_note(proofs.outputs, public, method))
+    code = code or int(bool(missing) or not proofs.are_all_proven)
+    disclosed = merged_disclosure([receipt.disclosed for receipt in proofs.receipts])
+    inputs = tuple(job.inputs(proofs.receipts)) if proofs.receipts else ()
+    return Followed(code, inputs, tuple(proofs.outputs), None, " ".join(filter(None, notes)), disclosed)
+
+
+def _public_tables(
+    job: Job, tables: Sequence[WrittenTable], method: Method | None, publish: Sequence[str]
+) -> list[WrittenTable]:
+    """Those whose values go into their receipts."""
+    if not (method or publish):
+        return [table for table in tables if table.rule]
+    agreed = method.outputs if method else {}
+    return [
+        table for table in tables if table.name in agreed or any(job.matches(table, path) for path in publish)
     ]
-    if (method and method.version > 1) or any(table.rule for table in public):
-        notes.append(_namesakes_note(outputs, {table.name for table in public}))
-    is_complete = not missing and all(output.status == "proven" for output in outputs)
-    disclosed = merged_disclosure([receipt.disclosed for receipt in receipts])
-    inputs = tuple(job.inputs(receipts)) if receipts else ()
-    return Followed(
-        code or int(not is_complete), inputs, tuple(outputs), None, " ".join(filter(None, notes)), disclosed
-    )
+
+
+def _missing_tables(
+    job: Job, tables: Sequence[WrittenTable], method: Method | None, publish: Sequence[str]
+) -> list[str]:
+    """The patterns and the outputs of the method for which the job wrote no table."""
+    agreed = method.outputs if method else {}
+    return [*job.unmatched(tables, publish), *sorted(agreed.keys() - {table.name for table in tables})]
+
+
+def _omission_notes(
+    missing: Sequence[str], tables: Sequence[WrittenTable], chosen: Sequence[WrittenTable]
+) -> Iterator[str]:
+    if missing:
+        yield f"The script wrote no table for {listed(map(fence, missing))}."
+    if others := [table.file.name for table in tables if table not in chosen]:
+        yield f"Not published, and without a receipt: {listed(others)}."
+
+
+@dataclass
+class _FileProofs:
+    """Proves the files of a job one by one, and collects the outcomes."""
+
+    job: Job
+    method: Method | None
+    compiled: CompiledScript | None
+    out: Path | None
+    progress: Progress | None
+    outputs: list[Output] = field(default_factory=list)
+    receipts: list[Receipt] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+    shared: dict[object, Receipt] = field(default_factory=dict)
+
+    @property
+    def are_all_proven(self) -> bool:
+        return all(output.status == "proven" for output in self.outputs)
+
+    def add(self, path: Path, file: OutputFile | None, parts: list[WrittenTable], *, is_public: bool) -> None:
+        """Proves the tables of a file and saves their receipts, or records why they cannot be proven."""
+        if is_public:
+            parts = [replace(table, proven=self.shared) for table in parts]
+        try:
+            receipts, note = self._prove(path, file, parts, is_public=is_public)
+        except ZkpError as error:
+            self.outputs.append(Output(path, "failed", reasons=(str(error),)))
+            return
+        self.notes.append(note)
+        self.receipts += receipts
+        for table, receipt in zip(parts, receipts, strict=True):
+            self.outputs.append(self.job.save(table, path, receipt, self.out))
+
+    def _prove(
+        self, path: Path, file: OutputFile | None, parts: list[WrittenTable], *, is_public: bool
+    ) -> PublishedFile:
+        may_have_receipt = path in self.job.published or not is_public
+        if may_have_receipt and (own := published_receipt(path)):
+            return PublishedFile([own], "")
+        if self.method and file:
+            return publish_file(self.method, file, path, parts, self.progress)
+        return _prove_table(parts[0], self.method, self.compiled, self.progress, is_public=is_public)
 
 
 @sharing_work()
