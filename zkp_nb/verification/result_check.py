@@ -65,7 +65,9 @@ def check_result(
     verifier: Verifier = "auto",
     online: bool | None = None,
 ) -> Audit:
-    """Returns the audit of a result. It works offline, and runs no code of the sender.
+    """Returns the audit of a result. It needs no data, and runs no code of the sender.
+
+    If your agreement names a ledger, this asks it over the network, unless `online` is False.
 
     Args:
         result: the file of `prove_result`, or its bytes; or the paths of folders, receipts and reports.
@@ -86,10 +88,23 @@ def check_result(
         >>> zkp.check_result("total.result").status
         'unconfirmed'
     """
+    # A result is confirmed only if all of these checks pass, in this order:
+    #
+    # 1. input: the reader's policy, and their method or id, are well formed.
+    # 2. contents: the result can be read. Unless the reader gave the method itself, the enclosed one is taken.
+    # 3. audit: its receipts and files pass `audit` for that method, which must have the reader's id, if any.
+    # 4. members: a result file holds only what the method writes, was not repacked, and encloses that method.
+    # 5. method: the reader named the method, so that the sender did not choose it.
+    # 6. ledger: if the method names one, the result is its current one. It is asked only if 1 to 5 have passed.
+    # 7. completeness: there is a method at all, and a ledger if the reader requires its answer.
+
+    # 1. input
     demanded = AuditPolicy() if policy is None else AuditPolicy.read(policy)
     given_id = parse_id(method)
     demanded = demanded.with_method(None if given_id else method)
     is_confirmed = bool(given_id or demanded.method)
+
+    # 2. contents, 3. audit and 4. members
     if isinstance(result, bytes):
         checked = _audit_bundle(result, demanded, given_id, verifier)
     else:
@@ -98,12 +113,18 @@ def check_result(
             checked = _audit_bundle(paths[0], demanded, given_id, verifier)
         else:
             checked = _audit_files(paths, demanded, given_id, verifier)
+
+    # 5. method
     if checked.method and not is_confirmed:
         checked = replace(checked, findings=(_ENCLOSED, *checked.findings))
+
+    # 6. ledger
     if checked.method and checked.method.ledger:
         sources: Sequence[AnyBundle] = [result] if isinstance(result, bytes) else paths
         histories = (history for history in map(carried_history, sources) if history is not None)
         return with_standing(checked, next(histories, None), online)
+
+    # 7. completeness
     if online and checked.status == "confirmed":
         raise MethodError("The method names no ledger that could be asked.", todo="Leave out --online.")
     if checked.ok and checked.unconfirmed:
@@ -118,6 +139,7 @@ def needs_result_check(paths: Sequence[Path], method: AnyMethod | None) -> bool:
 
 
 def _audit_bundle(result: AnyBundle, policy: AuditPolicy, given_id: str, verifier: Verifier) -> Audit:
+    # 2. contents
     with open_bundle(result, "result") as bundle, TemporaryDirectory() as scratch:
         policy = policy if policy.method else policy.with_method(Method.in_bundle(bundle))
         assert policy.method
@@ -129,8 +151,12 @@ def _audit_bundle(result: AnyBundle, policy: AuditPolicy, given_id: str, verifie
         for name in _foreign_members(bundle, method)[_MAX_FOREIGN_MEMBERS + len(method.sources) :]:
             if name.startswith(f"{FILES}/"):
                 Path(scratch, name).unlink(missing_ok=True)
+
+        # 3. audit
         checked = audit_unpacked_result(folder, _with_id(policy, given_id), verifier)
         checked = _with_relative_paths(checked, folder)
+
+        # 4. members
         members = _check_members(bundle, narrowed(method, checked.left_out))
         return replace(checked, findings=(*checked.findings, *members))
 
@@ -166,6 +192,7 @@ def _encloses(bundle: Bundle, method: Method) -> bool:
 
 
 def _audit_files(paths: Sequence[Path], policy: AuditPolicy, given_id: str, verifier: Verifier) -> Audit:
+    # 2. contents
     if not policy.method:
         try:
             enclosed = {method.id: method for path in paths for method in _enclosed_methods(path)}
@@ -185,6 +212,8 @@ def _audit_files(paths: Sequence[Path], policy: AuditPolicy, given_id: str, veri
         policy = policy.with_method(
             max(enclosed.values(), key=lambda method: method.has_id(given_id), default=None)
         )
+
+    # 3. audit
     receipts = [path for path in paths if path.suffix not in METHOD_SUFFIXES]
     return audit(receipts, _with_id(policy, given_id), verifier=verifier)
 

@@ -1,4 +1,7 @@
-"""The rules of an audit. Each yields findings; one that the policy does not use yields none."""
+"""The rules of an audit. Each yields findings; one that the policy does not use yields none.
+
+Start reading at `audit`, which lists the checks.
+"""
 
 from __future__ import annotations
 
@@ -100,6 +103,30 @@ def audit(
         >>> zkp.audit(receipt, {"allow": {"untrusted_setup": True}, "claims": [claim]}).ok
         True
     """
+    # Receipts are believed only if none of these checks fails. `_Auditor.audit` runs them in this order, and goes
+    # on after a failure. The policy's `[allow]` can waive some.
+    #
+    # 1. receipts: each passes `verify`, and no log shows two histories.
+    # 2. setup: the reader trusts each setup.
+    # 3. types: no column type is assumed.
+    # 4. legacy: no receipt needs legacy code, if the policy forbids it.
+    # 5. lineage: every step and column is proven, and every step is exact.
+    # 6. endorsements: each receipt has the log, signers, witnesses and date that the policy demands.
+    # 7. sources: every table goes back to the policy's trusted sources, if it lists any.
+    # 8. tables: each table of the policy has its id, rows, origin, query, signer and date.
+    # 9. custody: the custodians' statements have the method's terms, and do not contradict each other.
+    # 10. splits: each split of the policy is drawn as it demands.
+    # 11. claims: each claim of the policy is proven.
+    # 12. method: it has the demanded approvals, each output follows it, and the receipts state nothing else.
+    # 13. output rule: the published tables meet the rule of the policy or the method.
+    # 14. files: the table files and reports hold what is proven.
+    # 15. models: each model of the policy has its id, signer, date and training data, and made the predictions.
+    # 16. independence: no label leaks into a metric, and no label or key is rewritten.
+    # 17. precision: approximate values are within the policy's error limits.
+    # 18. open risks: no metric has one, if the policy forbids them.
+    # 19. evaluations: the receipts leave out no more of the log's evaluations than the policy allows.
+    #
+    # 2 to 7 are skipped if no receipt verifies. Later checks rely on what earlier ones approved, so keep the order.
     read = (AuditPolicy() if policy is None else AuditPolicy.read(policy)).with_method(method)
     if isinstance(receipts, Iterator):
         receipts = [*receipts]
@@ -152,21 +179,23 @@ class _Auditor:
         self._of_table = self._endorsements.of_tables(self._files.values())
 
     def audit(self, paths: Sequence[Path]) -> Audit:
-        findings = [*self._check_receipts()]
+        """Runs the checks that the function `audit` lists."""
+        findings = [*self._check_receipts()]  # 1. receipts
         if self._files:
-            for rule in (
-                self._check_setups,
-                self._check_no_assumed_types,
-                self._check_no_legacy,
-                self._check_lineage,
-                self._check_endorsements,
-                self._check_sources_trusted,
-            ):
-                findings += rule()
+            findings += self._check_setups()  # 2. setup
+            findings += self._check_no_assumed_types()  # 3. types
+            findings += self._check_no_legacy()  # 4. legacy
+            findings += self._check_lineage()  # 5. lineage
+            findings += self._check_endorsements()  # 6. endorsements
+            findings += self._check_sources_trusted()  # 7. sources
+
+        # 8. tables
         with_id = [name for name, rule in self._policy.rules_by_name.items() if rule.id]
         findings += version_notes(self._policy.table_names, with_id, self._trace)
         for name, table in self._policy.tables.items():
             findings += self._check_table(name, table)
+
+        # 9. custody
         custody = check_custody(self._policy, self._files.values(), self._find_table)
         findings += custody.findings
         demanded = self._policy
@@ -176,7 +205,11 @@ class _Auditor:
                 update={"file": narrowed(demanded.method.file, custody.left_out)}
             )
             self._policy = demanded.model_copy(update={"method": covered})
+
+        # 10. splits
         findings += self._check_splits()
+
+        # 11. claims, whose findings are reported after those of 17
         on_claims: list[Finding] = []
         required: list[ProvenanceEdge] = []
         for claim in self._policy.claims:
@@ -185,15 +218,31 @@ class _Auditor:
             )
             on_claims += checks if matched else self._check_split_claim(claim) or checks
             required += matched
+
+        # 12. method
         findings += self._check_method(required)
+
+        # 13. output rule
         findings += self._check_output_rule()
+
+        # 14. files
         findings += self._check_files(paths)
         method = self._policy.method.file if self._policy.method else None
         findings += (
             check_report(path, self._trace, method, self._method_tables) for path in paths if is_html(path)
         )
+
+        # 15. models
         findings += self._check_models(required)
-        findings += [*self._check_independence(required), *self._check_precision(required), *on_claims]
+
+        # 16. independence
+        findings += self._check_independence(required)
+
+        # 17. precision
+        findings += self._check_precision(required)
+        findings += on_claims
+
+        # 18. open risks
         earlier = (
             frozenset(model for model, named in self._model_rules.items() if named.fixed_before_test)
             & self._fixed
@@ -202,8 +251,11 @@ class _Auditor:
         if self._policy.require.accounted:
             refused = [Finding("accounted", False, risk.sentence) for risk in unaccounted]
             findings += refused or [Finding("accounted", True, "No metric has an open risk.")]
+
+        # 19. evaluations
         if self._policy.evaluations:
             findings.append(check_evaluations(self._policy.evaluations, self._policy, self._files.values()))
+
         advice = "" if self._policy.allow.untrusted_setup else self._advice
         return Audit(
             tuple(findings), self._trace, demanded, self._of_receipt, self._of_table,
