@@ -10,15 +10,10 @@ from fastapi import Depends, FastAPI
 from fastapi.openapi.utils import get_openapi
 from pydantic.json_schema import models_json_schema
 
-from zkp_nb.formats.register import UnpublishRequest
 from zkp_nb.server import problems
 from zkp_nb.server.api import routers
-from zkp_nb.server.api.admin import KeyRequest
-from zkp_nb.server.api.register import CustodyFiling, RegisterAccess
-from zkp_nb.server.api.submissions import Batch, Submission
 from zkp_nb.server.envelope import Envelope
-from zkp_nb.server.http import known_query
-from zkp_nb.server.jobs.model import CommitRequest, OpenRequest, ProveRequest, SetupRequest
+from zkp_nb.server.http import BODY_MODELS, known_query
 from zkp_nb.server.namespaces import NamespacePrefix
 from zkp_nb.server.node import EntryVerifier, Node, verify_with_catalogue
 from zkp_nb.server.register import routes as register_pages
@@ -93,19 +88,7 @@ def _openapi(app: FastAPI) -> dict[str, Any]:
             title=app.title, version=app.version, description=app.description, routes=app.routes
         )
         _, models = models_json_schema(
-            [
-                (Submission, "validation"),
-                (Batch, "validation"),
-                (CustodyFiling, "validation"),
-                (UnpublishRequest, "validation"),
-                (SetupRequest, "validation"),
-                (RegisterAccess, "validation"),
-                (KeyRequest, "validation"),
-                (CommitRequest, "validation"),
-                (ProveRequest, "validation"),
-                (OpenRequest, "validation"),
-                (problems.ProblemDocument, "validation"),
-            ],
+            [(model, "validation") for model in (*BODY_MODELS, problems.ProblemDocument)],
             ref_template="#/components/schemas/{model}",
         )
         components = document.setdefault("components", {}).setdefault("schemas", {})

@@ -31,6 +31,9 @@ BRIEF: Final = "max-age=2, must-revalidate"
 FRESH: Final = "no-cache"
 """Cache rule of everything else: keep it, but ask."""
 
+BODY_MODELS: Final[list[type[BaseModel]]] = []
+"""The models that `json_body` has referred to, whose schemas the OpenAPI document must hold."""
+
 _bearer: Final = HTTPBearer(
     auto_error=False, description="A JWT, or an API key that begins with `zkp_`.", scheme_name="bearer"
 )
@@ -242,6 +245,7 @@ def created(document: BaseModel, status: int = 201) -> Response:
 
 def json_body(*models: type[BaseModel]) -> dict[str, Any]:
     """The OpenAPI description of a body that the operation parses itself, as one of these models."""
+    BODY_MODELS.extend(models)
     references = [{"$ref": f"#/components/schemas/{model.__name__}"} for model in models]
     schema = references[0] if len(references) == 1 else {"oneOf": references}
     return {"requestBody": {"required": True, "content": {"application/json": {"schema": schema}}}}
