@@ -71,13 +71,20 @@ def test_only_the_analyst_can_prove_an_encrypted_handover(job, temporary):
 def test_a_correction_is_encrypted_to_the_earlier_recipients(job):
     analyst = pyrage.x25519.Identity.generate()
     first = zkp.make_handover(PAYROLL, job.agreement, to=str(analyst.to_public()))
-    with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
-        zkp.make_handover(PAYROLL, job.agreement)
+    sent = first.path.read_bytes()
+    for dry_run in (True, False):
+        with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
+            zkp.make_handover(PAYROLL, job.agreement, dry_run=dry_run)
+    assert first.path.read_bytes() == sent
     first.path.unlink()
     assert not zkp.make_handover(PAYROLL, job.agreement).recipients
+    (earlier,) = first.statements
     for pay, out in enumerate([None, "renamed"]):
         corrected = zkp.make_handover(PAYROLL.assign(pay=pay), job.agreement, correction="A rise", out=out)
         assert b"Lovelace" in pyrage.decrypt(corrected.path.read_bytes(), [analyst])
+        (statement,) = corrected.statements
+        assert (statement.corrects, statement.reason) == (earlier.id, "A rise")
+        earlier = statement
 
 
 def test_tables_with_different_recipients_stay_encrypted(tmp_path):
@@ -88,12 +95,14 @@ def test_tables_with_different_recipients_stay_encrypted(tmp_path):
 
 
 def test_without_recorded_recipients_a_plain_correction_warns(job):
-    zkp.make_handover(PAYROLL, job.agreement, to=zkp.encryption_key())
+    first = zkp.make_handover(PAYROLL, job.agreement, to=zkp.encryption_key())
+    sent = first.path.read_bytes()
     (recipients,) = Path("custodian/handovers").glob("*.recipients")
     recipients.unlink()  # Earlier releases wrote none.
     raised = PAYROLL.assign(pay=PAYROLL.pay + 1)
     with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
         zkp.make_handover(raised, job.agreement, correction="A rise")
+    assert first.path.read_bytes() == sent
     renamed = zkp.make_handover(raised, job.agreement, correction="A rise", out="renamed")
     assert "no record of whether" in renamed.notes[0]
 
