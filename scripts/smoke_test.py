@@ -49,7 +49,7 @@ def main(dist: Path) -> None:
     """Runs the demo and a script, and checks a receipt with the verifier's wheel."""
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as work:
         full, verifier = Environment(Path(work, "full")), Environment(Path(work, "verifier"))
-        full.install(dist, "zkp-nb", "demo")
+        full.install(dist, "zkp-nb", "examples")
         full.run("zkp", "demo", "--out", Path(work, "demo"))
         (full.folder / "job.py").write_text(SCRIPT, "utf-8")
         full.run("zkp", "run", "job.py")
