@@ -109,7 +109,7 @@ nav:
       - reference/audit-checks.md
       - reference/policy.md
       - Python API: reference/python.md
-      - Command line: command-line.md
+      - Command line: reference/commands.md
   - Deployment:
       - Server: server.md
       - Teams: teams.md

@@ -1,5 +1,7 @@
 """Help lists one name for each command or claim, and the other name keeps working."""
 
+import re
+
 import pandas as pd
 import pytest
 
@@ -10,10 +12,33 @@ from zkp_nb.proving.claims import ALIASES
 
 
 def test_help_lists_one_name(capsys):
-    assert run(["--help"]) == 0
+    assert run(["--help-all"]) == 0
     listed = {line.split()[0] for line in capsys.readouterr().out.splitlines() if line.startswith("  ")}
     assert {"setup", "backups", "key", "keys"} <= listed
     assert not {"srs", "backup"} & listed
+
+
+def test_help_lists_only_the_main_commands(capsys):
+    assert run(["--help"]) == 0
+    text = capsys.readouterr().out
+    assert re.findall(r"^  (\w+)  ", text, re.M) == [
+        "demo",
+        "prove",
+        "run",
+        "key",
+        "agree",
+        "handover",
+        "check",
+        "verify",
+    ]
+    assert "zkp --help-all" in text
+
+
+def test_a_mistyped_command_leads_to_an_unlisted_one(capsys):
+    assert run(["ceremoni"]) == 2
+    error = capsys.readouterr().err
+    assert "'ceremony'" in error
+    assert "zkp --help-all" in error
 
 
 def test_srs_is_setup_prepare(capsys):

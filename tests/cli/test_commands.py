@@ -305,7 +305,7 @@ def test_ctrl_c_ends_with_a_sentence(here: Path) -> None:
 def test_the_program_is_installed_under_its_name(here: Path) -> None:
     program = Path(sys.executable).with_name("zkp")
     command = [str(program)] if program.exists() else [sys.executable, "-m", "zkp_nb.cli"]
-    done = subprocess.run([*command, "--help"], cwd=here, capture_output=True, text=True, check=True)
+    done = subprocess.run([*command, "--help-all"], cwd=here, capture_output=True, text=True, check=True)
     assert all(command.name in done.stdout for command in commands if command.name)
 
 

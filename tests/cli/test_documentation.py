@@ -2,25 +2,32 @@
 
 from __future__ import annotations
 
+import runpy
 from pathlib import Path
 
 import click
 import pytest
 
-from zkp_nb.cli.commands import commands
+from zkp_nb.cli import cli
 from zkp_nb.notebook.magics import ZkpMagics
-from zkp_nb.server.command import commands as server_commands
 
 DOCS = Path(__file__).parents[2] / "docs"
 
 
-@pytest.mark.parametrize("command", [*commands, *server_commands], ids=lambda command: command.name)
-def test_each_command_and_option_is_documented(command: click.Command) -> None:
-    text = (DOCS / "command-line.md").read_text("utf-8")
-    section = text.partition(f"## zkp {command.name}\n")[2].partition("\n## ")[0]
+def test_the_reference_of_commands_is_current() -> None:
+    generator = runpy.run_path(str(DOCS.parent / "scripts/command_reference.py"))
+    is_current = (DOCS / "reference/commands.md").read_text("utf-8") == generator["page_text"]()
+    assert is_current, "Run `python scripts/command_reference.py`."
+
+
+@pytest.mark.parametrize("name", [name for name, command in cli.commands.items() if not command.hidden])
+def test_each_command_and_option_is_documented(name: str) -> None:
+    text = (DOCS / "reference/commands.md").read_text("utf-8")
+    section = text.partition(f"## zkp {name}\n")[2].partition("\n## ")[0]
     assert section
-    if "[READING OPTIONS]" in section:
-        section += (DOCS / "files.md").read_text("utf-8")
+    if "#reading-options" in section:
+        section += text.partition("## Reading options")[2]
+    command = cli.commands[name]
     commands = command.commands.values() if isinstance(command, click.Group) else [command]
     for parameter in (each for command in commands for each in command.params):
         if isinstance(parameter, click.Option):

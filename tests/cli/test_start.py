@@ -64,7 +64,7 @@ def test_a_command_reads_no_more_than_it_needs(folder: Path, command: str, witho
 
 def test_python_m_lists_the_main_commands_first_and_uncut() -> None:
     done = subprocess.run(
-        [sys.executable, "-m", "zkp_nb", "--help"], capture_output=True, text=True, check=True
+        [sys.executable, "-m", "zkp_nb", "--help-all"], capture_output=True, text=True, check=True
     )
     assert done.stdout.index("  commit ") < done.stdout.index("  verify ") < done.stdout.index("  bench ")
     assert "..." not in done.stdout.partition("Options:")[2]

@@ -61,7 +61,7 @@ GUIDES = {
         "shutil.copytree(fixture('pay_gap') / 'union', '.', dirs_exist_ok=True)",
     ),
     "catalogue": Guide("adults.zkp.verify().exact", LOANS),
-    "command-line": Guide("'119.5' in str(zkp.trace('.'))", LOANS),
+    "reference/commands": Guide("'119.5' in str(zkp.trace('.'))", LOANS),
     "confirmed-notebooks": Guide(
         "'60.0%' in Path('confirmed.ipynb').read_text()",
         OWN_CACHE

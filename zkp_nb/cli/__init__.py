@@ -15,7 +15,7 @@ from collections.abc import Sequence
 import click
 
 from zkp_nb.cli.commands import commands
-from zkp_nb.cli.help import SectionedGroup, hidden_alias
+from zkp_nb.cli.help import SectionedGroup, hidden_alias, print_all_commands
 from zkp_nb.cli.output import allow_any_encoding, say
 from zkp_nb.cli.setup import prepare
 from zkp_nb.errors import ProvingInterrupted, ZkpError, reporting_memory
@@ -40,8 +40,18 @@ a check. A script of `zkp run` may rely on those to flush a file."""
     commands={command.name or "": command for command in (*commands, *server_commands, token, cluster)},
 )
 @click.version_option(package_version(), message="zkp %(version)s")
+@click.option(
+    "--help-all",
+    is_flag=True,
+    is_eager=True,
+    expose_value=False,
+    callback=print_all_commands,
+    help="List all commands and exit.",
+)
 def cli() -> None:
     """Prove that a published number came by the agreed method from the agreed data, without showing the data.
+
+    To publish your own notebook, run zkp prove NOTEBOOK.ipynb. With other parties, there are four steps:
 
     \b
     1. The reader:     zkp agree job.py --by NAME --custodian KEY

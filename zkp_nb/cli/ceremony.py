@@ -67,7 +67,7 @@ def contribute(file: Path, name: str, quiet: bool) -> None:
 def show(file: Path) -> None:
     """Verify the ceremony in FILE and list its contributions.
 
-    For a .ptau file, say whether it is from a public ceremony.
+    It says whether FILE continues a public ceremony. FILE may also be a .ptau file.
     """
     from zkp_nb.proving import ceremony, ptau
     from zkp_nb.verification import trust
@@ -90,7 +90,9 @@ def show(file: Path) -> None:
 @ceremony.command()
 @click.argument("file", metavar="FILE|dev", type=click.Path(path_type=Path))
 @click.option(
-    "--complete", is_flag=True, help="Compute the points for the largest tables now, not on first use."
+    "--complete",
+    is_flag=True,
+    help="Compute the points for the largest tables now, as for a server, not on first use.",
 )
 @project_option
 @quiet_option

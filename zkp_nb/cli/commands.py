@@ -31,7 +31,10 @@ from zkp_nb.cli.verify import page, trace, verify
 def demo(out: Path | None) -> int:
     """Confirm an ordinary notebook on real flights.
 
-    It agrees, hands over, proves and checks, shows that a forgery is refused, and writes the confirmed notebook.
+    It takes a notebook about 6,099 flights through the four steps, and succeeds only if the result is confirmed and
+    a forgery is refused. It writes the confirmed notebook, a report, the agreement and the result.
+
+    It needs the extra `examples`, and does not use your own keys or ledger.
     """
     from zkp_nb.cli.demo import run_demo
 
@@ -81,6 +84,11 @@ def bench(
     """Measure time, proof size and memory for each statement, or the time of whole workloads.
 
     Each measurement runs in a separate process, so that its peak memory is not affected by the others.
+
+    --workload also takes a single task, such as tpch:q1. TPC-H and the notebook need the extra `bench`.
+
+    In the output, `cpu` is the CPU time of proving on all cores, `types` is the time for type proofs, and `base` is
+    the memory in use before the first commitment.
     """
     from zkp_nb.cli.benchmark.end_to_end import run_workloads
     from zkp_nb.cli.benchmark.measure import run_bench

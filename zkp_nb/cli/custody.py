@@ -107,6 +107,13 @@ def handover(
     send FILE with NAME.signed.zkp and NAME.signed.opening, which it writes beside FILE.
 
     An agreement fixes how FILE is read, so it takes no reading options such as --sheet or --skip-rows.
+
+    With --method, the signature is valid only for that method. The command prints the method, the figures that will
+    be published and a privacy review, and stops at probable misreadings of FILE. --details prints the whole method,
+    and every figure, note and bad cell.
+
+    Several files, --to and --out need an agreement. With --withdraw, --name chooses the source. --unpublish works
+    alone, or with --correction or --withdraw.
     """
     from zkp_nb.cli.handover_output import HandoverPrinter, print_refusal
     from zkp_nb.formats.bundles import bundle_kind

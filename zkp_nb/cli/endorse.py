@@ -61,6 +61,8 @@ def sign(paths: Sequence[Path], tables: bool) -> None:
     """Add your signature to saved receipts.
 
     Use it for receipts from before you had a key, or to vouch for somebody else's. PATH is a receipt or a folder.
+
+    If any receipt does not verify, none is changed.
     """
     from zkp_nb.formats.endorsements import Signature
     from zkp_nb.ledger.keys import required_signer
@@ -100,6 +102,8 @@ def stamp(paths: Sequence[Path], authorities: Sequence[str], witnesses: Sequence
 
     Receipts made from now on carry the stamps, and the saved receipts in PATH are updated. Only the ledger's name,
     size and root hash are sent.
+
+    If a service fails, the others' stamps are kept and the exit code is 1.
     """
     from zkp_nb.proving.project import is_project
 

@@ -1,4 +1,4 @@
-"""The layout of `zkp --help`: commands by task, the main ones first."""
+"""The layout of `zkp --help`, which lists the main commands, and of `zkp --help-all`."""
 
 from __future__ import annotations
 
@@ -10,28 +10,66 @@ import click
 
 SECTIONS: Final = {
     "The four steps": ("agree", "handover", "prove", "check"),
-    "Prove": ("demo", "run", "commit", "report", "export", "log"),
+    "Prove": ("demo", "run", "commit", "export", "log"),
     "Check what you were given": ("audit", "method", "policy", "verify", "trace", "page"),
     "Share more than a receipt": ("adopt", "slip", "open", "reveal"),
     "Trusted setup and signatures": ("setup", "ceremony", "key", "sign", "stamp"),
 }
 """Commands that are not named here come last."""
 
+_MAIN: Final = {
+    "Your own work": ("demo", "prove", "run"),
+    "With other parties": ("key", "agree", "handover"),
+    "Check what you were given": ("check", "verify"),
+}
+_LISTS_ALL: Final = "zkp_nb.lists_all_commands"
+_HINT: Final = "zkp --help-all lists all commands."
+
 
 class SectionedGroup(click.Group):
-    """Lists its commands in `SECTIONS`, each with its whole summary."""
+    """Lists its commands in sections, each with its whole summary."""
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        left = {name: command for name, command in self.commands.items() if not command.hidden}
-        width = max(map(len, left))
-        for title, names in (*SECTIONS.items(), ("Servers and other commands", tuple(left))):
-            rows = [
-                (name.ljust(width), left.pop(name).get_short_help_str(limit=sys.maxsize))
-                for name in names
-                if name in left
-            ]
-            with formatter.section(title):
-                formatter.write_dl(rows)
+        if ctx.meta.get(_LISTS_ALL):
+            _write_sections(commands_by_task(self), formatter)
+            return
+        main = {title: [self.commands[name] for name in names] for title, names in _MAIN.items()}
+        _write_sections(main, formatter)
+        formatter.write_paragraph()
+        formatter.write_text(f"{_HINT} zkp COMMAND --help explains one.")
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        try:
+            return super().resolve_command(ctx, args)
+        except click.UsageError as error:
+            raise click.UsageError(f"{error.format_message()}\n{_HINT}", ctx) from None
+
+
+def commands_by_task(group: click.Group) -> dict[str, list[click.Command]]:
+    """All commands but the hidden aliases, under the titles of their sections."""
+    left = {name: command for name, command in group.commands.items() if not command.hidden}
+    sections = {title: [left.pop(name) for name in names] for title, names in SECTIONS.items()}
+    return sections | {"Servers and other commands": [*left.values()]}
+
+
+def print_all_commands(ctx: click.Context, _: click.Parameter, is_given: bool) -> None:
+    """The callback of `--help-all`."""
+    if is_given and not ctx.resilient_parsing:
+        ctx.meta[_LISTS_ALL] = True
+        click.echo(ctx.get_help())
+        ctx.exit()
+
+
+def _write_sections(sections: dict[str, list[click.Command]], formatter: click.HelpFormatter) -> None:
+    width = max(len(command.name or "") for commands in sections.values() for command in commands)
+    for title, commands in sections.items():
+        rows = [
+            (str(command.name).ljust(width), command.get_short_help_str(sys.maxsize)) for command in commands
+        ]
+        with formatter.section(title):
+            formatter.write_dl(rows)
 
 
 def hidden_alias(command: click.Command, name: str) -> click.Command:

@@ -21,7 +21,10 @@ _method_file = click.argument("path", metavar="FILE", type=data_file)
 
 @click.group()
 def method() -> None:
-    """Agree on a computation before it is run on the real data."""
+    """Agree on a computation before it is run on the real data.
+
+    Showing, signing and stamping a method run none of its author's code.
+    """
 
 
 method.add_command(check)
@@ -85,7 +88,9 @@ method.add_command(dummy)
     "--example", type=data_file, metavar="FILE",
     help="Also write an HTML page with a worked example. It holds rows of the dummy data and the text of SCRIPT.",
 )  # fmt: skip
-@click.option("--no-check", is_flag=True, help="Do not test the method against runs of SCRIPT.")
+@click.option(
+    "--no-check", is_flag=True, help="Do not test the method against runs of SCRIPT. It is still rehearsed."
+)
 @click.option("--force", is_flag=True, help="Replace the file if it holds another method.")
 @click.option("-q", "--quiet", is_flag=True, help="Show no progress bar, and do not print the method.")
 def make(

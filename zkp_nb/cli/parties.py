@@ -51,7 +51,10 @@ def agree(
 
     SCRIPT may also be a method or an agreement that somebody proposes. Nothing is run then. Unless its setup is
     public, it gets your secret, so that its author cannot forge proofs. Give --custodian all the same, with the
-    keys that you have from the custodians themselves.
+    keys that you have from the custodians themselves, so that the proposer cannot slip in a key.
+
+    It sizes the setup for the script, prints the method, and warns if --organisation or --period is missing.
+    --details prints every step, and the rules for rounding and empty cells.
 
     SCRIPT may be a standard method, which needs no data. zkp method make NAME lists the settings of each:
 
@@ -169,6 +172,10 @@ def check(
     """Check a result against the agreement, or against its id.
 
     The exit code is 0 only if it is confirmed. RESULT is a ZIP archive, with the outputs in its folder files.
+
+    RESULT may also be a folder or a report. The command prints the figures, their data and method, what you must
+    still trust, any failed check, and the verdict. --details adds the checks that passed, and all that the result
+    makes public.
     """
     from zkp_nb.cli.step_output import check_lines, next_step_after_check
     from zkp_nb.verification.auditing import PolicyError

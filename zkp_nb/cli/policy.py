@@ -38,6 +38,8 @@ def init(paths: Sequence[Path], out: Path, method: Path | None, force: bool, ver
 
     PATH is a receipt, a folder or a report. The draft demands what the receipts show. It trusts none of their setups,
     keys and ids, and marks those that you must get by another channel.
+
+    If a receipt does not verify, nothing is written.
     """
     from zkp_nb.formats.methods.document import SUFFIX, Method
     from zkp_nb.util.files import is_apple_double

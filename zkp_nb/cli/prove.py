@@ -82,6 +82,9 @@ def prove(
 
     Without a claim, the strongest statement that holds between CHILD_FILE and PARENT_FILE is proven. If none
     holds, the change is logged as asserted. Several child files are proven to be a split of PARENT_FILE.
+
+    A claim takes constant arguments. It is parsed, and never run as Python. --details lists all that the result or
+    the receipt makes public.
     """
     from zkp_nb.formats.bundles import bundle_kind
 

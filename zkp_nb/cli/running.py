@@ -67,6 +67,9 @@ def run(
 
     With --method and no SCRIPT, the method computes, writes and proves its outputs from the adopted tables. No code
     of its author is run.
+
+    Options go before SCRIPT. With --method, the exit code is 1 if an output is missing, or if the script's table
+    differs from the method's.
     """
     if script is None and (module or publish or not method):
         raise click.UsageError(

@@ -54,7 +54,10 @@ def public(rows: int, source: str | None, save: Path | None, folder: Path, quiet
 @setup.command()
 @project_option
 def show(folder: Path) -> None:
-    """Show the setup in use, and who trusts it."""
+    """Show the setup in use, and who trusts it.
+
+    It prints the setup's id and size, and the project's tables under other setups.
+    """
     from zkp_nb.srs import current_srs, usable_rows
     from zkp_nb.verification.trust import setup_trust
 

@@ -141,8 +141,14 @@ def verify(
 ) -> int:
     """Verify receipts offline, without the data.
 
-    PATH is a receipt, a folder of receipts or an HTML report. The exit code is 0 only if all of them verify. An
-    asserted receipt has no proof, and fails unless you pass --allow-asserted.
+    PATH is a receipt, a folder of receipts or an HTML report. The exit code is 0 only if all of them verify. A
+    receipt that only asserts a step, or some of its columns, fails unless you pass --allow-asserted.
+
+    A valid receipt is not necessarily one to believe: `zkp audit` decides that. Names alone prove nothing, so --pin
+    takes all 64 digits of an id. With --query, --table must be the query's result.
+
+    The log keys of your own projects are known already. A receipt is refused if its checkpoint contradicts one that
+    you have seen before, or that of another receipt in the same call.
     """
     from zkp_nb.circuits.naming import fence
     from zkp_nb.formats.embedded import is_html
@@ -198,6 +204,12 @@ def page(receipts: Sequence[Path], out: Path) -> None:
 
     The page verifies receipts that are dropped onto it. Receipts in PATH, a file or a folder, are embedded and
     verified when the page opens.
+
+    In Python, `receipt.save("adults.html")` writes such a page for one receipt.
+
+    The page's content security policy blocks network access. Without receipts, it is identical for everyone with
+    the same wheel, and the command prints its SHA-256. The sender of a page could have modified it, so save its
+    receipts and drop them onto your own copy.
     """
     from zkp_nb.verification.provenance.reading import receipts_at
     from zkp_nb.verification.verdict import read_receipt
@@ -244,6 +256,9 @@ def trace(
 
     PATH is a receipt or a folder of receipts. The exit code is 0 only if every receipt verifies and every step is
     proven. With --to, it is 0 only if that table came from the --from tables alone, by proven steps.
+
+    TABLE is an unambiguous name, or at least 16 digits of an id. A joined table is a source too. --allow-asserted
+    also accepts appended rows of unknown origin.
     """
     if sources and table is None:
         raise click.UsageError("--from asks where a table came from; name that one with --to.")

@@ -40,7 +40,8 @@ def token(
 ) -> None:
     """Print a JWT for SUBJECT, signed with JWT_SECRET.
 
-    A token cannot be revoked on its own. For long-lived access, prefer `zkp keys create`.
+    A token cannot be revoked on its own; changing JWT_SECRET revokes all of them. For long-lived access,
+    prefer `zkp keys create`.
     """
     from zkp_nb import server
 

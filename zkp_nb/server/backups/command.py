@@ -237,7 +237,7 @@ def _restore(
 def resume(files: Sequence[Path], unchecked: bool, config: Path | None) -> None:
     """Let restored logs sign again after their high-water marks were lost.
 
-    FILES are receipts or signed checkpoints: for each log, the newest that any reader holds. If a log lacks
+    FILES are results, receipts or signed checkpoints: for each log, the newest that any reader holds. If a log lacks
     one of them, nothing is resumed. If a reader holds a newer one than you give, the log will fork.
     Run this with the settings and the environment of a node. For a local cluster, run `zkp cluster resume`.
     """

@@ -145,7 +145,9 @@ def kill(part: str, folder: Path) -> None:
 @cluster.command()
 @_folder
 @click.option(
-    "--delete", is_flag=True, help="Also delete the folder, with the log and its signing key. Backups stay."
+    "--delete",
+    is_flag=True,
+    help="Also delete the folder, with the log and its signing key. Backups stay, with a copy of the key.",
 )
 def down(folder: Path, delete: bool) -> None:
     """Stop every part. The data stays, and `zkp cluster up` continues with it."""
@@ -207,7 +209,7 @@ def restore(
 def resume(files: tuple[str, ...], folder: Path, unchecked: bool) -> int:
     """Let a restored cluster accept entries again.
 
-    FILES are receipts or signed checkpoints: for each log, the newest that any reader holds. If a log lacks
+    FILES are results, receipts or signed checkpoints: for each log, the newest that any reader holds. If a log lacks
     one of them, nothing is resumed. If a reader holds a newer one than you give, the log will fork.
     """
     from zkp_nb.server.deploy.local import backups
