@@ -1,6 +1,6 @@
 """Takes notebooks through the README's four commands, and counts the shown results that are confirmed.
 
-    python benchmarks/public_notebooks.py FOLDER... [--agree-only | --publish [--advised]] [--keep NEW_FOLDER]
+    python benchmarks/public_notebooks.py FOLDER... [--agree-only] [--keep NEW_FOLDER]
 
 This RUNS the notebooks, so read them first. public_notebooks.tsv lists their sources. Needs Linux or macOS.
 Each FOLDER, or each folder in it, has:
@@ -18,19 +18,11 @@ list counts for each iteration, and a loop over groups of the data counts once.
 A cell is credited with at most its labelled number of results. A confirmed number is wrong if the same cell of
 plain.ipynb does not show it. The numbers behind charts are not compared. The exit code is 1 if a step fails or a
 number is wrong.
-
---publish takes the author's way instead. FOLDER then holds the notebook with its full data, and labels.json also has
-"notebook", its path, and optionally "models", the number of results that rest on fitted models or random splits.
-Those are not among the "aggregates". The notebook is executed, marked, published with `zkp prove`, and checked.
-Each mark must agree with the result, and the numbers of charts and CSV files are compared too. A chart that plotly
-or Altair aggregates in the browser is reported as wrong, and must be compared separately. --advised takes
-NAME.advised.ipynb where it exists, and counts its edited lines. It may have further cells only at its end.
 """
 
 from __future__ import annotations
 
 import argparse
-import difflib
 import json
 import os
 import resource
@@ -38,24 +30,17 @@ import shutil
 import subprocess
 import sys
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-import nbclient
 import nbformat
-from nbclient.exceptions import CellExecutionError
-from shown_numbers import confirmed_outputs, drawn_in, missing_values, numbers_in, wrong_numbers
+from shown_numbers import confirmed_outputs, wrong_numbers
 
-import zkp_nb as zkp
-from zkp_nb.errors import ZkpError
 from zkp_nb.formats.bundles import MAX_READ_BYTES, METHOD, open_bundle
-from zkp_nb.formats.methods.document import output_name
-from zkp_nb.methods.marks.mark import Mark
-from zkp_nb.methods.marks.marking import mark_notebook
-from zkp_nb.verification.shown_cells import Passage, ShownNotebook
 
 README_JOB: Final = Path(__file__).resolve().parents[1] / "docs/examples/pay_gap/union"
 AGREEMENT: Final = "job.agreement"
@@ -84,9 +69,19 @@ class Parties:
     def __init__(self, homes: Path, timeout: float, agree_options: Sequence[str]) -> None:
         self.homes = homes
         self.timeout = timeout
-        key = self.run("custodian", homes, "key", "create", "custodian@example.org").strip()
-        self.agree_options = ["--by=Reader", f"--custodian={key}", "--organisation=Acme Ltd", "--period=2026"]
-        self.agree_options += agree_options
+        self._further_options = agree_options
+
+    @cached_property
+    def agree_options(self) -> list[str]:
+        """Those of every agreement. The first use creates the custodian's key."""
+        key = self.run("custodian", self.homes, "key", "create", "custodian@example.org").strip()
+        return [
+            "--by=Reader",
+            f"--custodian={key}",
+            "--organisation=Acme Ltd",
+            "--period=2026",
+            *self._further_options,
+        ]
 
     def run(self, party: str, folder: Path, step: str, *arguments: str | Path) -> str:
         """Runs `zkp STEP` in the folder, saves what it prints in STEP.log, and returns its standard output."""
@@ -204,125 +199,6 @@ def run_notebook(job: Path, work: Path, parties: Parties, baseline: float, agree
     return outcome
 
 
-def publish_notebook(job: Path, work: Path, parties: Parties, is_advised: bool) -> Outcome:
-    """Executes, marks, publishes and checks one notebook."""
-    listing = json.loads((job / "labels.json").read_bytes())
-    labels = listing["aggregates"]
-    outcome = Outcome(sum(labels))
-    if listing.get("models"):
-        outcome.notes.append(f"{listing['models']} results of fitted models and splits are not counted.")
-    shutil.copytree(job, work)
-    path = work / listing["notebook"]
-    advised = path.with_suffix(".advised.ipynb")
-    try:
-        code_cells(path, len(labels))
-        if is_advised and advised.exists():
-            outcome.notes.append(f"{count_edited_lines(path, advised)} lines were edited.")
-            shutil.copyfile(advised, path)
-        plain_cells = execute(path, parties.timeout)
-        marks = mark_notebook(path).marks
-        (work / "marks.log").write_text("\n".join(map(str, marks)), encoding="utf-8")
-        credited = count_marked(marks, labels, outcome.causes)
-        said = parties.run("author", path.parent, "prove", path.name, "--yes", "--setup=draft")
-        checked = zkp.check_result(path.with_suffix(".result"), said.split()[-1])
-        confirmed = nbformat.read(zkp.write_confirmed_notebook(checked, work / "confirmed.ipynb"), 4)
-    except (StepError, ZkpError) as error:
-        outcome.failure = str(error)
-        return outcome
-    assert checked._shown
-    outcome.confirmed = credited
-    outcome.wrong += disagreements(marks, checked._shown)
-    confirmed_cells = (cell for cell in confirmed.cells if cell.cell_type == "code")
-    shown_cells = (shown for shown in checked._shown.cells if shown.cell.kind == "code")
-    for number, (plain, cell, shown) in enumerate(
-        zip(plain_cells, confirmed_cells, shown_cells, strict=False), 1
-    ):
-        if wrong := [*wrong_numbers(cell, plain), *undrawn_values(shown.passages, plain)]:
-            outcome.wrong.append(f"code cell {number}: {', '.join(wrong)}")
-    compare_files(checked._shown, work, outcome)
-    outcome.notes += (str(mark) for mark in marks if "exact tie" in mark.detail)
-    return outcome
-
-
-def execute(path: Path, timeout: float) -> list[nbformat.NotebookNode]:
-    """Runs a notebook in a kernel, saves its outputs, and returns its code cells."""
-    notebook = nbformat.read(path, 4)
-    client = nbclient.NotebookClient(
-        notebook, kernel_name="python3", timeout=int(timeout), extra_arguments=["--ext=drawn_numbers"]
-    )
-    search_path = os.pathsep.join([os.environ.get("PYTHONPATH", ""), str(Path(__file__).resolve().parent)])
-    try:
-        client.execute(cwd=path.parent, env=os.environ | {"PYTHONPATH": search_path, "MPLBACKEND": ""})
-    except (CellExecutionError, TimeoutError) as error:
-        raise StepError(f"execute: {str(error)[-500:]}") from None
-    nbformat.write(notebook, path)
-    return [cell for cell in notebook.cells if cell.cell_type == "code"]
-
-
-def count_edited_lines(original: Path, edited: Path) -> int:
-    """The lines that were added, removed or replaced."""
-    before, after = (
-        [line for cell in nbformat.read(path, 4).cells for line in cell.source.splitlines()]
-        for path in (original, edited)
-    )
-    changes = difflib.SequenceMatcher(None, before, after, autojunk=False).get_opcodes()
-    return sum(max(end - start, last - first) for kind, start, end, first, last in changes if kind != "equal")
-
-
-def count_marked(marks: Sequence[Mark], labels: Sequence[int], causes: Counter[str]) -> int:
-    """Counts the labelled results that can be confirmed, and adds the causes of the others."""
-    total = 0
-    for number, labelled in enumerate(labels, 1):
-        own = [mark for mark in marks if mark.cell == number and mark.kind != "file"]
-        credited = min(labelled, sum(mark.state == "confirmable" for mark in own))
-        reasons = [str(mark) for mark in own if mark.state != "confirmable"]
-        reasons += [f"Code cell {number} has fewer marks than labels."] * labelled
-        causes.update(reasons[: labelled - credited])
-        total += credited
-    return total
-
-
-def disagreements(marks: Sequence[Mark], shown: ShownNotebook) -> Iterator[str]:
-    """Yields each result that is published against its mark, or is missing in spite of it."""
-    marked = {mark.name for mark in marks if mark.state == "confirmable" and mark.kind != "file"}
-    results = [result for cell in shown.cells if not cell.problem for result in cell.cell.results]
-    published = {result.name for result in results if result.status == "confirmed" and result.kind != "file"}
-    for name in sorted(marked ^ published):
-        yield f"the mark of {name}, which is {'' if name in published else 'not '}published"
-    marked_files = any(mark.state == "confirmable" and mark.kind == "file" for mark in marks)
-    if marked_files != any(passage.kind == "file" and passage.outputs for passage in shown.passages()):
-        yield "the marks of the written files"
-
-
-def undrawn_values(passages: Sequence[Passage], plain: nbformat.NotebookNode) -> Iterator[str]:
-    """Yields the values of confirmed charts that the plain cell does not draw."""
-    drawn = drawn_in(plain)
-    tables = (block for passage in passages for block in passage.blocks if not isinstance(block, str))
-    for chart in filter(None, (table.chart for table in tables)):
-        values = [value for point in chart.points for value in point.values if value is not None]
-        missing = missing_values(values, drawn)
-        if missing and chart.description.mark == "pie":  # matplotlib keeps only the angles.
-            missing = missing_values([value / sum(values) for value in values], drawn)
-        yield from (f"{value} (chart)" for value in missing)
-
-
-def compare_files(shown: ShownNotebook, folder: Path, outcome: Outcome) -> None:
-    """Compares the published tables that no cell shows with the CSV files that the notebook has written."""
-    files = {output_name(path): path for path in folder.rglob("*.csv")}
-    for passage in shown.passages():
-        name = passage.names[0]
-        tables = [block for block in passage.blocks if not isinstance(block, str)]
-        if passage.kind == "file" and name in files:
-            written = numbers_in(files[name].read_text("utf-8", "replace").replace(",", " "))
-            published = numbers_in(tables[0].text.replace(",", " "))
-            if missing := missing_values([*map(float, published)], [*map(float, written)]):
-                outcome.wrong.append(f"{files[name].name}: {missing}")
-        elif (
-            passage.outputs and passage.kind in ("file", "chart") and not any(table.chart for table in tables)
-        ):
-            outcome.notes.append(f"{name} was not compared.")
-
-
 def print_outcome(name: str, outcome: Outcome, goal: str) -> None:
     """Prints a line for the notebook, and one for each of its problems."""
     state = f"no {goal}" if outcome.failure else goal
@@ -366,22 +242,21 @@ def time_readme_job(parties: Parties, work: Path) -> float:
     return seconds
 
 
-def main() -> int:
-    """Runs the README's job for its time, and then every notebook."""
+def make_parser(description: str | None) -> argparse.ArgumentParser:
+    """A parser for the folders, --timeout and --keep."""
     parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+        description=description, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("folders", nargs="+", type=Path, metavar="FOLDER")
     parser.add_argument(
         "--timeout", type=float, default=600, help="elapsed seconds for each step (default: 600)"
     )
-    way = parser.add_mutually_exclusive_group()
-    way.add_argument("--agree-only", action="store_true", help="stop after zkp agree")
-    way.add_argument("--publish", action="store_true", help="mark and publish as the author")
-    parser.add_argument("--advised", action="store_true", help="with --publish: take the edited notebooks")
     parser.add_argument("--keep", type=Path, metavar="NEW_FOLDER", help="keep all files and logs here")
-    parser.add_argument("--rows", type=int, help="passed to zkp agree, also for the README's job")
-    options = parser.parse_args()
+    return parser
+
+
+def find_jobs(parser: argparse.ArgumentParser, options: argparse.Namespace) -> list[Path]:
+    """The folder of each notebook."""
     jobs: list[Path] = []
     for folder in options.folders:
         label_files = [*folder.glob("labels.json")] or sorted(folder.glob("*/labels.json"))
@@ -392,7 +267,16 @@ def main() -> int:
         parser.error("Two notebook folders have the same name. Run them separately.")
     if options.keep and options.keep.exists():
         parser.error(f"{options.keep} exists. Give --keep a new folder.")
+    return jobs
 
+
+def main() -> int:
+    """Runs the README's job for its time, and then every notebook."""
+    parser = make_parser(__doc__)
+    parser.add_argument("--agree-only", action="store_true", help="stop after zkp agree")
+    parser.add_argument("--rows", type=int, help="passed to zkp agree, also for the README's job")
+    options = parser.parse_args()
+    jobs = find_jobs(parser, options)
     outcomes = []
     with TemporaryDirectory() as scratch:
         work = Path(options.keep or scratch).resolve()
@@ -400,15 +284,11 @@ def main() -> int:
             parties = Parties(
                 work / "_parties", options.timeout, [f"--rows={options.rows}"] if options.rows else []
             )
-            baseline = 0 if options.publish else time_readme_job(parties, work)
+            baseline = time_readme_job(parties, work)
         except StepError as error:
             sys.exit(f"The README's job failed at {error}")
-        os.environ["ZKP_NB_DATA"] = str(parties.homes / "reader" / "data")
         for job in jobs:
-            if options.publish:
-                outcome = publish_notebook(job, work / job.name, parties, options.advised)
-            else:
-                outcome = run_notebook(job, work / job.name, parties, baseline, options.agree_only)
+            outcome = run_notebook(job, work / job.name, parties, baseline, options.agree_only)
             print_outcome(job.name, outcome, "agreement" if options.agree_only else "confirmed notebook")
             outcomes.append(outcome)
     print_totals(outcomes, options.agree_only)

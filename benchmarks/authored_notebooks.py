@@ -1,0 +1,210 @@
+"""Marks and publishes notebooks on their full data, as their authors would, and counts the confirmed results.
+
+    python benchmarks/authored_notebooks.py FOLDER... [--advised] [--marks-only] [--keep NEW_FOLDER]
+
+This RUNS the notebooks, so read them first. public_notebooks.tsv lists their sources. Needs Linux or macOS.
+Each FOLDER, or each folder in it, holds a notebook, its data, and a labels.json with:
+
+    notebook     its path
+    aggregates   the number of aggregate results of each code cell, as public_notebooks.py defines them
+    models       optional: the number of further results, which rest on fitted models or random splits
+
+The notebook is executed, marked, published as a draft, and checked. A cell is credited with at most its labelled
+number of results. Each mark must agree with the checked result. A published number is wrong if the executed cell does
+not show, draw or write it; no code of zkp_nb decides that. A chart that plotly or Altair aggregates in the browser is
+reported as wrong, and must be compared separately. The exit code is 1 if a step fails or anything is wrong.
+
+--advised takes NAME.advised.ipynb where it exists, and counts its edited lines. New cells must be at its end.
+--timeout limits only the execution of each cell.
+"""
+
+from __future__ import annotations
+
+import argparse
+import difflib
+import json
+import os
+import shutil
+import sys
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import nbclient
+import nbformat
+from nbclient.exceptions import CellExecutionError
+from public_notebooks import (
+    Outcome,
+    StepError,
+    code_cells,
+    find_jobs,
+    make_parser,
+    print_outcome,
+    print_totals,
+)
+from shown_numbers import drawn_in, missing_values, numbers_in, wrong_numbers
+
+import zkp_nb as zkp
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.document import output_name
+from zkp_nb.methods.marks.mark import Mark
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.verification.output_files.shown_tables import ShownTable
+from zkp_nb.verification.shown_cells import Passage, ShownNotebook
+
+
+def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outcome:
+    """Executes, marks, publishes and checks one notebook."""
+    listing = json.loads((job / "labels.json").read_bytes())
+    labels = listing["aggregates"]
+    outcome = Outcome(sum(labels))
+    if listing.get("models"):
+        outcome.notes.append(f"{listing['models']} results of fitted models and splits are not counted.")
+    shutil.copytree(job, work)
+    path = work / listing["notebook"]
+    advised = path.with_suffix(".advised.ipynb")
+    try:
+        code_cells(path, len(labels))
+        if options.advised and advised.exists():
+            outcome.notes.append(f"{count_edited_lines(path, advised)} lines were edited.")
+            shutil.copyfile(advised, path)
+        plain_cells = execute(path, options.timeout)
+        use_home(work.parent / "_author")
+        publication = prepare(path)
+        marks = publication.marked.marks
+        (work / "marks.log").write_text("\n".join(map(str, marks)), encoding="utf-8")
+        credited = count_marked(marks, labels, outcome.causes)
+        if options.marks_only:
+            outcome.confirmed = credited
+            return outcome
+        published = publish(publication)
+        use_home(work.parent / "_reader")
+        checked = zkp.check_result(published.result, published.method.agreement_id)
+        confirmed = nbformat.read(zkp.write_confirmed_notebook(checked, work / "confirmed.ipynb"), 4)
+    except (StepError, ZkpError) as error:
+        outcome.failure = str(error)
+        return outcome
+    assert checked._shown
+    outcome.confirmed = credited
+    outcome.wrong += disagreements(marks, checked._shown)
+    confirmed_cells = (cell for cell in confirmed.cells if cell.cell_type == "code")
+    shown_cells = (shown for shown in checked._shown.cells if shown.cell.kind == "code")
+    for number, (plain, cell, shown) in enumerate(
+        zip(plain_cells, confirmed_cells, shown_cells, strict=False), 1
+    ):
+        if wrong := [*wrong_numbers(cell, plain), *undrawn_values(shown.passages, plain)]:
+            outcome.wrong.append(f"code cell {number}: {', '.join(wrong)}")
+    compare_files(checked._shown, work, outcome)
+    outcome.notes += (str(mark) for mark in marks if "exact tie" in mark.detail)
+    return outcome
+
+
+def execute(path: Path, timeout: float) -> list[nbformat.NotebookNode]:
+    """Runs a notebook in a kernel, saves its outputs, and returns its code cells."""
+    notebook = nbformat.read(path, 4)
+    client = nbclient.NotebookClient(
+        notebook, kernel_name="python3", timeout=int(timeout), extra_arguments=["--ext=drawn_numbers"]
+    )
+    search_path = os.pathsep.join([os.environ.get("PYTHONPATH", ""), str(Path(__file__).resolve().parent)])
+    try:
+        client.execute(cwd=path.parent, env=os.environ | {"PYTHONPATH": search_path, "MPLBACKEND": ""})
+    except (CellExecutionError, TimeoutError) as error:
+        raise StepError(f"execute: {str(error)[-500:]}") from None
+    nbformat.write(notebook, path)
+    return [cell for cell in notebook.cells if cell.cell_type == "code"]
+
+
+def count_edited_lines(original: Path, edited: Path) -> int:
+    """The lines that were added, removed or replaced."""
+    before, after = (
+        [line for cell in nbformat.read(path, 4).cells for line in cell.source.splitlines()]
+        for path in (original, edited)
+    )
+    changes = difflib.SequenceMatcher(None, before, after, autojunk=False).get_opcodes()
+    return sum(max(end - start, last - first) for kind, start, end, first, last in changes if kind != "equal")
+
+
+def count_marked(marks: Sequence[Mark], labels: Sequence[int], causes: Counter[str]) -> int:
+    """Counts the labelled results that can be confirmed, and adds the causes of the others."""
+    total = 0
+    for number, labelled in enumerate(labels, 1):
+        own = [mark for mark in marks if mark.cell == number and mark.kind != "file"]
+        credited = min(labelled, sum(mark.state == "confirmable" for mark in own))
+        reasons = [str(mark) for mark in own if mark.state != "confirmable"]
+        reasons += [f"Code cell {number} has fewer marks than labels."] * labelled
+        causes.update(reasons[: labelled - credited])
+        total += credited
+    return total
+
+
+def disagreements(marks: Sequence[Mark], shown: ShownNotebook) -> Iterator[str]:
+    """Yields each result that is published against its mark, or is missing in spite of it."""
+    marked = {mark.name for mark in marks if mark.state == "confirmable" and mark.kind != "file"}
+    results = [result for cell in shown.cells if not cell.problem for result in cell.cell.results]
+    published = {result.name for result in results if result.status == "confirmed" and result.kind != "file"}
+    for name in sorted(marked ^ published):
+        yield f"the mark of {name}, which is {'' if name in published else 'not '}published"
+    marked_files = any(mark.state == "confirmable" and mark.kind == "file" for mark in marks)
+    if marked_files != any(passage.kind == "file" and passage.outputs for passage in shown.passages()):
+        yield "the marks of the written files"
+
+
+def undrawn_values(passages: Sequence[Passage], plain: nbformat.NotebookNode) -> Iterator[str]:
+    """Yields the values of confirmed charts that the plain cell does not draw."""
+    drawn = drawn_in(plain)
+    tables = (block for passage in passages for block in passage.blocks if isinstance(block, ShownTable))
+    for chart in filter(None, (table.chart for table in tables)):
+        values = [value for point in chart.points for value in point.values if value is not None]
+        missing = missing_values(values, drawn)
+        if missing and chart.description.mark == "pie":  # matplotlib keeps only the angles.
+            missing = missing_values([value / sum(values) for value in values], drawn)
+        yield from (f"{value} (chart)" for value in missing)
+
+
+def compare_files(shown: ShownNotebook, folder: Path, outcome: Outcome) -> None:
+    """Compares the published tables that no cell shows with the CSV files that the notebook has written."""
+    files = {output_name(path): path for path in folder.rglob("*.csv")}
+    for passage in shown.passages():
+        name = passage.names[0]
+        tables = [block for block in passage.blocks if isinstance(block, ShownTable)]
+        if passage.kind == "file" and name in files:
+            written = numbers_in(files[name].read_text("utf-8", "replace").replace(",", " "))
+            published = numbers_in(tables[0].text.replace(",", " "))
+            if missing := missing_values([*map(float, published)], [*map(float, written)]):
+                outcome.wrong.append(f"{files[name].name}: {missing}")
+        elif (
+            passage.outputs and passage.kind in ("file", "chart") and not any(table.chart for table in tables)
+        ):
+            outcome.notes.append(f"{name} was not compared.")
+
+
+def use_home(folder: Path) -> None:
+    """Gives this process the keys and the cache of another person."""
+    os.environ["ZKP_NB_DATA"] = str(folder / "data")
+    os.environ["ZKP_NB_CACHE"] = str(folder / "cache")
+
+
+def main() -> int:
+    """Publishes every notebook."""
+    parser = make_parser(__doc__)
+    parser.add_argument("--advised", action="store_true", help="take the edited notebooks")
+    parser.add_argument("--marks-only", action="store_true", help="stop before publishing")
+    options = parser.parse_args()
+    jobs = find_jobs(parser, options)
+    for name in [name for name in os.environ if name.startswith("ZKP_NB_")]:
+        del os.environ[name]
+    outcomes = []
+    with TemporaryDirectory() as scratch:
+        work = Path(options.keep or scratch).resolve()
+        for job in jobs:
+            outcomes.append(publish_notebook(job, work / job.name, options))
+            print_outcome(job.name, outcomes[-1], "marks" if options.marks_only else "confirmed notebook")
+    if not options.marks_only:
+        print_totals(outcomes, agree_only=False)
+    return int(any(outcome.failure or outcome.wrong for outcome in outcomes))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
