@@ -42,6 +42,7 @@ from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.disclosure.source import RevealedSource
 from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.project import Project, is_project, project_folder
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.parent_resolution import Tracked
@@ -255,7 +256,9 @@ def open_connection() -> Connection:
     distributed = imported("zkp_nb.proving.distributed")
     if distributed and isinstance(opened._prover, distributed.Distributed):
         return replace(connection, dask_client=opened._prover.client)
-    return connection
+    if type(opened._prover) is LocalProver or (opened._connection and connection.prover == "remote"):
+        return connection
+    return replace(connection, prover="local", custom_prover=opened._prover)
 
 
 def log_size() -> int:

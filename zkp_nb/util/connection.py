@@ -19,12 +19,14 @@ class Connection:
 
     Attributes:
         dask_client: replaces `prover`. A prover is bound to one setup, so each project makes its own on this client.
+        custom_prover: any other `Prover` of the user, which replaces `prover` too.
     """
 
     server: str = ""
     token: str | None = field(default=None, repr=False)
     prover: str = "local"
     dask_client: Client | None = field(default=None, repr=False)
+    custom_prover: object = field(default=None, repr=False)
 
 
 _chosen: ContextVar[Connection | None] = ContextVar("connection", default=None)

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator
-from dataclasses import dataclass
+from contextlib import ExitStack
+from dataclasses import dataclass, replace
 from datetime import date
 from pathlib import Path
-from typing import Literal, TypeAlias
+from typing import Literal, TypeAlias, cast
 
 from zkp_nb.errors import MethodError, SetupError
 from zkp_nb.formats.bundles import bundle_path
@@ -20,10 +21,12 @@ from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.sources import copy_source
 from zkp_nb.parties.result import prove_result
 from zkp_nb.progress import Progress
+from zkp_nb.proving import Prover
 from zkp_nb.proving.public_setup import install_public
 from zkp_nb.util.connection import using_connection
 from zkp_nb.util.files import data_folder, write_private
 from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.verification.agreed_setup import require_setup
 from zkp_nb.verification.register.wording import verdict_link
 from zkp_nb.views.page.result_page import write_result_page
 
@@ -36,7 +39,7 @@ class Published:
 
     Attributes:
         page: holds the result, and checks it when it is opened.
-        notes: what the ledger said when the agreement was filed.
+        notes: what the ledger said when the agreement was filed, and why a custom prover was not used.
     """
 
     result: Path
@@ -86,7 +89,9 @@ def publish(
     target = bundle_path(out or publication.notebook.with_suffix(".result"), "result")
     if setup not in ("public", "draft"):
         raise MethodError(f"There is no setup {setup!r}.", todo='Choose "public" or "draft".')
-    with confidential_folder() as scratch, using_connection(publication.connection):
+    with ExitStack() as stack:
+        scratch = stack.enter_context(confidential_folder())
+        stack.enter_context(using_connection(replace(publication.connection, custom_prover=None)))
         files = {
             name: copy_source(path, publication.digests[name], scratch / str(number))
             for number, (name, path) in enumerate(publication.marked.sources.items())
@@ -109,6 +114,13 @@ def publish(
         )
         if publication.server:
             write_private(_kept_path(agreement.method), agreement.method.to_bytes())
+        notes = agreement.notes
+        if prover := cast("Prover | None", publication.connection.custom_prover):
+            try:
+                require_setup(agreement.method, prover.verification_key())
+                stack.enter_context(using_connection(publication.connection))
+            except SetupError:
+                notes += ("The session's prover has another trusted setup, so this process made the proofs.",)
         handover = write_handover(
             files,
             agreement,
@@ -122,7 +134,7 @@ def publish(
         assert isinstance(handover, HandoverFile)
         prove_result(handover, out=target, progress=progress)
     page = write_result_page(target.with_name(f"{target.name}.html"), target, agreement.id)
-    return Published(target, page, agreement.method, setup == "draft", agreement.notes)
+    return Published(target, page, agreement.method, setup == "draft", notes)
 
 
 def _handover_options(publication: Publication) -> HandoverOptions:

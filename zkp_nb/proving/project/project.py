@@ -162,7 +162,8 @@ class Project:
         connection = current_connection()
         server = connection.server
         setting = connection.prover
-        chosen = cast('Literal["local", "remote"] | Prover', setting)  # `connect` refuses other strings
+        # `connect` refuses other strings.
+        chosen = cast('Literal["local", "remote"] | Prover', connection.custom_prover or setting)
         if connection.dask_client or setting.startswith(_DASK_SCHEMES):
             from zkp_nb.proving.distributed import Distributed
 
