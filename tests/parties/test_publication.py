@@ -14,12 +14,14 @@ from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_
 from tests.parties.conftest import members_of, party
 from tests.parties.powers_of_two import write_ptau
 from tests.register.conftest import TOKEN, member_of, running_node
-from zkp_nb import cli
+from zkp_nb import cli, srs
 from zkp_nb.errors import MethodError, SetupError, TableError
 from zkp_nb.notebook import session
 from zkp_nb.parties.publication.asking import publish_after_asking
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.proving import LocalProver
+from zkp_nb.proving.public_setup import install_public
 from zkp_nb.verification.public_ceremonies import POINTS, PSE
 from zkp_nb.verification.shown_text import figure_texts
 
@@ -127,6 +129,11 @@ def test_with_the_public_setup_the_result_is_no_draft(publication, tmp_path, mon
     monkeypatch.setitem(POINTS, bytes.fromhex(twice_the_generator), PSE)
     published, _ = ask(publication, lambda _: True)
     assert replace(publication).download_bytes == 0
+    prover = CountingProver()
+    with srs.using(install_public(publication.setup_rows, None, None, None).srs_id):
+        prover.srs()
+    publish(with_prover(publication, prover), setup="public", out=Path("custom"))
+    assert prover.proofs > 0
     with party("reader"):
         checked = zkp.check_result(published.result, published.method.agreement_id)
     assert checked.method.setup.is_public
@@ -134,6 +141,41 @@ def test_with_the_public_setup_the_result_is_no_draft(publication, tmp_path, mon
     assert "draft" not in checked.summary.lower()
     assert "vouches" in checked.summary
     assert [*figure_texts(checked._shown)] == FIGURES
+
+
+class CountingProver(LocalProver):
+    proofs = 0
+
+    def prove(self, task, progress=None):
+        self.proofs += 1
+        return super().prove(task, progress)
+
+
+def with_prover(publication, prover):
+    with closing(session):
+        zkp.set_prover(prover)
+        return replace(publication, connection=session.open_connection())
+
+
+@pytest.mark.slow("methods")
+def test_the_author_is_told_if_a_custom_prover_cannot_be_used(publication):
+    prover = CountingProver()
+    published = publish(with_prover(publication, prover), out=Path("pay"))
+    assert prover.proofs == 0
+    assert "prover has another trusted setup" in " ".join(published.lines())
+
+
+@pytest.mark.slow("methods")
+def test_a_fault_in_one_column_of_a_file_costs_only_its_results(tmp_path):
+    STAFF.assign(bonus=["#N/A", *range(79)]).to_excel("staff.xlsx", index=False, engine="openpyxl")
+    read = "import pandas as pd\nstaff = pd.read_excel('staff.xlsx', engine='openpyxl')"
+    publication = prepare(run_notebook(tmp_path, [read, CELLS[2], "print(staff.bonus.sum())"]))
+    kept, refused = publication.marked.marks
+    assert (kept.state, refused.state) == ("confirmable", "unconfirmed")
+    assert "has an error such as #N/A" in refused.detail
+    published = publish(publication)
+    checked = zkp.check_result(published.result, published.method.agreement_id)
+    assert [*figure_texts(checked._shown)] == FIGURES[:1]
 
 
 @pytest.mark.slow("methods")

@@ -110,6 +110,17 @@ def test_a_cell_with_other_headings_or_a_further_row_is_different(tmp_path, edit
     assert "The cell shows `sport" in marks[3].detail
 
 
+def test_a_further_column_or_line_of_the_cell_is_named(tmp_path, editing):
+    sums = "staff.groupby('sex')[['pay', 'age']].sum()"
+    count = "print('Table 7')\nprint(len(staff))"
+    path = run_notebook(tmp_path, [READ, sums, f"{count}\nprint('Oldest:', staff.age.max())", count])
+    edit_cells(path, {2: f"{sums}[['pay']]", 3: count})
+    column, line, unchanged = mark_notebook(path, editing=editing).marks
+    assert "has a figure that is not published" in column.detail
+    assert "The cell shows `Oldest: 62`" in line.detail
+    assert (unchanged.state, unchanged.detail) == ("confirmable", "")
+
+
 def test_a_ranking_that_ends_among_tied_rows_gets_advice_that_works(tmp_path, editing):
     pd.DataFrame({"desk": [*range(40)] * 12 + [*range(0, 40, 2)]}).to_csv(tmp_path / "staff.csv", index=False)
     ranking = 'value_counts(sort=False).sort_values(ascending=False, kind="{}")'
@@ -240,6 +251,7 @@ def test_every_layout_matches_until_the_data_change(tmp_path, editing):
     path = run_notebook(tmp_path, [READ, *LAYOUTS])
     marks = mark_notebook(path, editing=editing).marks
     assert [str(mark) for mark in marks if mark.state != "confirmable"] == []
+    assert ["not published" in mark.detail for mark in marks] == ["summary()" in cell for cell in LAYOUTS]
     assert len(marks) == len(LAYOUTS)
     staff_table()[1:].replace({"F": "W"}).to_csv(tmp_path / "staff.csv", index=False)
     assert [

@@ -14,14 +14,15 @@ from zkp_nb.methods.assembling import ScriptRefused, method_notes
 from zkp_nb.methods.checking.rehearsal import dummy_tables
 from zkp_nb.methods.compilation import ADD_DUMMY_DATA, Compilation, CompiledResult, Problem
 from zkp_nb.methods.compiler import compile_script
-from zkp_nb.methods.evaluation import Tables, bind_frames
+from zkp_nb.methods.evaluation import Tables
 from zkp_nb.methods.marks.analysis import extract_analysis
 from zkp_nb.methods.marks.document import Document, read_document
+from zkp_nb.methods.marks.file_faults import find_file_faults
 from zkp_nb.methods.marks.mark import Mark, State, tally
 from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_results
 from zkp_nb.methods.public_files import read_public_files, require_public_files_read
 from zkp_nb.methods.review import Review
-from zkp_nb.methods.review.reviewing import Evaluated, Reviewer, people_in
+from zkp_nb.methods.review.reviewing import Evaluated, reviewer_of
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.methods.script import Script, ShownOptions
 from zkp_nb.methods.shown.cells import notebook_of, removed_cells
@@ -179,7 +180,11 @@ class _Marker:
                 editing.worker,
                 editing.edited,
             )
-            self._record(outcomes)
+            faults = find_file_faults(method, self._script.folder, compilation, selection.outputs)
+            selection.drop(faults, "Its data file has a fault.")
+            self._record(
+                {name: outcome for name, outcome in outcomes.items() if name not in selection.details}
+            )
             self._report("Counting the people behind them")
             method, review, evaluated = self._review(maker, person)
         except ScriptRefused:
@@ -214,8 +219,8 @@ class _Marker:
         """Removes what a handover would leave out, since even the plan of such a result may list names."""
         while True:
             method = maker.assemble()
-            tables = bind_frames({name: self._compilation.sources[name].frame for name in method.sources})
-            reviewer = Reviewer(method, [*method.outputs], tables, people_in(method, tables, person))
+            frames = {name: self._compilation.sources[name].frame for name in method.sources}
+            reviewer = reviewer_of(method, frames, person)
             review = reviewer.review()
             outcomes = apply_findings(self._outcomes, self._selection.all_results, review.findings)
             left_out = {name: outcome for name, outcome in outcomes.items() if outcome.state in _LEFT_OUT_AS}

@@ -77,10 +77,12 @@ def compare_results(
         for compiled in results
     }
     saved: dict[str, str] = {}
+    further: dict[int, str] = {}
     for number, cell in document.code_cells.items():
         if cell.outputs:
             own = [compiled.result for compiled in results if compiled.site.statement.cell == number]
-            saved |= _compare_cell(own, cell.outputs, method, method_run, comparisons)
+            differences, further[number] = _compare_cell(own, cell.outputs, method, method_run, comparisons)
+            saved |= differences
     for number, drawn in run.shown.rendered.pictures.items():
         is_repeatable = (
             number < run.shown.first_tie
@@ -108,7 +110,8 @@ def compare_results(
             )
         if name not in saved and (any(saved.values()) or not document.has_run_in_order):
             return Outcome("confirmable", _MAY_BE_STALE)
-        return Outcome("confirmable", tie_sentence(comparison.ties))
+        notes = [tie_sentence(comparison.ties), further.get(cell, "")]
+        return Outcome("confirmable", " ".join(filter(None, notes)))
 
     return {
         compiled.result.name: decide(compiled.result.name, compiled.site.statement.cell)
@@ -156,8 +159,9 @@ def _compare_cell(
     method: Method,
     method_run: MethodRun,
     comparisons: Mapping[str, Comparison],
-) -> dict[str, str]:
-    """For each printed or displayed result, how the cell's outputs differ from it, or ""."""
+) -> tuple[dict[str, str], str]:
+    """How the cell's outputs differ from each printed or displayed result, or "", and a note on further figures."""
+    has_chart = any(result.kind == "chart" for result in results)
     texts = [result for result in results if result.kind in ("text", "value")]
     results = [result for result in texts if result.outputs]
     differences = {result.name: "" for result in results}
@@ -171,8 +175,9 @@ def _compare_cell(
             name = showing.result.name
             differences[name] = differences[name] or saved.difference_from(showing, comparisons[name].ties)
     except ZkpError as error:
-        return dict.fromkeys(differences, error.what)
-    # Otherwise a further row may belong to another result.
-    if not any(differences.values()) and all(result.status in ("confirmed", "constant") for result in texts):
-        differences.update(saved.further_rows())
-    return differences
+        return dict.fromkeys(differences, error.what), ""
+    if any(differences.values()) or any(result.status not in ("confirmed", "constant") for result in texts):
+        return differences, ""  # What is left over may belong to another result.
+    differences.update(saved.further_rows())
+    fixed_text = " ".join(part for result in texts for part in result.parts if isinstance(part, str))
+    return differences, "" if has_chart else saved.further_figures(fixed_text)

@@ -4,6 +4,7 @@ Libraries lay out the same figures in many ways, so both sides are reduced to wo
 or table row of the method must stand on one line of the cell, in their order. Nothing in the cell is matched twice.
 For example, the row `F  41.50` is found in `│ "F" ┆ 41.5 │`, but not in `M  41.5` or in `F  41.52`.
 Where the rows are found in one table of the cell, that table must also have the headings, and no further row.
+A further column or line leaves the published figures right, so it only gets a note.
 """
 
 from __future__ import annotations
@@ -33,6 +34,11 @@ _TOKEN: Final = re.compile(
 _NOISE: Final = re.compile(
     r"\x1b\[[0-9;]*m|[ t]00:00:00(\.0+)?(?![.0-9])|\b(nan|nat|none|null)\b|<na>|\\[nrt]|np\.\w+"
 )
+_LAYOUT_LINE: Final = re.compile(
+    r"dtypes?: |shape: |Index: |Data columns |non-null|memory usage: |rows [x×] |^\W*<|^Text\("
+)
+"""Its numbers describe a table or an object, and not the data."""
+
 _UNCUT_WIDTH: Final = 28
 """Libraries may cut a longer string in a table."""
 
@@ -70,18 +76,24 @@ class SavedOutputs:
         self._tables = [*find_tables(self._lines)]
         self._owners: dict[range, str] = {}
         self._headings: set[int] = set()
+        self._published: set[_Token] = set()
+        self._is_shortened = False
 
     def difference_from(self, showing: Showing, ties: Sequence[Tie]) -> str:
         """A sentence on the first of its lines or headings that the cell lacks, or ""."""
         differences = []
         text = ""
         for part, block in zip(showing.result.parts, showing.blocks, strict=True):
+            block_text = block if isinstance(block, str) else block.text
+            self._published.update(_tokenize(block_text))
+            if OMITTED_LINE in block_text or (isinstance(block, ShownTable) and block.footer):
+                self._is_shortened = True
             if isinstance(part, TablePart) and isinstance(block, ShownTable) and not block.is_inline:
                 differences.append(self._compare_lines(_text_lines(text), ties))
                 differences.append(self._compare_table(showing.result.name, part, block, ties))
                 text = ""
             else:
-                text += block if isinstance(block, str) else block.text
+                text += block_text
         differences.append(self._compare_lines(_text_lines(text), ties))
         return next(filter(None, differences), "")
 
@@ -97,6 +109,17 @@ class SavedOutputs:
                         f"The cell shows {_quote(self._lines[number])}, which the method does not give.",
                     )
                     break
+
+    def further_figures(self, fixed_text: str) -> str:
+        """After all results are matched: a sentence on the first line with a number that none of them has, or ""."""
+        if self._is_shortened:
+            return ""
+        published = self._published.union(_tokenize(fixed_text))
+        for line, tokens in zip(self._lines, self._unmatched, strict=True):
+            numbers = {token for token in tokens if isinstance(token, Decimal)}
+            if numbers - published and not _LAYOUT_LINE.search(line):
+                return f"The cell shows {_quote(line)}, which has a figure that is not published."
+        return ""
 
     def _compare_lines(self, lines: Iterable[_Expected], ties: Sequence[Tie]) -> str:
         missing = [line.text for line in lines if not self._match(line, ties)]

@@ -71,9 +71,14 @@ def review_method(
     Raises:
         MethodError: `person` names no column.
     """
+    return reviewer_of(method, frames, person).review()
+
+
+def reviewer_of(method: Method, frames: Mapping[str, object], person: str | Iterable[str]) -> Reviewer:
+    """Evaluates the outputs that read these sources."""
     tables = bind_frames(frames)
     names = [name for name, template in method.outputs.items() if tables.keys() & template.sources]
-    return Reviewer(method, names, tables, people_in(method, tables, person)).review()
+    return Reviewer(method, names, tables, people_in(method, tables, person))
 
 
 def people_in(method: Method, tables: Tables, person: str | Iterable[str]) -> dict[str, People]:
