@@ -6,7 +6,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
-from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headings import names_in_pandas
@@ -45,7 +44,7 @@ class CommittedOutput(NamedTuple):
     Attributes:
         claim: its plan has the checks of the output rule, if there is one, and `guards` among them.
         labels: how many of its last columns label the rows.
-        warnings: of cells that rest on few rows, and of wrong bins, unless the handover was reviewed.
+        warnings: of cells that rest on few rows, and of doubtful bins, unless the handover was reviewed.
     """
 
     step: OutputStep
@@ -78,7 +77,7 @@ def commit_outputs(
     supports = {} if is_reviewed else _support_plans(plans, tables)
     results = _evaluate(plans, supports.values(), tables, progress)
     guards = _guards_across_outputs(method, plans, tables)
-    wrong_bins = {} if is_reviewed else bin_errors(method, plans, tables)
+    doubtful_bins = {} if is_reviewed else bin_errors(method, plans, tables)
     outputs = {}
     for name, plan in plans.items():
         result = _unless_failed(results[plan], method, name)
@@ -89,11 +88,8 @@ def commit_outputs(
         counts = _count_small_cells(results.get(supports[name])) if name in supports else None
         rows = published_rows(table.table, name)
         warnings = () if is_reviewed else warnings_about(name, counts)
-        if error := wrong_bins.get(name):
-            # Nothing can be left out now, and a job that an earlier release agreed must go on.
-            if method.version > 3:
-                raise unmet_condition_error(name, error.what)
-            warnings = (*warnings, f"{fence(name)} is not the histogram that the script draws. {error.what}")
+        if doubt := doubtful_bins.get(name):  # Nothing can be left out now.
+            warnings = (*warnings, doubt.warning(name))
         outputs[name] = CommittedOutput(steps[name], result, claim, own_guards, rows, labels[name], warnings)
     return outputs
 

@@ -7,7 +7,7 @@ from functools import cache
 from typing import Final
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, call
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, call, columns_of
 from zkp_nb.methods.evaluation import Tables
 from zkp_nb.table.cell_texts import cell_texts
 
@@ -34,17 +34,31 @@ def nudged_plans(plan: op.Project, tables: Tables, *, is_polars: bool) -> Iterat
     Args:
         is_polars: it may divide by multiplying with the reciprocal, which rounds twice.
     """
-    fractions = {
+    fractions = _fraction_columns(tables)
+    for operator, amount in _NUDGES:
+        nudged = _Nudging(fractions, is_polars, operator, amount).rewrite(plan)
+        if isinstance(nudged, op.Project) and nudged != plan:
+            yield nudged
+
+
+def has_rounding_errors(plan: op.Plan, expr: Expr, tables: Tables, *, is_polars: bool) -> bool:
+    """Whether a script may compute another float than the nearest, for an expression on the rows of a plan."""
+    read = {name for operator in op.operators_of(plan) for name in op.columns_read_by(operator)}
+    fractions = _fraction_columns(tables, read.union(columns_of(expr)))
+    nudging = _Nudging(fractions, is_polars, *_NUDGES[0])
+    nudging.rewrite(op.Filter(input=plan, predicate=expr))
+    return nudging.level_of(expr) == _CALCULATED
+
+
+def _fraction_columns(tables: Tables, among: Container[str] | None = None) -> set[str]:
+    return {
         column.name
         for table in tables.values()
         for column in table.table.columns
-        if column.type.kind in ("decimal", "float64")
+        if (among is None or column.name in among)
+        and column.type.kind in ("decimal", "float64")
         and not all(map(_is_exact, filter(None, cell_texts(column))))
     }
-    for operator, amount in _NUDGES:
-        nudged = _Nudging(fractions, ("avg",) if is_polars else ("avg", "/"), operator, amount).rewrite(plan)
-        if isinstance(nudged, op.Project) and nudged != plan:
-            yield nudged
 
 
 def _is_exact(number: str) -> bool:
@@ -53,15 +67,14 @@ def _is_exact(number: str) -> bool:
 
 
 class _Nudging:
-    def __init__(
-        self, fractions: Iterable[str], rounded_once: Container[str], operator: str, amount: str
-    ) -> None:
-        self._rounded_once, self._operator = rounded_once, operator
+    def __init__(self, fractions: Iterable[str], is_polars: bool, operator: str, amount: str) -> None:
+        self._rounded_once = ("avg",) if is_polars else ("avg", "/")
+        self._operator = operator
         self._amount = Literal(type="number", value=amount)
         self._rewritten: dict[int, op.Plan] = {}
         self._levels = dict.fromkeys(fractions, _FRACTION)
         # Subexpressions are shared, so walking them as trees would take exponential time.
-        self._nudge, self._level = cache(self._nudge_call), cache(self._level_of)
+        self._nudge, self._level = cache(self._nudge_call), cache(self.level_of)
 
     def rewrite(self, plan: op.Plan) -> op.Plan:
         if id(plan) not in self._rewritten:
@@ -88,7 +101,7 @@ class _Nudging:
                 args[number] = call(self._operator, args[number], self._amount)
         return call(expr.function, *args)
 
-    def _level_of(self, expr: Expr) -> int:
+    def level_of(self, expr: Expr) -> int:
         if isinstance(expr, Column):
             return self._levels.get(expr.name, _EXACT)
         if not isinstance(expr, Call):

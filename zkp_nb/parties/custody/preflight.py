@@ -26,6 +26,7 @@ from zkp_nb.methods.evaluation import (
 )
 from zkp_nb.methods.output_rules import check_rule, check_together
 from zkp_nb.methods.review.reviewing import Evaluated, Review, Reviewer, hides_groups, people_in
+from zkp_nb.methods.shown.bin_edges import DoubtfulBins
 from zkp_nb.parties.custody.inspection import UnmetConditions, Violation
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.srs import check_grid, check_mixed_sizes, chosen, current_srs, override, table_depth, usable_rows
@@ -74,6 +75,9 @@ class Trial:
         notes: list[str] = []
         failures: dict[str, ZkpError] = {}
         for name in outputs:
+            if name in required and isinstance(doubt := reviewer.errors.get(name), DoubtfulBins):
+                notes.append(doubt.warning(name))
+                del reviewer.errors[name]
             try:
                 notes += self._check_output(name, reviewer, tables)
             except (MethodError, StatementError, OutputRuleError) as error:
@@ -109,6 +113,8 @@ class Trial:
         if name in reviewer.evaluated:
             _check_evaluated_size(self.method, reviewer.evaluated[name], tables)
         error = reviewer.errors.get(name)
+        if isinstance(error, DoubtfulBins):  # The review leaves it out.
+            return
         if {*template.sources} <= self._tables.keys():
             if error:
                 raise error
