@@ -192,10 +192,12 @@ def take_confirmed(browser: Browser) -> None:
 def take_cards(browser: Browser) -> None:
     """Takes the graph, the card and the report."""
     graph, receipt, report = session()
+    from zkp_nb.views.graphwidget import GraphWidget
+
     static = Path(__file__).parents[1] / "zkp_nb/views/static"
     script = f"showGraph(document.getElementById('here'), {json.dumps(graph)}, {{ saveReceipt() {{}} }});"
     drawing = (
-        f"<style>{(static / 'panel.css').read_text()}</style><div id=here></div><script type=module>"
+        f"<style>{GraphWidget._css}</style><div id=here></div><script type=module>"
         f"{(static / 'graph.js').read_text()}\n{script}</script>"
     )
     for theme in ("light", "dark"):

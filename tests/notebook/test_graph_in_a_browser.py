@@ -52,7 +52,7 @@ def page(browser: Browser) -> Iterator[Page]:
     asked: list[str] = []
     opened.on("request", lambda request: asked.append(request.url))
     opened.set_content(
-        f"<style>{(STATIC / 'panel.css').read_text()}</style><div id=here></div>"
+        f"<style>{graphwidget.GraphWidget._css}</style><div id=here></div>"
         f"<script type=module>{(STATIC / 'graph.js').read_text()}\n"
         f"Object.assign(window, {{ saved: [], render, showGraph }}); window.shown = showGraph("
         f"document.getElementById('here'), {json.dumps(graph_json(_graph()))}, "

@@ -9,6 +9,7 @@ import anywidget
 import traitlets
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.views.cards import style
 
 if TYPE_CHECKING:
     from zkp_nb.views.graphview import GraphView
@@ -20,7 +21,7 @@ class GraphWidget(anywidget.AnyWidget):
     """Shows the picture that Python drew; redraws it whenever a proof is done."""
 
     _esm = _STATIC / "graph.js"
-    _css = _STATIC / "panel.css"
+    _css = style() + (_STATIC / "panel.css").read_text("utf-8")
     graph: Any = traitlets.Dict().tag(sync=True)
 
     def __init__(self, view: GraphView) -> None:
