@@ -95,9 +95,11 @@ def histogram_plot(variables: Variables, arguments: Arguments, axes: Axes, defau
     """The plot of `hist`, to which pandas passes its options too."""
     arguments.ignore(ARTIST_STYLES, "rwidth")
     arguments.require(cumulative=False, align="mid")
-    arguments.choice("histtype", "bar", "step", "stepfilled")
+    has_outlines = arguments.choice("histtype", "bar", "step", "stepfilled") != "bar"
     is_horizontal = arguments.choice("orientation", "vertical", "horizontal") == "horizontal"
     is_stacked = arguments.flag("stacked")
+    if has_outlines and is_stacked and variables.keys:  # An outline shows the total, and not its own series.
+        refuse_option("histtype")
     bins = arguments.take("bins", default_bins)
     if isinstance(bins, str):  # numpy has another rule for integers, and the data decide on that type.
         refuse_option("bins")
