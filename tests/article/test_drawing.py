@@ -14,8 +14,10 @@ from zkp_nb.verification.output_files.grid import Time
 from zkp_nb.verification.output_files.shown_charts import shown_chart
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.shown_cells import Passage
+from zkp_nb.verification.shown_text import remark_of
 from zkp_nb.views import shown_content
 from zkp_nb.views.charts.images import chart_images
+from zkp_nb.views.charts.shared_scales import SharedScales
 from zkp_nb.views.markup import to_html
 
 
@@ -152,13 +154,14 @@ def test_long_titles_and_labels_stay_whole_on_a_phone():
 def html_of(*charts):
     tables = (ShownTable("frame", [], [["cell"]], 0, chart=chart) for chart in charts)
     passages = [Passage(["cell_1"], "chart", "confirmed", [table]) for table in tables]
-    return to_html(map(shown_content.ContentView().draw, shown_content.with_charts_joined(passages)))
+    view = shown_content.ContentView()
+    return to_html(map(view.draw, view.start_cell(passages)))
 
 
 def test_calls_on_the_same_axes_give_one_chart():
     html = html_of(*(chart_of("line", [("a", 1)], axes=axes, omitted=("error bars",)) for axes in (1, 1, 2)))
     assert re.findall("<(img|table)", html) == ["img", "table", "table", "img", "table"]
-    assert "Not drawn: error bars." in html
+    assert "Not drawn: error bands or bars." in html
 
 
 def test_a_chart_that_is_not_drawn_leaves_its_table_and_the_reason(monkeypatch):
@@ -188,3 +191,39 @@ def test_any_table_gives_a_valid_image_or_none(mark, rows, is_log, is_horizontal
 def test_a_legend_spells_out_a_heading_of_several_levels():
     chart = chart_of("bar", [("a", 1, 2)], ["('pay', 'F')", "('pay', 'M')"], is_wide=True)
     assert {"pay, F", "pay, M"} <= {text.text for text in Picture(chart_images(chart)[0]).all("text")}
+
+
+@pytest.mark.parametrize(
+    ("unit", "value", "label"), [("share", 0.5, "50%"), ("%", 50, "50%"), ("$", -5000, "-$5,000")]
+)
+def test_ticks_and_values_have_their_unit(unit, value, label):
+    picture = picture_of("bar", [("a", value)], value=Scale(unit=unit))
+    assert pytest.approx(picture.labels("y")[label], abs=0.2) in edges(picture.bars()[0], "y")
+    assert [text.text for text in picture.all("text")].count(label) == 2
+
+
+def test_limits_widen_an_axis_and_cut_nothing_off():
+    for reach, last_tick in ((0, 100), "100"), ((20, 30), "50"):
+        ticks = [*picture_of("bar", [("a", 50)], value=Scale(reach=reach)).labels("y")]
+        assert (ticks[0], ticks[-1]) == ("0", last_tick)
+
+
+def test_subplots_of_one_group_have_the_same_ticks():
+    charts = [
+        chart_of("bar", [("a", value)], value=Scale(group=group))
+        for value, group in ((9, 1), (9, 0), (50, 1))
+    ]
+    low, alone, high = (Picture(*chart_images(SharedScales(charts).applied_to(chart))) for chart in charts)
+    assert low.labels("y") == high.labels("y") != alone.labels("y")
+    assert low.extent(low.bars()[0], "y") == [0, 9]
+    assert base64.b64encode(low.source.encode()).decode() in html_of(*charts)
+
+
+def test_results_that_are_left_out_alike_share_a_line():
+    passages = [
+        Passage([name], "text", "unconfirmed", reason=reason)
+        for name, reason in zip("abc", "XXY", strict=True)
+    ]
+    joined, withheld = shown_content.ContentView().start_cell([*passages, Passage(["d"], "text", "withheld")])
+    assert (joined.names, joined.reason, withheld.names) == ([*"abc"], "X Y", ["d"])
+    assert remark_of(joined).startswith("3 results are not proven")

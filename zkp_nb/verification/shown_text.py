@@ -67,6 +67,11 @@ def remark_of(passage: Passage) -> str:
     """Our sentence after the mark, if one is needed."""
     if passage.left_out:
         return GAP_SENTENCES[passage.left_out]
+    count = len(passage.names)
+    if passage.status == "withheld" and count > 1:
+        return f"{count} results would show rows of the data, or the agreement leaves them out."
+    if passage.status == "unconfirmed" and count > 1:
+        return f"{count} results are not proven, so they are left out."
     if passage.status == "withheld":
         return "This result would show rows of the data, or the agreement leaves it out."
     if passage.status == "unconfirmed":

@@ -26,7 +26,6 @@ from zkp_nb.views.frontpage import (
 from zkp_nb.views.markup import Element, element, folded, prose
 from zkp_nb.views.notebook_html import markdown_html, output_html
 from zkp_nb.views.report import for_others
-from zkp_nb.views.shown_content import with_charts_joined
 from zkp_nb.views.shown_notebook import NotebookView, problem_view
 
 _JsonObject: TypeAlias = dict[str, object]
@@ -145,7 +144,7 @@ def _cells(shown: ShownNotebook, view: NotebookView, output_names: Sequence[str]
             yield _markdown_cell(view.markdown(cell.source))
             continue
         number += 1
-        outputs = [_passage_output(passage, view) for passage in with_charts_joined(passages)]
+        outputs = _passage_outputs(passages, view)
         if problem:
             left_out = Passage([result.name for result in cell.results], "text", "unconfirmed")
             outputs.append(_output(left_out, safe_line(problem), problem_view(problem)))
@@ -153,7 +152,7 @@ def _cells(shown: ShownNotebook, view: NotebookView, output_names: Sequence[str]
         yield _code_cell(source, outputs, f"result-{number}")
     for passage in shown.others:
         label = f"output-{output_names.index(passage.names[0]) + 1}"
-        yield _code_cell("", [_passage_output(passage, view)], label)
+        yield _code_cell("", _passage_outputs([passage], view), label)
 
 
 def _markdown_cell(content: Element) -> _JsonObject:
@@ -171,8 +170,11 @@ def _code_cell(source: str, outputs: Sequence[_JsonObject], label: str) -> _Json
     }
 
 
-def _passage_output(passage: Passage, view: NotebookView) -> _JsonObject:
-    return _output(passage, "\n".join(passage_lines(passage, view.verdict)), view.passage(passage))
+def _passage_outputs(passages: Sequence[Passage], view: NotebookView) -> list[_JsonObject]:
+    return [
+        _output(passage, "\n".join(passage_lines(passage, view.verdict)), content)
+        for passage, content in view.cell_outputs(passages)
+    ]
 
 
 def _output(passage: Passage, text: str, content: Element) -> _JsonObject:

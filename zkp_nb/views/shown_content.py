@@ -13,8 +13,9 @@ from zkp_nb.verification.output_files.shown import Figure
 from zkp_nb.verification.output_files.shown_charts import ShownChart, overlay
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.shown_cells import Passage
-from zkp_nb.verification.shown_text import Paragraph, paragraphs_of, safe_line
+from zkp_nb.verification.shown_text import Paragraph, file_of, paragraphs_of, safe_line
 from zkp_nb.views.charts.images import chart_images, drawing_cost
+from zkp_nb.views.charts.shared_scales import SharedScales
 from zkp_nb.views.markup import Content, Element, element, folded
 
 _MAX_DRAWING: Final = 100_000
@@ -34,6 +35,14 @@ class ContentView:
 
     def __init__(self) -> None:
         self._room = _MAX_DRAWING
+        self._scales = SharedScales()
+
+    def start_cell(self, passages: Iterable[Passage]) -> list[Passage]:
+        """Returns the passages to draw next, and notes the scales that their charts share."""
+        joined = _joined(passages)
+        parts = (part for passage in joined for part in _with_plots(paragraphs_of(passage)))
+        self._scales = SharedScales(part.chart for part in parts if isinstance(part, _Plot))
+        return joined
 
     def draw(self, passage: Passage) -> Iterator[Content]:
         """Yields its lines, tables and charts."""
@@ -55,13 +64,15 @@ class ContentView:
                 tables,
             ]
         self._room -= cost
-        images = chart_images(plot.chart)
+        images = chart_images(self._scales.applied_to(plot.chart))
         if not images:
             return [
                 _note("These values cannot be drawn as the author's chart, so here is their table."),
                 tables,
             ]
         omitted = ", ".join(plot.chart.description.omitted)
+        if plot.chart.description.mark == "line":
+            omitted = omitted.replace("error bars", "error bands or bars")
         return [
             element("div", images),
             _note(f"Not drawn: {omitted}.") if omitted else None,
@@ -69,8 +80,8 @@ class ContentView:
         ]
 
 
-def with_charts_joined(passages: Iterable[Passage]) -> list[Passage]:
-    """The passages of a cell. Consecutive charts on the same axes become one."""
+def _joined(passages: Iterable[Passage]) -> list[Passage]:
+    """Consecutive charts on the same axes become one passage, and so do results that are left out alike."""
     joined: list[Passage] = []
     last_axes = 0
     for passage in passages:
@@ -80,10 +91,18 @@ def with_charts_joined(passages: Iterable[Passage]) -> list[Passage]:
             names = [*dict.fromkeys(first.names + passage.names)]
             outputs = [*dict.fromkeys(first.outputs + passage.outputs)]
             joined.append(replace(first, names=names, outputs=outputs, blocks=first.blocks + passage.blocks))
+        elif joined and passage.is_left_out and _gap_of(passage) == _gap_of(joined[-1]):
+            first = joined.pop()
+            reason = first.reason if passage.reason in first.reason else f"{first.reason} {passage.reason}"
+            joined.append(replace(first, names=[*dict.fromkeys(first.names + passage.names)], reason=reason))
         else:
             joined.append(passage)
         last_axes = axes
     return joined
+
+
+def _gap_of(passage: Passage) -> tuple[object, ...]:
+    return passage.status, passage.left_out, file_of(passage)
 
 
 def _axes_of(passage: Passage) -> int:

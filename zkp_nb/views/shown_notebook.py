@@ -6,7 +6,7 @@ meaning: `mark` is only for our marks and for proven figures, and the author's t
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Iterable
 from typing import Final
 
 from zkp_nb.formats.methods.document import Method
@@ -27,7 +27,7 @@ from zkp_nb.verification.shown_text import (
 from zkp_nb.views.author_text import NO_MATH, code_view, markdown_view
 from zkp_nb.views.markup import Content, Element, element, folded
 from zkp_nb.views.method import sentence_view
-from zkp_nb.views.shown_content import ContentView, with_charts_joined
+from zkp_nb.views.shown_content import ContentView
 
 _MAX_MARKDOWN: Final = 200_000
 """Characters that are parsed for one notebook. Later cells are shown as their source."""
@@ -90,6 +90,10 @@ class NotebookView:
         self._markdown_size += len(source)
         return markdown_view(source, as_source=self._markdown_size > _MAX_MARKDOWN)
 
+    def cell_outputs(self, passages: Iterable[Passage]) -> list[tuple[Passage, Element]]:
+        """Returns the outputs of a cell with their views. Some of its passages may share one."""
+        return [(passage, self.passage(passage)) for passage in self._content.start_cell(passages)]
+
     def passage(self, passage: Passage) -> Element:
         """Returns one output with its mark and its definition."""
         mark = mark_of(passage, self.verdict)
@@ -113,7 +117,7 @@ class NotebookView:
         return [
             source_view(shown.cell.source) if shown.cell.source.strip() else None,
             problem_view(shown.problem) if shown.problem else None,
-            [*map(self.passage, with_charts_joined(shown.passages))],
+            [content for _, content in self.cell_outputs(shown.passages)],
         ]
 
     def _placement(self, name: str) -> Content:

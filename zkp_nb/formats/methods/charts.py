@@ -27,6 +27,7 @@ Role: TypeAlias = Literal["position", "end", "series", "panel"]
 Order: TypeAlias = Literal["appearance", "ascending", "rows"]
 Stacking: TypeAlias = Literal["grouped", "stacked", "layered"]
 Steps: TypeAlias = Literal["", "pre", "mid", "post"]
+Unit: TypeAlias = Literal["", "share", "%", "$", "€", "£", "¥", "₹"]
 Omission: TypeAlias = Literal[
     "annotations", "density curves", "error bars", "outliers", "tick formats", "whiskers"
 ]
@@ -43,6 +44,9 @@ class Scale(Frozen):
         names: the author's names for its labels, in their order. They are shown beside the proven labels.
         is_reversed: it runs against its default. That is left to right, top to bottom for categories, and
             bottom to top for numbers.
+        unit: the sign on its numbers. A `share` of 0.25 reads 25%.
+        reach: numbers that it includes beside those of the table, so it never cuts a mark off.
+        group: the scales of a cell with the same number, other than 0, have one range.
     """
 
     title: _Words = ""
@@ -51,6 +55,9 @@ class Scale(Frozen):
     names: _Labels = ()
     is_log: bool = False
     is_reversed: bool = False
+    unit: Unit = ""
+    reach: Annotated[tuple[FiniteFloat, ...], Field(max_length=2)] = ()
+    group: Annotated[int, Field(ge=0, lt=2**32)] = 0
 
 
 class Chart(Frozen):

@@ -7,6 +7,9 @@ from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Final, NamedTuple
 
+from zkp_nb.formats.methods.charts import Scale, Unit
+from zkp_nb.views.charts.svg import value_text
+
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _HOUR: Final = 3_600
 _DAY: Final = 24 * _HOUR
@@ -46,6 +49,11 @@ class Axis(NamedTuple):
     is_log: bool = False
     is_reversed: bool = False
     title: str = ""
+    unit: Unit = ""
+
+    def label(self, value: float) -> str:
+        """A value beside its mark."""
+        return _with_unit(value_text(value * _factor_of(self.unit)), self.unit)
 
     def fraction(self, value: float) -> float:
         """How far along it a value lies. On a logarithmic axis, bars start at its low end."""
@@ -67,7 +75,31 @@ def category_axis(labels: Sequence[str]) -> Axis:
     return Axis(-0.5, len(labels) - 0.5, ticks, is_category=True)
 
 
-def number_axis(values: Sequence[float], count: int, *, is_whole: bool, may_be_years: bool = False) -> Axis:
+def number_axis(
+    values: Sequence[float], scale: Scale, count: int, *, is_whole: bool, may_be_years: bool = False
+) -> Axis:
+    """An axis that holds the values and the reach of a scale, with ticks in its unit."""
+    factor = _factor_of(scale.unit)
+    shown = [value * factor for value in (*values, *scale.reach)]
+    if scale.is_log:
+        axis = _log_axis(shown, count)
+    else:
+        axis = _linear_axis(shown, count, is_whole=is_whole, may_be_years=may_be_years and not scale.unit)
+    ticks = [Tick(value / factor, _with_unit(label, scale.unit)) for value, label in axis.ticks]
+    return axis._replace(low=axis.low / factor, high=axis.high / factor, ticks=ticks, unit=scale.unit)
+
+
+def _factor_of(unit: Unit) -> int:
+    return 100 if unit == "share" else 1
+
+
+def _with_unit(number: str, unit: Unit) -> str:
+    if unit in ("share", "%"):
+        return f"{number}%"
+    return f"-{unit}{number[1:]}" if number.startswith("-") else unit + number
+
+
+def _linear_axis(values: Sequence[float], count: int, *, is_whole: bool, may_be_years: bool) -> Axis:
     """An axis that holds all values, with up to about `count` ticks. Zero gets no margin, so bars stand on it."""
     low = min(values)
     high = max(values)
@@ -92,7 +124,7 @@ def number_axis(values: Sequence[float], count: int, *, is_whole: bool, may_be_y
     return Axis(low, high, ticks)
 
 
-def log_axis(values: Sequence[float], count: int) -> Axis:
+def _log_axis(values: Sequence[float], count: int) -> Axis:
     """An axis that holds the positive values."""
     positive = [value for value in values if value > 0]
     low = min(positive) / 1.6

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from zkp_nb.formats.methods.charts import Steps
 from zkp_nb.verification.output_files.shown_charts import Point, ShownChart
 from zkp_nb.views.charts.frame import Frame
-from zkp_nb.views.charts.svg import colour_of, shape, text, text_width, value_text
+from zkp_nb.views.charts.svg import colour_of, shape, text, text_width
 from zkp_nb.views.markup import Element
 
 _BAND_SHARES: Final = {"bar": 0.76, "box": 0.6}
@@ -80,14 +80,14 @@ def bar_shapes(chart: ShownChart, placed: Sequence[Placed], frame: Frame) -> Ite
         outline = "gap" if min(box["width"], box["height"]) > 4 else ""
         paint = {"fill": colour_of(bar.point.series), "fill_opacity": ".55" if is_layered else "1"}
         yield shape("rect", **box, **paint, class_=outline, stroke_width=0.6)
-        labels.append(_label_inside(bar, box) if is_stacked else _label_at_end(bar, box, frame))
+        labels.append(_label_inside(bar, box, frame) if is_stacked else _label_at_end(bar, box, frame))
     is_simple = description.mark == "bar" and len(labels) <= _MAX_UNASKED_LABELS and not is_layered
     if description.has_value_labels or (is_simple and all(labels)):
         yield from filter(None, labels)
 
 
-def _label_inside(bar: Placed, box: dict[str, float]) -> Element | None:
-    label = value_text(bar.point.values[0] or 0)
+def _label_inside(bar: Placed, box: dict[str, float], frame: Frame) -> Element | None:
+    label = frame.value.label(bar.point.values[0] or 0)
     if text_width(label) > box["width"] or box["height"] < 12:
         return None
     return text(label, box["x"] + box["width"] / 2, box["y"] + box["height"] / 2, class_="value on-light")
@@ -95,7 +95,7 @@ def _label_inside(bar: Placed, box: dict[str, float]) -> Element | None:
 
 def _label_at_end(bar: Placed, box: dict[str, float], frame: Frame) -> Element | None:
     """Always above or to the right, where it cannot meet the labels of an axis."""
-    label = value_text(bar.point.values[0] or 0)
+    label = frame.value.label(bar.point.values[0] or 0)
     x, y = frame.point(bar.middle, bar.base)
     if frame.is_horizontal:
         return text(label, box["x"] + box["width"] + 4, y, "start", "value") if box["height"] >= 10 else None

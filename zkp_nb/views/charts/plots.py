@@ -9,7 +9,7 @@ from typing import Final
 
 from zkp_nb.formats.methods.charts import Scale
 from zkp_nb.verification.output_files.shown_charts import ShownChart
-from zkp_nb.views.charts.axes import Axis, category_axis, log_axis, number_axis, time_axis
+from zkp_nb.views.charts.axes import Axis, category_axis, number_axis, time_axis
 from zkp_nb.views.charts.frame import Frame
 from zkp_nb.views.charts.marks import Placed, bar_shapes, box_shapes, line_shapes, place_points
 from zkp_nb.views.charts.svg import (
@@ -61,7 +61,7 @@ def _plot(chart: ShownChart, panel: int, width: int, extra_height: float) -> Dra
     if description.is_horizontal:
         position = _position_axis(chart, placed, 7)
         value = _value_axis(chart, placed, across)
-        right_margin = max(text_width(value_text(level)) for mark in placed for level in mark.levels)
+        right_margin = max(text_width(value.label(level)) for mark in placed for level in mark.levels)
         if position.is_category:
             bars = len(chart.series) if description.stacking == "grouped" else 1
             needs_three_lines = max(map(text_width, chart.categories)) > width * 0.55
@@ -94,22 +94,20 @@ def _position_axis(chart: ShownChart, placed: Sequence[Placed], ticks: int) -> A
         axis = category_axis(chart.categories)._replace(is_reversed=chart.description.is_horizontal)
     elif chart.axis_kind == "time":
         axis = time_axis(ends, ticks)
-    elif scale.is_log:
-        axis = log_axis(ends, ticks)
     else:
         is_whole = all(point.position % 1 == 0 for point in chart.points)
-        axis = number_axis(ends, ticks + 1, is_whole=is_whole, may_be_years=True)
+        axis = number_axis(ends, scale, ticks + 1, is_whole=is_whole, may_be_years=True)
     return _with_scale(axis, scale)
 
 
 def _value_axis(chart: ShownChart, placed: Sequence[Placed], ticks: int) -> Axis:
     scale = chart.description.value
     levels = [level for mark in placed for level in mark.levels]
-    if scale.is_log:
-        return _with_scale(log_axis(levels, ticks), scale)
     if chart.description.mark in ("bar", "histogram", "area"):
         levels.append(0)
-    return _with_scale(number_axis(levels, ticks, is_whole=all(level % 1 == 0 for level in levels)), scale)
+    return _with_scale(
+        number_axis(levels, scale, ticks, is_whole=all(level % 1 == 0 for level in levels)), scale
+    )
 
 
 def _with_scale(axis: Axis, scale: Scale) -> Axis:
