@@ -101,6 +101,7 @@ class CompiledResult:
         changed_at: the last later statement that changes its chart.
         is_new_chart: a method of version 3 may have no result for it.
         drawn_sources: those whose data its chart is given, unless that is a new one.
+        draws_aggregates: its chart seems to show no rows, even if it does not compile.
     """
 
     result: ShownResult
@@ -114,6 +115,7 @@ class CompiledResult:
     changed_at: Location | None = None
     is_new_chart: bool = False
     drawn_sources: tuple[str, ...] = ()
+    draws_aggregates: bool = False
 
 
 @dataclass(frozen=True)

@@ -55,6 +55,7 @@ OTHER_FORMS = [
     "plt.hist(df.grade, bins=[1, 2, 3])",
     "df[['pay', 'grade']].boxplot(by='grade')",
     "df.pay.plot.box()",
+    "df.groupby('promoted').pay.mean().plot.area()\nplt.xticks(range(2), ['no', 'yes'])",
     "plt.hist(df.grade / 10, bins=np.arange(0, 0.65, 0.1))",
     "plt.bar([1, 2], [len(df), df.grade.sum()])\nplt.xticks([1, 2], ['one', 'two'])",
     MEANS + "plt.stackplot(t.index, t.pay, t.grade, labels=['Pay', 'Grade'])",
@@ -76,6 +77,7 @@ UNUSUAL_LABELS = [
     "plt.imshow(pd.crosstab(df.team, df.sex))",
 ]
 REFUSED = {
+    "plt.hist([df.age, df.pay], histtype='step', stacked=True)": "histtype",
     "plt.yscale('log')\nsns.countplot(df, x='sex')": "logarithms",
     "df.pay.plot.box(orientation='horizontal')": "`orientation`",
     "sns.lineplot(df, x='age', y='pay', size='sex')": "`size`",
@@ -184,3 +186,41 @@ def test_charts_of_rows_are_withheld(tmp_path):
     ]
     results = make(tmp_path, IMPORTS, *cells, "len(df)").method.notebook.results()
     assert [result.status for result in results] == ["withheld"] * len(cells) + ["confirmed"]
+
+
+def test_a_tick_format_gives_a_unit_or_is_said_to_be_missing(tmp_path):
+    formatters = {
+        "ticker.PercentFormatter(1)": "share",
+        "ticker.PercentFormatter()": "%",
+        "ticker.PercentFormatter(xmax=50)": None,
+        "ticker.PercentFormatter(len(df))": None,
+        "ticker.StrMethodFormatter('{x:,.0f}')": "",
+        "ticker.FormatStrFormatter('%d €')": "€",
+        "ticker.FuncFormatter(lambda x, _: f'${x / 1000:.0f}k')": "$",
+        "percent": "share",
+        "'{x:.0f} ✓'": None,
+        "lambda x, _: f'{100 - x}%'": None,
+        "lambda x, _: seen.append(x)": None,
+        "lambda x, _: x / 0": None,
+    }
+    cells = {
+        f"counts.plot.bar().yaxis.set_major_formatter({code})": unit for code, unit in formatters.items()
+    }
+    cells |= {
+        "ax = counts.plot.barh()\nt = ['{:,.2f}%'.format(x) for x in ax.get_xticks()]\nax.set_xticklabels(t)": "%",
+        "px.histogram(df, 'desk').update_yaxes(tickprefix='£', tickformat=',')": "£",
+        "alt.Chart(df).mark_bar().encode(x='sex', y=alt.Y('mean(age)').axis(format='.0%'))": "share",
+    }
+    start = "from matplotlib import ticker\nseen = []\ndef percent(x, _):\n    return str(int(100 * x)) + '%'"
+    drawn = [chart.description for chart in charts(tmp_path, start, *cells, "assert not seen")]
+    assert [None if chart.omitted else chart.value.unit for chart in drawn] == [*cells.values()]
+
+
+def test_subplots_keep_their_shared_axes_and_limits(tmp_path):
+    code = """_, axes = plt.subplots(2, 2, sharey='row')
+for ax in axes.flat:
+    counts.plot.bar(ax=ax)
+plt.setp(axes, ylim=(0, 200))"""
+    first, second, third, fourth = (chart.description.value for chart in charts(tmp_path, code))
+    assert 0 != first.group == second.group != third.group == fourth.group
+    assert first.reach == fourth.reach == (0, 200)

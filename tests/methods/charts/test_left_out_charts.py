@@ -13,6 +13,7 @@ from zkp_nb.methods.evaluation import bind_frames, evaluate_plan
 from zkp_nb.methods.review.reviewing import review_method
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.shown.bin_edges import bin_errors
+from zkp_nb.parties.custody.preflight import Trial
 
 TENTHS = staff(132).assign(pay=np.arange(132) % 11 / 10)
 """numpy puts 0.3, 0.6 and 0.7 below their edges."""
@@ -71,7 +72,11 @@ def test_a_notebook_whose_only_chart_is_left_out_has_a_method(tmp_path, rule):
 
 
 @pytest.mark.slow("methods")
-@pytest.mark.parametrize("cells", [[UNKNOWN_CHART], ["df.pay.hist()", "len(df)"]], ids=["only", "bins"])
+@pytest.mark.parametrize(
+    "cells",
+    [[UNKNOWN_CHART], ["df.pay.hist()", "len(df)"], ["df.pay.hist()"]],
+    ids=["only", "bins", "only bins"],
+)
 def test_the_job_goes_on(tmp_path, monkeypatch, cells):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / "keys"))
@@ -82,5 +87,46 @@ def test_the_job_goes_on(tmp_path, monkeypatch, cells):
     result = zkp.prove_result(zkp.make_handover("staff.csv", agreement))
     checked = zkp.check_result(result, agreement.id)
     assert checked.status == "confirmed"
-    assert checked.summary.startswith("No figures" if cells == [UNKNOWN_CHART] else "Confirmed")
+    assert checked.summary.startswith("No figures" if len(cells) == 1 else "Confirmed")
     assert "cell_2" not in result.tables
+
+
+def test_a_calculated_value_on_an_edge_is_found(tmp_path):
+    table = pd.DataFrame({"pay": [0, 0.57, 1], "age": [0, 2, 3]})
+    assert np.histogram(table.pay * 100, [0, 57, 100])[0].tolist() == [2, 1]
+    is_doubtful = {
+        "(df.pay * 100).hist(bins=100)": True,
+        "(df.pay * 100).hist(bins=[-1, 57, 101])": True,
+        "(df.pay * 100).hist(bins=[57, 101])": True,
+        "(df.age / 3).hist(bins=3, range=(0, 1))": True,
+        "(df.pay * 100).hist(bins=10)": False,
+        "(df.pay * 100).round(6).hist(bins=100)": False,
+        "(df.age / 10).hist(bins=[0, 0.2, 1])": False,
+        "df.pay.hist(bins=[0, 0.57, 1])": False,
+        "df.pay.hist(bins=1)": False,
+    }
+    method = make(tmp_path, *is_doubtful, dummy=TENTHS).method
+    plans = {name: template.plan for name, template in method.outputs.items()}
+    errors = bin_errors(method, plans, bind_frames({"staff": table}))
+    assert [name in errors for name in plans] == [*is_doubtful.values()]
+    assert all("calculated value" in error.what for error in errors.values())
+
+
+@pytest.mark.slow("methods")
+def test_a_source_stays_if_its_only_chart_is_left_out(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / "keys"))
+    for name in ("other", "rows"):
+        staff().to_csv(f"{name}.csv", index=False)
+    of_rows = "pd.read_csv('rows.csv').pay.plot(table=True);"
+    write_notebook(Path(), [UNKNOWN_CHART, "pd.read_csv('other.csv').pay.sum()", of_rows])
+    key = zkp.create_key("custodian@example.org")
+    files = {"staff": "staff.csv", "other": "other.csv"}
+    agreement = zkp.agree("job.ipynb", by="Reader", custodians=[f"{name}={key}" for name in files], rows=200)
+    result = zkp.prove_result(zkp.make_handover(files, agreement), script="job.ipynb")
+    assert zkp.check_result(result, agreement.id).summary.startswith("Confirmed")
+
+
+def test_a_histogram_that_cannot_be_left_out_is_warned_of(tmp_path):
+    (note,) = Trial(make(tmp_path, "df.pay.hist()").method).run({"staff": TENTHS})
+    assert "`cell_2` may not be the histogram" in note

@@ -1,4 +1,4 @@
-"""The outputs of a method that confirms nothing. Every method needs an output for each source."""
+"""The outputs for sources of which nothing is confirmed. Every method needs an output for each source."""
 
 from __future__ import annotations
 
@@ -16,6 +16,16 @@ def is_empty_method(method: Method) -> bool:
     results = method.notebook.results() if method.notebook else ()
     has_no_figure = all(template.plan.columns == (_ZERO,) for template in method.outputs.values())
     return has_no_figure and not any(result.outputs for result in results)
+
+
+def without_placeholders(method: Method) -> Method:
+    """The method with only the outputs that its script computes."""
+    outputs = {
+        name: template for name, template in method.outputs.items() if template.plan.columns != (_ZERO,)
+    }
+    if len(outputs) == len(method.outputs):
+        return method
+    return method.model_copy(update={"outputs": outputs})
 
 
 def placeholder_plan(source: str) -> op.Project:

@@ -16,7 +16,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.placeholders import is_empty_method
+from zkp_nb.formats.methods.placeholders import is_empty_method, without_placeholders
 from zkp_nb.formats.plan.expressions import distinct_nodes
 from zkp_nb.methods.blanking.templates import without_blanks
 from zkp_nb.methods.checking.admission import Admission, Admitted
@@ -72,6 +72,7 @@ def check_method(
     method = without_blanks(method)
     if is_empty_method(method):
         return CheckReport(notes=(NOTHING_CONFIRMED,))
+    method = without_placeholders(method)
     compilation = compilation or Compilation()
     script = replace(script, answers=compilation.answers)
     if not (script.is_module or script.is_query or method.notebook):

@@ -10,7 +10,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.placeholders import is_empty_method
+from zkp_nb.formats.methods.placeholders import is_empty_method, without_placeholders
 from zkp_nb.methods.assembling import ScriptRefused
 from zkp_nb.methods.checking.method_run import MethodRun
 from zkp_nb.methods.checking.shown import ShownResults
@@ -39,6 +39,7 @@ def compare_script(method: Method, path: str, tables: Mapping[str, object]) -> l
         )
     if is_empty_method(method):
         return [NOTHING_CONFIRMED]
+    method = without_placeholders(method)
     compilation = compilation_of(script)
     frames = {name: frame for name, table in tables.items() if (frame := frame_in(table)) is not None}
     with confidential_folder() as scratch, closing(Worker(scratch)) as worker:

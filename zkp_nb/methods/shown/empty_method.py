@@ -1,4 +1,4 @@
-"""The method of a notebook that has charts of its data, and no result that can be confirmed.
+"""Keeps a source in its method, although the charts of it cannot be confirmed.
 
 Earlier releases confirmed a table for most charts, whatever their options. Such a job must go on, with its charts left
 out. A method needs an output for each source, so it gets one that says nothing about the data.
@@ -6,7 +6,7 @@ out. A method needs an output for each source, so it gets one that says nothing 
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -17,13 +17,17 @@ from zkp_nb.methods.compilation import CompiledOutput, CompiledResult
 NOTHING_CONFIRMED: Final = "No result can be confirmed, so readers will get no figure."
 
 
-def placeholder_outputs(results: Iterable[CompiledResult]) -> list[CompiledOutput]:
-    """One for each source that an unconfirmed chart draws."""
+def placeholder_outputs(
+    results: Iterable[CompiledResult], outputs: Sequence[CompiledOutput]
+) -> list[CompiledOutput]:
+    """One for each source that an unconfirmed chart draws, and none of the outputs reads."""
+    read = {source for output in outputs if output.template for source in output.template.sources}
     locations = {
         source: compiled.site.location
         for compiled in results
-        if compiled.result.status == "unconfirmed"
+        if compiled.result.status == "unconfirmed" and (compiled.draws_aggregates or not outputs)
         for source in compiled.drawn_sources
+        if source not in read
     }
     return [
         CompiledOutput(Path(f"nothing_from_{source}.csv"), location, Template(plan=placeholder_plan(source)))

@@ -38,7 +38,7 @@ class ShownMaker:
 
     def make(self, *, check: bool, progress: Progress | None, rows: int | None) -> MadeMethod:
         """Raises `ScriptRefused` if no result is left, and no chart of the data was left out."""
-        method = self.assemble()
+        method = self.assemble(keeps_sources=True)
         if rows and check:
             oversized = oversized_outputs(method, dummy_tables(method, self.compilation, self.renames), rows)
             method = self._without(method, CheckReport(tuple(oversized)), "Its proof would be too large.")
@@ -58,12 +58,17 @@ class ShownMaker:
         lines = [*(f"Note: {note}" for note in notes), *self._left_out_lines(), *self._summary(report)]
         return MadeMethod(method, lines, dummy_tables(method, self.compilation, self.renames))
 
-    def assemble(self) -> Method:
-        """The method of the results that are selected now. Raises as `make`."""
+    def assemble(self, *, keeps_sources: bool = False) -> Method:
+        """The method of the results that are selected now. Raises as `make`.
+
+        Args:
+            keeps_sources: also those that only unconfirmed charts draw, which their custodians expect to hand over.
+        """
         selection = self.selection
-        outputs = selection.outputs or placeholder_outputs(
-            compiled for compiled in selection.results if compiled.result.name in selection.details
-        )
+        outputs = selection.outputs
+        if keeps_sources or not outputs:
+            failed = (compiled for compiled in selection.results if compiled.result.name in selection.details)
+            outputs += placeholder_outputs(failed, outputs)
         if not outputs or selection.refused_files:
             raise ScriptRefused(
                 f"{self.script.path} has no method.",
@@ -91,7 +96,7 @@ class ShownMaker:
                 todo="Change the script, or leave out a result with --without NAME.",
             )
         self.selection.drop(causes, reason)
-        return self.assemble() if causes else method
+        return self.assemble(keeps_sources=True) if causes else method
 
     def _left_out_lines(self) -> Iterator[str]:
         by_cause: dict[str, list[str]] = {}

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple
 
-from zkp_nb.formats.methods.charts import Mark, Order, Role, Scale
+from zkp_nb.formats.methods.charts import Mark, Order, Role, Scale, Unit
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.methods.compiler.charts.arguments import COMPUTE_FIRST, Arguments, constant_list, refuse_option
@@ -21,6 +21,7 @@ from zkp_nb.methods.compiler.charts.statistics import (
     stack_heights,
     transform,
 )
+from zkp_nb.methods.compiler.charts.units import d3_unit
 from zkp_nb.methods.compiler.charts.variables import Key, Variables, is_number, label_text, table_of
 from zkp_nb.methods.compiler.charts.words import fixed_text, text_pieces
 from zkp_nb.methods.compiler.shown.log import LOG
@@ -41,7 +42,7 @@ _MARK_STYLES: Final = """
     color cornerRadius cornerRadiusEnd cornerRadiusTopLeft cornerRadiusTopRight fill fillOpacity filled innerRadius
     line opacity outerRadius size stroke strokeDash strokeWidth tooltip"""
 _GUIDE_STYLES: Final = """
-    columns direction domain format grid labelAngle labelFontSize labelLimit orient tickCount tickMinStep ticks
+    columns direction domain grid labelAngle labelFontSize labelLimit orient tickCount tickMinStep ticks
     titleFontSize values"""
 _AGGREGATES: Final = ("", "count", "sum", "mean", "average", "median", "min", "max")
 
@@ -71,6 +72,7 @@ class _Channel:
     sort: object
     is_log: bool
     is_stacked: bool
+    unit: Unit = ""
 
 
 @dataclass(frozen=True)
@@ -131,9 +133,11 @@ def _channel(value: object, table: Table) -> _Channel:
         else field
     )
     title = given.options.pop("title", default)
+    unit: Unit = ""
     for name in ("axis", "legend", "header"):
         guide = _properties(given.take(name), name)
         title = guide.options.pop("title", title)
+        unit = d3_unit(guide.take("format")) or unit
         guide.ignore(_GUIDE_STYLES)
         guide.finish()
     scale = _properties(given.take("scale"), "scale")
@@ -143,7 +147,7 @@ def _channel(value: object, table: Table) -> _Channel:
     is_stacked = given.options.get("stack", True) is not None and given.choice("stack", True, "zero", False)
     given.ignore("format")
     given.finish()
-    return _Channel(field, aggregate, kind or "Q", fixed_text(title), sort, is_log, bool(is_stacked))
+    return _Channel(field, aggregate, kind or "Q", fixed_text(title), sort, is_log, bool(is_stacked), unit)
 
 
 def altair_plot(chain: Chain, axes: Axes) -> Plot:
@@ -261,9 +265,9 @@ def _plot(mark: Mark, table: Table, channels: dict[str, _Channel]) -> Plot:
             if value.is_stacked and mark in ("bar", "area")
             else "layered",
         )
-    plot = plot.with_scale("position", title=position.title, is_log=position.is_log)
+    plot = plot.with_scale("position", title=position.title, is_log=position.is_log, unit=position.unit)
     plot = plot.with_scale("series", title=channels[coloured].title) if coloured in channels else plot
-    return plot.with_fields(value=Scale(title=value.title, is_log=value.is_log))
+    return plot.with_fields(value=Scale(title=value.title, is_log=value.is_log, unit=value.unit))
 
 
 def _key(role: Role, channel: _Channel, table: Table) -> Key:

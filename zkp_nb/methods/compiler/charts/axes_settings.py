@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Callable, Mapping
 from functools import partial
@@ -11,7 +12,9 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.methods.compiler.charts.arguments import Arguments
 from zkp_nb.methods.compiler.charts.canvas import Axes
 from zkp_nb.methods.compiler.charts.matplotlib_plots import are_places
+from zkp_nb.methods.compiler.charts.units import TickFormat, formatter_unit
 from zkp_nb.methods.compiler.charts.words import text_pieces, tick_labels
+from zkp_nb.methods.compiler.shown.log import LOG
 
 _HARMLESS: Final = re.compile(
     r"""(\w+\.)*(get_?\w*|set_(alpha|\w*color|font\w*|ha|hatch|horizontalalignment|line\w+|rotation\w*|size\w*|va|weight
@@ -20,7 +23,6 @@ _HARMLESS: Final = re.compile(
     |(get_legend|legend|legend_|_legend|[xy]axis|get_[xy]axis)\.(remove|set_(visible|bbox_to_anchor|frame_on|loc))
     |set_(aspect|axis_o(n|ff)|axisbelow|box_aspect|dpi|fig(height|width)|frame_on|position|titles|\w*layout\w*)
     |add_legend|align_\w*labels|autofmt_xdate|autoscale\w*|axis|box|despine|draw|io(n|ff)|label_outer|locator_params
-    |set_[xy]lim  # A chart is drawn whole.
     |margins|minorticks_o(n|ff)|pause|savefig|subplots_adjust|ticklabel_format|tight_layout""",
     re.VERBOSE,
 )
@@ -70,7 +72,26 @@ def _set_ticks(axes: Axes, arguments: Arguments, axis: str, name: str) -> None:
     if arguments.has("ticks"):
         axes.change(axis, "is_aligned", are_places(arguments.take("ticks")))
     if arguments.has("labels"):
-        axes.change(axis, "labels", tick_labels(arguments.take("labels")))
+        labels = arguments.take("labels")
+        meaning = LOG.get().meaning_of(labels)
+        axes.change(axis, "labels", meaning if isinstance(meaning, TickFormat) else tick_labels(labels))
+
+
+def _set_formatter(axes: Axes, arguments: Arguments, axis: str) -> None:
+    arguments.bind("formatter")
+    axes.change(axis, "unit", formatter_unit(arguments.take("formatter")))
+
+
+def set_limits(axes: Axes, arguments: Arguments, axis: str) -> None:
+    """Constant limits widen an axis. A chart is always drawn whole."""
+    named = (value for name, value in arguments.options.items() if name not in ("auto", "emit"))
+    given = [*arguments.args, *named]
+    limits = given[0] if given and isinstance(given[0], list | tuple) else given
+    numbers = [
+        float(limit) for limit in limits[:2] if isinstance(limit, int | float) and math.isfinite(limit)
+    ]
+    if numbers:
+        axes.change(axis, "reach", tuple(numbers))
 
 
 def _label_bars(axes: Axes, arguments: Arguments) -> None:
@@ -112,6 +133,8 @@ _HANDLERS: Final[Mapping[str, Callable[..., None]]] = {
     r"bar_label": _label_bars,
     r"annotate|text": _omit,
     r"arrow|ax[hv]?line|ax[hv]span|[hv]lines|figtext|table|add_artist|add_patch|refline|sup[xy]label": _add_artist,
+    r"set_([xy])lim": set_limits,
+    r"(?:get_)?([xy])axis\.set_major_formatter": _set_formatter,
     r".*\.set_(?:major|minor)_formatter": partial(_omit, part="tick formats"),
 }
 """By the pattern of a method. A handler gets the axes, the arguments, and the groups that have matched."""

@@ -65,7 +65,7 @@ class Layer:
     """A plot, with the settings that its axes got before they were shown.
 
     Attributes:
-        is_new, sources: as `is_new_chart` and `drawn_sources` of `CompiledResult`.
+        is_new, sources, draws_aggregates: as in `CompiledResult`.
     """
 
     plot: Plot | Unknown
@@ -76,6 +76,7 @@ class Layer:
     is_changed: bool = False
     is_new: bool = False
     sources: tuple[str, ...] = ()
+    draws_aggregates: bool = False
 
 
 @dataclass(eq=False)
@@ -101,6 +102,12 @@ class Axes:
         for layer in self.layers:
             layer.settings.append(setting)
             layer.is_changed = True
+
+    def share(self, axis: str, first: Axes) -> None:
+        """Gives its `x` or `y` axis the range of that of other axes."""
+        if first.number:
+            for axes in (first, self):
+                axes.change(axis, "group", 2 * first.number + (axis == "y"))
 
     def refuse(self, cause: str, rewrite: str = "Leave that out, or display the table too.") -> None:
         """Makes its charts unconfirmed."""

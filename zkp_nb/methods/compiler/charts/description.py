@@ -11,6 +11,7 @@ from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.methods.compiler.charts.canvas import Layer, Plot, Setting
 from zkp_nb.methods.compiler.charts.statistics import has_rule
+from zkp_nb.methods.compiler.charts.units import TickFormat
 from zkp_nb.methods.compiler.charts.variables import column_at_rows, columns_of, name_of, table_of
 from zkp_nb.methods.compiler.charts.words import without_figures
 from zkp_nb.methods.compiler.guards import both, negate
@@ -40,6 +41,8 @@ def chart_pieces(layer: Layer) -> list[Piece]:
             plot = _with_tick_labels(
                 plot, scale, value, is_aligned=bool(latest.get((scale, "is_aligned"), True))
             )
+        elif name == "unit":
+            plot = _with_unit(plot, scale, value)
         elif name == "legend":
             plot = _with_legend(plot, layer, value)
         elif name != "is_aligned" and (name != "stacking" or plot.chart.mark == "bar"):
@@ -59,12 +62,15 @@ def _settings_of(layer: Layer) -> Iterator[Setting]:
         if both(layer.guard, setting.guard) is False:
             continue
         is_certain = both(layer.guard, negate(setting.guard)) is False
-        if not (is_certain or setting.name in ("omitted", "has_value_labels", "refusal")):
+        if is_certain or setting.name in ("omitted", "has_value_labels", "refusal", "reach", "group"):
+            yield setting
+        elif setting.name == "unit":
+            yield setting._replace(value=None)
+        else:
             raise Unsupported(
                 "A branch on the data changes the axes of this chart.",
                 todo="Draw the whole chart in that branch.",
             )
-        yield setting
 
 
 def _scale_on(target: str, chart: Chart) -> str:
@@ -75,13 +81,19 @@ def _scale_on(target: str, chart: Chart) -> str:
     return "position" if (target == "y") == chart.is_horizontal else "value"
 
 
+def _with_unit(plot: Plot, scale: str, unit: object) -> Plot:
+    if unit is None or not (scale == "value" or plot.chart.is_continuous):
+        return plot.omitting("tick formats")
+    return plot.with_scale(scale, unit=unit)
+
+
 def _with_tick_labels(plot: Plot, scale: str, labels: object, *, is_aligned: bool) -> Plot:
     """Where the author's labels cannot be placed with certainty, the chart keeps its proven ones."""
     chart = plot.chart
     has_places = scale == "position" and chart.position.order == "rows" and "position" not in chart.roles
     if scale == "value" or chart.is_continuous or chart.mark in ("line", "area", "pie"):
-        return plot.omitting("tick formats")
-    if labels is None or not is_aligned:
+        return _with_unit(plot, scale, labels.unit if isinstance(labels, TickFormat) else None)
+    if labels is None or isinstance(labels, TickFormat) or not is_aligned:
         if has_places:
             raise Unsupported("The labels of this chart's ticks are not known.", todo="Pass them as its `x`.")
         return plot

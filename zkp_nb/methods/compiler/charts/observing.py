@@ -8,13 +8,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 from typing import Final, NamedTuple
 
-from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.methods.compiler.charts import matplotlib_plots, plotly_plots, seaborn_plots
@@ -22,8 +19,10 @@ from zkp_nb.methods.compiler.charts.altair_plots import Chain, Step, altair_plot
 from zkp_nb.methods.compiler.charts.arguments import COMPUTE_FIRST, Arguments
 from zkp_nb.methods.compiler.charts.axes_settings import change_axes
 from zkp_nb.methods.compiler.charts.canvas import Axes, Figure, Plot, Setting, path_condition
+from zkp_nb.methods.compiler.charts.drawn_data import drawn_data, summarizes
 from zkp_nb.methods.compiler.charts.matplotlib_plots import PLACES
 from zkp_nb.methods.compiler.charts.pandas_plots import pandas_plot
+from zkp_nb.methods.compiler.charts.units import TickFormat, comprehension_format, ticker_format
 from zkp_nb.methods.compiler.charts.words import text_pieces
 from zkp_nb.methods.compiler.modules import Module
 from zkp_nb.methods.compiler.session import current
@@ -132,6 +131,13 @@ def observe_operation(name: str, operands: Sequence[object], result: object) -> 
         log.remember(result, PLACES if is_shift else None)
 
 
+def observe_comprehension(items: object, element: object, entries: object) -> None:
+    """A comprehension without a condition has given its entries."""
+    match _handle_of(items):
+        case Handle(Axes(), ("get_xticks" | "get_yticks",)):
+            LOG.get().remember(entries, comprehension_format(element))
+
+
 def observe_display(value: object) -> None:
     """A value is displayed."""
     match _handle_of(value):
@@ -147,13 +153,15 @@ def observe_chart_call(
     """Any call has returned."""
     log = LOG.get()
     if isinstance(function, partial) and function.func is figure_and_axes:
-        _add_subplots(result)
+        _add_subplots(result, Arguments(args, options))
     elif function is range or current().libraries.names.get(id(function), ("",))[0] == "numpy.arange":
         if len(args) == 1 and not is_constant(result):
             log.remember(result, PLACES)
     elif (handle := _handle_of(function)) and handle.path:
         meaning = _call(handle, Arguments(args, options))
-        log.remember(result, meaning if isinstance(meaning, Handle | Chain | None) else Handle(meaning))
+        log.remember(
+            result, meaning if isinstance(meaning, Handle | Chain | TickFormat | None) else Handle(meaning)
+        )
     elif isinstance(function, Foreign) and function.is_display and _CHANGES_ARTIST.fullmatch(function.name):
         for axes in log.canvas.current_figure().axes.values():
             axes.refuse(f"`{function.name}` may change what the chart shows.")
@@ -190,13 +198,15 @@ def _call_library(library: str, path: tuple[str, ...], arguments: Arguments) -> 
         _note_defaults(
             [arguments.args, arguments.options] if re.match(r"rc|set|update|use|context", name) else ()
         )
+    if library == "matplotlib" and name.endswith("Formatter"):
+        return ticker_format(name, arguments)
     if library == "matplotlib":
         is_on_figure = path[:-1] == ("pyplot",) and not _PYPLOT_GLOBALS.fullmatch(name)
         return _call_pyplot(name, arguments) if is_on_figure else None
     if name not in CHART_FUNCTIONS:
         return None
     axes = _target_axes(arguments, has_own_figure=name in _GRIDS)
-    _draw(seaborn_plots.PLOTS.get(name), arguments, axes, is_new=name in NEW_CHART_FUNCTIONS)
+    _draw(seaborn_plots.PLOTS.get(name), arguments, axes, name)
     return axes
 
 
@@ -216,7 +226,7 @@ def _call_pandas(owner: object, path: tuple[str, ...], arguments: Arguments) -> 
     is_frame = isinstance(owner, Table) and owner.ndim == 2
     is_grouped = arguments.has("by") or bool(arguments.args[1:])
     axes = _target_axes(arguments, has_own_figure=is_frame and (path != ("boxplot",) or is_grouped))
-    _draw(partial(pandas_plot, owner, path), arguments, axes, owner=owner)
+    _draw(partial(pandas_plot, owner, path), arguments, axes, path[-1], owner=owner)
     return None if is_frame and path == ("hist",) else axes
 
 
@@ -224,15 +234,16 @@ def _draw(
     compile_plot: Callable[[Arguments, Axes], Plot] | None,
     arguments: Arguments,
     axes: Axes,
+    function: str,
     *,
     owner: object = None,
-    is_new: bool = False,
 ) -> None:
     given = [*arguments.args, *arguments.options.values()]
     if owner is None and is_constant(given):
         axes.has_other_artists = True
         axes.change("chart", "omitted", "annotations")
         return
+    is_summary = summarizes(function, arguments)
     plots: list[Plot] = []
 
     def compute() -> list[Piece]:
@@ -244,20 +255,10 @@ def _draw(
 
     unknowns = [piece for piece in attempt(compute) if isinstance(piece, Unknown)]
     layer = axes.add(unknowns[0] if unknowns else plots[0])
-    layer.is_new = is_new
-    layer.sources = () if is_new else _sources_of([owner, given])
+    layer.is_new = isinstance(owner, Chain) or (owner is None and function in NEW_CHART_FUNCTIONS)
+    if not layer.is_new:
+        layer.sources, layer.draws_aggregates = drawn_data([owner, given], is_summary=is_summary)
     LOG.get().show("chart", unknowns, layer=layer)
-
-
-def _sources_of(given: object) -> tuple[str, ...]:
-    """The sources of the tables among some arguments. Other known data may come from any."""
-    data = [part for part in parts_of(given) if isinstance(part, Symbolic) and not isinstance(part, Unknown)]
-    sources = tuple(current().files.schemas) if data else ()
-    if len(sources) > 1:
-        with suppress(ZkpError):
-            plans = (part.rows.result([]).plan for part in data if isinstance(part, Table))
-            return tuple(source for plan in plans for source in tables_of(plan)) or sources
-    return sources
 
 
 def _change(
@@ -274,7 +275,7 @@ def _change(
 def _call_axes(axes: Axes, path: tuple[str, ...], arguments: Arguments) -> object:
     method = ".".join(path)
     if path[-1] in CHART_FUNCTIONS:
-        _draw(matplotlib_plots.PLOTS.get(method), arguments, axes, is_new=path[-1] in NEW_CHART_FUNCTIONS)
+        _draw(matplotlib_plots.PLOTS.get(method), arguments, axes, path[-1])
     elif method in ("twinx", "twiny"):
         return LOG.get().canvas.new_axes(axes.figure)
     elif method == "get_figure":
@@ -304,6 +305,9 @@ def _call_figure(figure: Figure, path: tuple[str, ...], arguments: Arguments) ->
         place = "".join(numbers) if numbers and len(numbers) == len(arguments.args) else object()
         is_reused = method == "subplot" and place in figure.axes
         figure.active = figure.axes[place] if is_reused else canvas.new_axes(figure, place)
+        for axis in "xy":
+            if arguments.has(f"share{axis}"):
+                figure.active.share(axis, _axes_of(arguments.take(f"share{axis}")))
         if arguments.ignore("polar projection"):
             figure.active.refuse("A chart with this `projection` is not supported.")
         return figure.active
@@ -344,7 +348,7 @@ def _call_pyplot(name: str, arguments: Arguments) -> object:
     return None
 
 
-def _add_subplots(result: object) -> None:
+def _add_subplots(result: object, arguments: Arguments) -> None:
     log = LOG.get()
     figure = log.canvas.new_figure()
     if not isinstance(result, tuple):
@@ -353,6 +357,17 @@ def _add_subplots(result: object) -> None:
     grid = result[1]
     for number in grid.layout.ravel().tolist() if isinstance(grid, AxesArray) else [grid.number]:
         log.canvas.subplots[number] = log.canvas.new_axes(figure)
+    arguments.bind("nrows ncols")
+    if isinstance(columns := arguments.take("ncols", 1), int):
+        for axis in "xy":
+            _share_axis([*figure.axes.values()], columns, axis, arguments.take(f"share{axis}"))
+
+
+def _share_axis(subplots: Sequence[Axes], columns: int, axis: str, sharing: object) -> None:
+    for place, axes in enumerate(subplots):
+        firsts = {True: 0, "all": 0, "row": place - place % columns, "col": place % columns}
+        if isinstance(sharing, bool | str) and sharing in firsts:
+            axes.share(axis, subplots[firsts[sharing]])
 
 
 def _call_plotly(name: str, arguments: Arguments) -> _PlotlyFigure | None:
@@ -370,7 +385,7 @@ def _call_plotly(name: str, arguments: Arguments) -> _PlotlyFigure | None:
             Arguments([arguments.take("layout")], {}),
         )
     else:
-        _draw(plotly_plots.PLOTS.get(name), arguments, figure.axes, is_new=name in NEW_CHART_FUNCTIONS)
+        _draw(plotly_plots.PLOTS.get(name), arguments, figure.axes, name)
     return figure
 
 
@@ -402,6 +417,6 @@ def _show_altair(chain: Chain) -> None:
             lambda _, axes: altair_plot(chain, axes),
             Arguments((), {}),
             Axes(Figure()),
+            name,
             owner=chain,
-            is_new=True,
         )

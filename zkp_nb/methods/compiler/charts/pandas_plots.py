@@ -20,6 +20,7 @@ from zkp_nb.methods.compiler.charts.arguments import (
     constant_list,
     refuse_option,
 )
+from zkp_nb.methods.compiler.charts.axes_settings import set_limits
 from zkp_nb.methods.compiler.charts.canvas import Axes, Plot
 from zkp_nb.methods.compiler.charts.matplotlib_plots import (
     DEFAULT_BINS,
@@ -61,6 +62,8 @@ def pandas_plot(owner: object, path: tuple[str, ...], arguments: Arguments, axes
         raise Unsupported(
             "A plot of this value is not supported.", todo="Plot a frame or a series of pandas."
         )
+    for axis in "xy":
+        set_limits(axes, Arguments([arguments.take(f"{axis}lim")], {}), axis)
     arguments.ignore(_STYLES)
     if path == ("hist",):
         return _histograms(table, arguments, axes)

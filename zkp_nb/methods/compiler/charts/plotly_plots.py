@@ -30,6 +30,7 @@ from zkp_nb.methods.compiler.charts.statistics import (
     stack_heights,
     transform,
 )
+from zkp_nb.methods.compiler.charts.units import affix_unit, d3_unit
 from zkp_nb.methods.compiler.charts.variables import (
     Key,
     Variables,
@@ -332,7 +333,9 @@ def _set_property(axes: Axes, name: str, value: object) -> None:
     elif name[1:] == "axis_autorange":
         axes.change(name[0], "inverts", given.choice(name, True, "reversed") == "reversed")
     elif re.fullmatch(r"[xy]axis_tick(format|prefix|suffix|text)", name):
-        axes.change("chart", "omitted", "tick formats")
+        unit = d3_unit(value) if name.endswith("format") else affix_unit(value)
+        if unit != "":  # A format of the digits leaves a prefix in place.
+            axes.change(name[0], "unit", unit)
     elif name[1:] == "axis_categoryorder":
         raise Unsupported("The browser sorts the categories of this chart.", todo="Sort its table instead.")
     elif not _HARMLESS_PROPERTY.fullmatch(name):

@@ -151,7 +151,12 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
     result = ShownResult(name=name, kind=shown.site.kind, status="unconfirmed", file=file)
     compiled = CompiledResult(result, shown.site, is_once, file=shown.file)
     if shown.layer:
-        compiled = replace(compiled, is_new_chart=shown.layer.is_new, drawn_sources=shown.layer.sources)
+        compiled = replace(
+            compiled,
+            is_new_chart=shown.layer.is_new,
+            drawn_sources=shown.layer.sources,
+            draws_aggregates=shown.layer.draws_aggregates,
+        )
     if shown.site.kind in ("text", "value"):
         pieces, omitted = without_unknown_lines(shown.pieces, partial(_problems_of, call))
         shown = replace(shown, pieces=pieces)

@@ -11,8 +11,14 @@ from typing import NamedTuple
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.methods.compiler import flow, hooks
-from zkp_nb.methods.compiler.charts.observing import observe_assignment, observe_attribute, observe_operation
+from zkp_nb.methods.compiler.charts.observing import (
+    observe_assignment,
+    observe_attribute,
+    observe_comprehension,
+    observe_operation,
+)
 from zkp_nb.methods.compiler.modules import Module
+from zkp_nb.methods.compiler.rewrite_expressions import Pattern
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.shown.calls import (
     METHODS,
@@ -57,6 +63,7 @@ def observing_builtins() -> dict[str, object]:
         "attribute": _attribute,
         "augment": partial(_operate, hooks.augment),
         "call": _call,
+        "comprehend": _comprehend,
         "format_field": _format_field,
         "item": _item,
         "join_strings": _join_strings,
@@ -178,6 +185,15 @@ def _item(owner: object, key: object) -> object:
     if isinstance(tables, _SummaryTables) and isinstance(key, int) and key == 1:
         note_text(value, partial(pieces_of, tables.summary))
     return value
+
+
+def _comprehend(
+    items: object, pattern: Pattern, element: Callable[..., object], *tests: Callable[..., object]
+) -> object:
+    entries = hooks.comprehend(items, pattern, element, *tests)
+    if not tests:
+        observe_comprehension(items, element, entries)
+    return entries
 
 
 def _format_field(value: object, conversion: int, spec: object) -> object:
