@@ -128,5 +128,8 @@ def test_a_source_stays_if_its_only_chart_is_left_out(tmp_path, monkeypatch):
 
 
 def test_a_histogram_that_cannot_be_left_out_is_warned_of(tmp_path):
-    (note,) = Trial(make(tmp_path, "df.pay.hist()").method).run({"staff": TENTHS})
+    trial = Trial(make(tmp_path, "df.pay.hist()").method)
+    trial.run({"staff": TENTHS})
+    assert not trial.bin_warnings(["cell_2"])
+    (note,) = trial.bin_warnings(())
     assert "`cell_2` may not be the histogram" in note

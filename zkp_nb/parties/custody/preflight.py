@@ -54,6 +54,7 @@ class Trial:
     review: Review = field(default_factory=Review, init=False)
     violations: list[Violation] = field(default_factory=list, init=False)
     _tables: Tables = field(default_factory=dict, init=False)
+    _doubts: dict[str, DoubtfulBins] = field(default_factory=dict, init=False)
     _oversized: dict[str, SetupError] = field(default_factory=dict, init=False)
 
     @sharing_work()
@@ -75,9 +76,10 @@ class Trial:
         notes: list[str] = []
         failures: dict[str, ZkpError] = {}
         for name in outputs:
-            if name in required and isinstance(doubt := reviewer.errors.get(name), DoubtfulBins):
-                notes.append(doubt.warning(name))
-                del reviewer.errors[name]
+            if isinstance(doubt := reviewer.errors.get(name), DoubtfulBins):
+                self._doubts[name] = doubt
+                if name in required:
+                    del reviewer.errors[name]
             try:
                 notes += self._check_output(name, reviewer, tables)
             except (MethodError, StatementError, OutputRuleError) as error:
@@ -98,6 +100,11 @@ class Trial:
         reviewer.errors |= failures
         self.review = reviewer.review()
         return [*dict.fromkeys(notes)]
+
+    def bin_warnings(self, left_out: Collection[str]) -> list[str]:
+        """For the doubtful histograms that are published all the same, as an earlier statement may have decided."""
+        published = narrowed(self.method, dict.fromkeys(left_out, "condition")).outputs
+        return [doubt.warning(name) for name, doubt in self._doubts.items() if name in published]
 
     def check_published(self, published: Method) -> None:
         """Raises `ZkpError` unless the results that are not left out fit the setup, and meet the rule together."""
