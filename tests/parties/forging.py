@@ -30,10 +30,11 @@ OTHER_VALUES = {
     "Layout.span": lambda _: (1, 2),
     "Layout.tasks": lambda layout: (*layout.tasks, 0),
     "Manifest.tables": lambda _: ("forged.csv",),
+    "PlanStatement.choices": lambda statement: statement.choices[1:] or (1,),
     "PlanStatement.floats": lambda _: FloatTerms(floating=False, tolerances=(("pay", 0),), margins=()),
     "PlanStatement.inputs": lambda statement: statement.outputs,
     "PlanStatement.outputs": lambda statement: statement.inputs,
-    "PlanStatement.witnesses": lambda statement: statement.witnesses * 2,
+    "PlanStatement.witnesses": lambda statement: statement.witnesses * 2 or statement.inputs,
     "PlanStatement.narrow": lambda _: (4,),
     "PlanStatement.max_proof": lambda statement: statement.max_proof - 1,
     "PlanStatement.plan": lambda statement: with_changed(statement.plan, "columns"),
@@ -47,7 +48,8 @@ OTHER_VALUES = {
     "ProofEntry.statement": lambda entry: entry.statement | {"outputs": entry.statement["inputs"]},
     "ProofEntry.type_proofs": lambda entry: (TypeProof(statement=entry.statement, proofs=entry.proofs),),
     "ProofEntry.unordered": lambda entry: entry.named()["inputs"],
-    "ReceiptFile.published_outputs": lambda file: (file.published,),
+    "ReceiptFile.published": lambda file: file.published_outputs[0],
+    "ReceiptFile.published_outputs": lambda file: file.published_outputs[::-1] or (file.published,),
     "ReceiptFile.signatures": lambda file: (
         Signature(
             index=file.inclusion.index, key=file.handovers[0].key, signature=file.handovers[0].signature
@@ -95,8 +97,14 @@ def edits_of(document):
             continue
         yield field, with_changed(document, field)
         if isinstance(value, tuple) and value and isinstance(value[0], BaseModel):
-            for path, part in edits_of(value[0]):
-                yield f"{field}.{path}", document.model_copy(update={field: (part, *value[1:])})
+            for place in range(len(value) if field == "published_outputs" else 1):
+                for path, part in edits_of(value[place]):
+                    items = (*value[:place], part, *value[place + 1 :])
+                    yield f"{field}.{path}", document.model_copy(update={field: items})
+
+
+def shares_circuit(file):
+    return file.entry.statement["parameters"].get("shares_circuit", False)
 
 
 def views_of(checked):

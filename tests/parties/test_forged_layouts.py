@@ -10,14 +10,14 @@ import pytest
 
 import zkp_nb as zkp
 from tests.parties.conftest import members_of, party, repack
-from tests.parties.forging import views_of
+from tests.parties.forging import shares_circuit, views_of
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.methods.files import FileTable, OutputFile
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.methods import committed_outputs
+from zkp_nb.methods import committed_outputs, shared_proofs
 from zkp_nb.parties import result as analyst
 from zkp_nb.proving.project import outputs
 from zkp_nb.proving.project.outputs import OutputStep
@@ -80,14 +80,16 @@ def honest(proven, finished_job, tmp_path, monkeypatch):
         yield checked
 
 
-def prove_again(monkeypatch, change):
+def prove_again(monkeypatch, change, is_shared):
     """The check of a result whose prover changes each table, given with its name, before committing it."""
+    monkeypatch.setattr(shared_proofs, "MIN_OUTPUTS", 2 if is_shared else 100)
     use_result = OutputStep.use_result
     monkeypatch.setattr(
         OutputStep, "use_result", lambda step, table: use_result(step, change(step._name, table))
     )
     checked = zkp.check_result(zkp.prove_result("staff.handover", out="forged"), "staff.agreement")
     assert all(receipt.verdict.ok for receipt in checked.trace.receipts)
+    assert {shares_circuit(receipt.file) for receipt in checked.trace.receipts} == {is_shared}
     return checked
 
 
@@ -95,7 +97,8 @@ def check_with(members):
     return zkp.check_result(repack(shutil.copy("staff.result", "forged.result"), members), "staff.agreement")
 
 
-def test_valid_proofs_of_other_arrangements(honest, monkeypatch):
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_valid_proofs_of_other_arrangements(honest, monkeypatch, is_shared):
     instantiate = committed_outputs.instantiate_outputs
 
     def other_plans(templates, tables, columns):
@@ -110,7 +113,7 @@ def test_valid_proofs_of_other_arrangements(honest, monkeypatch):
         return table[::-1] if name in ("ranked", "ranks", "hours") else table
 
     monkeypatch.setattr(committed_outputs, "instantiate_outputs", other_plans)
-    checked = prove_again(monkeypatch, rearranged)
+    checked = prove_again(monkeypatch, rearranged, is_shared)
     assert {failure.detail.split("`")[1]: failure.detail.split(". ")[1] for failure in checked.failures} == {
         "line_3": "Its columns are not in the method's order, or not in its spelling",
         "ranked": "Its rows are not in the order of their values",
@@ -140,7 +143,8 @@ def test_an_output_in_two_files_has_one_layout(honest):
     assert check_with(swapped).status == "failed"
 
 
-def test_other_column_types_show_the_same_figures(honest, monkeypatch):
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_other_column_types_show_the_same_figures(honest, monkeypatch, is_shared):
     def retyped(column):
         if pa.types.is_boolean(column.type):
             return column.cast(pa.int64())
@@ -164,7 +168,9 @@ def test_other_column_types_show_the_same_figures(honest, monkeypatch):
     with_strict_types = outputs.with_strict_types
     monkeypatch.setattr(outputs, "with_strict_types", with_other_types)
     checked = prove_again(
-        monkeypatch, lambda _, table: pa.table([*map(retyped, table.columns)], names=table.column_names)
+        monkeypatch,
+        lambda _, table: pa.table([*map(retyped, table.columns)], names=table.column_names),
+        is_shared,
     )
     assert checked.trace.published[checked.method_tables["line_4"]].values == (("true", "1.00"),)
     views = views_of(checked)
