@@ -159,7 +159,7 @@ def rows_of(table: pa.Table, query: str, *, finite: bool = False) -> list[str]:
 
 
 def compared(case: Case, result: pa.Table) -> str:
-    """How a result relates to DuckDB's. The reasons for a difference are those in docs/sql.md."""
+    """How a result relates to DuckDB's. The reasons for a difference are those in docs/specification/sql.md."""
     query = case.query
     if rows_of(result, query) == rows_of(case.expected, query):
         return "same"

@@ -26,8 +26,6 @@ NOT_GUIDES = {
     *("backups", "ceremony", "cluster", "deployment", "monitoring", "register", "server", "teams"),
     # Their commands run benchmarks and tests.
     *("benchmarks", "compatibility", "cryptographic-audit"),
-    # tests/notebook/test_huggingface.py runs its example.
-    "tables",
 }
 
 
@@ -64,8 +62,8 @@ def test_the_site_builds_and_fetches_nothing(tmp_path: Path) -> None:
         parser = Fetched()
         parser.feed(page.read_text("utf-8"))
         assert parser.found == [], page.name
-    claims = (tmp_path / "site" / "reference" / "claims.html").read_text("utf-8")
-    assert "fill_nulls" in claims
+    claims = (tmp_path / "site" / "catalogue.html").read_text("utf-8")
+    assert 'id="zkp_nb.proving.claims.columns.fill_nulls"' in claims
 
 
 def examples() -> list[tuple[str, str]]:

@@ -30,14 +30,15 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
     for source, target in PAGES.items():
         text = (ROOT / source).read_text("utf-8")
         files.append(File.generated(config, target, content=text.replace("](docs/", "](")))
-    files.append(File.generated(config, "reference/claims.md", content=_claims()))
     files.append(File.generated(config, "reference/operations.md", content=_operations()))
     files.append(File.generated(config, "check-receipts.html", content=page_html()))
     return files
 
 
 def on_page_markdown(markdown: str, *, page: Any, **_: Any) -> str:
-    """Links to the repository's root lead to the site's pages of the same content."""
+    """Completes the catalogue, and leads links to the repository's root to the site's pages of the same content."""
+    if page.file.src_uri == "catalogue.md":
+        markdown += f"\n{_claims()}"
     depth = page.file.src_uri.count("/")
     up = "../" * depth
     for source, target in {**PAGES, "README.md": "index.md"}.items():
@@ -56,8 +57,8 @@ def _tutorial(path: Path) -> str:
 def _claims() -> str:
     """A section for each claim that the package offers, so that none is missing."""
     parts = [
-        "# Claims",
-        "Claims are written as `zkp.NAME(...)`. The [catalogue](../catalogue.md) lists their proof sizes and limits.",
+        "## All claims",
+        "Claims are written as `zkp.NAME(...)`.",
         "The examples assume `import pandas as pd` and `import zkp_nb as zkp`.",
     ]
     names = (name for name in claims.__all__ if name not in claims.ALIASES)
@@ -79,7 +80,7 @@ def _operations() -> str:
     parts = [
         "# Tested examples",
         "The test suite proves each example exactly. Many more spellings work; "
-        "[Supported operations](../supported.md) has the overview, and says what happens to those that do not.",
+        "[Supported code](../supported.md) has the overview, and says what happens to those that do not.",
     ]
     for library, examples in found.items():
         rows = (f"| `{name}` | `{'; '.join(cell.splitlines())}` |" for name, cell in sorted(examples.items()))

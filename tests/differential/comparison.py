@@ -32,7 +32,8 @@ from zkp_nb.frontends.sql import plan_of
 
 class Verdict(StrEnum):
     AGREES = "one exact result, and DuckDB's"
-    # A plan uses real numbers where DuckDB rounds (docs/sql.md). The choices must still agree with each other.
+    # A plan uses real numbers where DuckDB rounds (docs/specification/sql.md).
+    # The choices must still agree with each other.
     MARGIN = "one exact result; DuckDB's rounds at a boundary, and is proven as weak"
     ROUNDING = "one exact result; DuckDB's differs, but not with numbers that floats hold exactly"
     OPTIMIZER = "one exact result, and DuckDB's only without its optimizer"
@@ -95,7 +96,7 @@ def _database(optimizes):
 
 
 def _with_null_for_undefined(query):
-    """The query with null for a division by zero and for NaN, which is how docs/sql.md defines them."""
+    """The query with null for a division by zero and for NaN, which is how docs/specification/sql.md defines them."""
     tree = sqlglot.parse_one(query, "duckdb")
     for node in reversed([*tree.find_all(exp.Add, exp.Sub, exp.Mul, exp.Div, exp.IntDiv, exp.Mod, exp.Pow)]):
         if isinstance(node, exp.Div | exp.IntDiv | exp.Mod):

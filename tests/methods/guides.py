@@ -85,8 +85,16 @@ setenv("KEY", str(zkp.public_key("payroll@example.org")))
         + TO,
     ),
     "disclosure": Guide(
-        "session.project().ledger.size == size + 1 and 'explode' in Path('out.source').read_text()",
         """
+logged = {line.index: line.sentence for line in session.project().log()}
+assert "`loans`" in logged[size] and "`patients`" in logged[size + 1], "The dry run logged something."
+assert "explode" in Path("out.source").read_text()
+assert zkp.verify("out/by_region.csv.zkp").exact
+"output rule is proven" in str(zkp.audit("checked"))
+""",
+        KEY
+        + """
+pd.DataFrame({"age": range(20), "ward": 1}).to_csv("patients.csv", index=False)
 words = pd.DataFrame({"text": ["a b", "c d"]})
 %zkp_track on
 
@@ -103,7 +111,6 @@ size = session.project().ledger.size
         SALES_FOLDER
         + "client = fixture('client'); pq.write_to_dataset(pa.table({'age': range(40)}), 'loans')",
     ),
-    "files": Guide("zkp.verify('stock.zkp').exact"),
     "integrations": Guide("zkp.trace(folder).came_from('adults', 'loans')"),
     "large-tables": Guide(
         "zkp.verify('totals.zkp').exact",
@@ -127,11 +134,6 @@ zkp.trace("receipts").came_from("model predictions", "visits").exact
 """
     ),
     "notebook": Guide("receipt.status == 'proven'"),
-    "output-rules": Guide("'output rule is proven' in str(zkp.audit('out'))"),
-    "pandas": Guide(
-        "receipt.verify().exact",
-        "sales = prices = pd.DataFrame({'shop': 1, 'units': [2, 3]}, pd.date_range('2026', periods=2))",
-    ),
     "publishing": Guide("len(zkp.verify('out/gaps.csv.zkp').published.rows) == 2", PAY_GAP),
     "receipt": Guide(
         "zkp.verify('adults.zkp', table=adults, opening='adults.opening').ok",
@@ -157,10 +159,6 @@ scored = zkp.sql(QUERY, test=test, weights=weights)
         "'Credit model' in Path('model.html').read_text('utf-8')",
         TEST_SET + "Path('policy.toml').write_text('tables.test.min_rows = 20')",
     ),
-    "safe-outputs": Guide(
-        "zkp.verify('out/by_region.csv.zkp').exact",
-        KEY + "pd.DataFrame({'age': range(20), 'ward': 1}).to_csv('patients.csv', index=False)",
-    ),
     "scripts": Guide("zkp.verify('adults.parquet.zkp').exact"),
     "signing": Guide(
         "test.zkp.prove(zkp.sum('ill')).save('sum.zkp'); 'timestamps' in Path('sum.zkp').read_text('utf-8')",
@@ -178,11 +176,12 @@ catalog = fixture("catalog")
 catalog.create_table("shop.orders", pa.table(rows).schema).append(pa.table(rows))
 """,
     ),
-    "sql": Guide("orphans.zkp.verify().exact and receipt.verify().exact"),
     "standard-methods": Guide(
         "'quartiles' in zkp.Method.read('uk-gender-pay-gap.agreement').outputs and 'categories' in method.outputs",
         KEY + TO + OWN_CACHE + "shutil.copy(ROOT / 'docs/examples/payroll.xlsx', '.')\n",
     ),
     "statistics": Guide("zkp.verify('out/table.csv.zkp').exact"),
     "tracking": Guide("%zkp_track off\ntotals.zkp.verify().exact"),
+    "supported": Guide("orphans.zkp.verify().exact and receipt.verify().exact and claimed.verify().exact"),
+    "tables": Guide("zkp.verify('stock.zkp').exact"),
 }

@@ -1,4 +1,4 @@
-"""The examples of docs/tables.md are what the package does."""
+"""The examples of docs/specification/cells.md are what the package does."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 from zkp_nb.table import ColumnType
 
-DOCS = Path(__file__).parents[2] / "docs" / "tables.md"
+DOCS = Path(__file__).parents[2] / "docs" / "specification" / "cells.md"
 TYPES = {
     "int64": ColumnType.integer(),
     "decimal(2)": ColumnType.decimal(2),

@@ -1,4 +1,4 @@
-"""Lists and records: hashed as docs/tables.md says, whatever library they come from."""
+"""Lists and records: hashed as docs/specification/cells.md says, whatever library they come from."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which levels of a pandas index are committed, and under which names (docs/tables.md).
+"""Which levels of a pandas index are committed, and under which names (docs/specification/cells.md).
 
 A frame and the file that pandas writes of it follow the same rule, so that they are the same table.
 """

@@ -1,6 +1,6 @@
 """Columns that mix kinds of values, such as numbers and "n/a": each value is hashed with a tag for its kind.
 
-The encoding is specified in docs/tables.md.
+The encoding is specified in docs/specification/cells.md.
 """
 
 from __future__ import annotations

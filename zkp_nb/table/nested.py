@@ -1,7 +1,8 @@
 """Columns of lists and records, such as tokens, messages and images: each value is hashed with all its
 contents.
 
-Equal values have equal hashes, whatever types a library keeps them in; the encoding is specified in docs/tables.md.
+Equal values have equal hashes, whatever types a library keeps them in.
+The encoding is specified in docs/specification/cells.md.
 """
 
 from __future__ import annotations

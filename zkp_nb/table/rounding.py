@@ -1,7 +1,7 @@
 """Rounds calculated floats, which are not exact decimals, to the nearest decimal with a few digits.
 
 Cells are exact, and so are the sums and quotients in proofs; a float that results from division or addition
-is not. A column's type records that it is rounded (docs/tables.md).
+is not. A column's type records that it is rounded (docs/specification/cells.md).
 """
 
 from __future__ import annotations

@@ -134,7 +134,7 @@ def _detect_layout(lines: Sequence[Sequence[str]], names: Sequence[str]) -> _Lay
 
 
 def _matches_index_names(headings: Sequence[str], names: Sequence[str]) -> bool:
-    """Whether levels with these headings are committed under these names (docs/tables.md)."""
+    """Whether levels with these headings are committed under these names (docs/specification/cells.md)."""
     return len(headings) == len(names) and all(
         name in ((heading, f"{heading}_index") if heading else ("", "index", f"level_{level}"))
         for level, (heading, name) in enumerate(zip(headings, names, strict=True))

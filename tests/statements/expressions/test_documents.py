@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -258,10 +257,14 @@ def test_stronger_statements_are_preferred() -> None:
     ]  # fmt: skip
 
 
-def test_every_kind_of_statement_is_in_the_catalogue() -> None:
+def test_every_kind_of_statement_has_its_size_in_the_specification() -> None:
+    text = (Path(__file__).parents[3] / "docs" / "specification" / "kinds.md").read_text()
+    assert [kind for kind in kinds() if text.count(f"\n| `{kind}` |") != 1] == []
+
+
+def test_every_claim_is_in_the_catalogue() -> None:
     text = (Path(__file__).parents[3] / "docs" / "catalogue.md").read_text()
-    without_weak_kinds = re.sub(r"(?ms)^\| Kind \| The prover could pick \|.*?^$", "", text)
-    assert [kind for kind in kinds() if without_weak_kinds.count(f"| `{kind}` |") != 1] == []
+    assert [name for name in claims.__all__ if name not in claims.ALIASES and f"`{name}`" not in text] == []
 
 
 @pytest.mark.parametrize("number", [2**53, -(10**5000)], ids=["54 bits", "5001 digits"])

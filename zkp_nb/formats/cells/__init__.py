@@ -1,1 +1,1 @@
-"""Column types, and values as the field elements that are committed (docs/tables.md)."""
+"""Column types, and values as the field elements that are committed (docs/specification/cells.md)."""

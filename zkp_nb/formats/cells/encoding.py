@@ -1,4 +1,4 @@
-"""Vectors of cells: field elements, float codes and string hashes; specified in docs/tables.md."""
+"""Vectors of cells: field elements, float codes and string hashes; specified in docs/specification/cells.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Packed strings: cells that hold the bytes themselves, so that a proof can read them (docs/tables.md).
+"""Packed strings: cells that hold the bytes themselves, so that a proof can read them (docs/specification/cells.md).
 
 A byte `b` is the symbol `b + 1`, which fits a byte because UTF-8 has no 0xFF. Zeros follow the last symbol.
 """

@@ -2,7 +2,7 @@
 
 A type is public and part of a dataset's record. It fixes how a value becomes an integer (the
 *cell*), which integers can occur (`interval`), and how an integer becomes a value again.
-The encoding is specified in docs/tables.md.
+The encoding is specified in docs/specification/cells.md.
 """
 
 from __future__ import annotations

@@ -254,7 +254,7 @@ def time_floor(column: str, unit: TimeUnit | Literal["month"], *, into: str | No
     """Claims that a column is a timestamp truncated to a unit: `dt.floor` or `dt.date`.
 
     Args:
-        unit: "month", "day", "hour", "minute" or "second".
+        unit: "month", "week" (from Monday), "day", "hour", "minute" or "second".
         into: the output column; by default `column` is replaced. Other columns must be unchanged.
 
     Examples:

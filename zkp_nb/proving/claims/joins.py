@@ -31,7 +31,7 @@ def left_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
     """Claims that the frame is the left join of its parent with `right`.
 
     Args:
-        right: the other frame or dataset. Its keys must be unique.
+        right: the other frame or dataset. In a left or inner join, its keys may repeat.
         on: key columns of the parent.
         right_on: key columns of `right`; by default those with the same names.
 

@@ -1,4 +1,4 @@
-"""Which constants of a plan may be public (docs/disclosure.md)."""
+"""Which constants of a plan may be public (docs/specification/public-values.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The rule that decides whether a constant or a name of one step may be public (docs/disclosure.md).
+"""The rule that decides whether a constant or a name of one step may be public (docs/specification/public-values.md).
 
 In this order, a value is: chosen by the user, a label that enough rows share, a private cell value, or an aggregate.
 What the code says can only make the decision stricter, except for its literals.
