@@ -34,11 +34,12 @@ def test_each_command_and_option_is_documented(name: str) -> None:
             assert any(name in section for name in parameter.opts), parameter.name
 
 
-@pytest.mark.parametrize("magic", ["zkp_commit", "zkp_prove", "zkp_verify", "zkp_log"])
-def test_each_magic_and_option_is_documented(magic: str) -> None:
-    text = (DOCS / "notebook.md").read_text("utf-8")
-    section = text.partition(f"### %{magic}\n")[2].partition("\n##")[0]
-    assert section
+@pytest.mark.parametrize("magic", [name for name in vars(ZkpMagics) if name.startswith("zkp_")])
+def test_each_magic_and_option_is_documented(magic: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert f"%{magic}" in (DOCS / "notebook.md").read_text("utf-8")
+    ZkpMagics(shell=None).zkp(magic.removeprefix("zkp_"))
+    explanation = capsys.readouterr().out
     for action in getattr(ZkpMagics, magic).parser._actions:
         for name in action.option_strings:
-            assert name in ("-h", "--help") or name in section
+            assert name in explanation
+            assert action.help

@@ -106,19 +106,30 @@ out.zkp.history()[-1].save("out.zkp")
 size = session.project().ledger.size
 """,
     ),
-    "distributed": Guide(
-        "statuses = [line.status for line in project.log()]; project.close(); statuses.count('proven') == 2",
-        SALES_FOLDER
-        + "client = fixture('client'); pq.write_to_dataset(pa.table({'age': range(40)}), 'loans')",
-    ),
     "integrations": Guide("zkp.trace(folder).came_from('adults', 'loans')"),
     "large-tables": Guide(
-        "zkp.verify('totals.zkp').exact",
+        """
+statuses = [line.status for line in project.log()]
+project.close()
+assert statuses.count("proven") == 2
+zkp.verify("totals.zkp").exact and zkp.verify("high.zkp").exact
+""",
         SALES_FOLDER
         + """
 pq.write_to_dataset(pa.table(rows[rows.amount >= 750_000]), "large")
 pd.DataFrame({"shop": [1, 2], "city": "Oslo"}).to_csv("shops.csv", index=False)
 pd.DataFrame({"city": ["Oslo"], "total": rows.amount.sum()}).to_parquet("totals.parquet")
+
+import deltalake
+paid = rows.assign(amount=rows.amount + 1)
+for _ in range(42):
+    deltalake.write_deltalake("payments", paid, mode="overwrite")
+paid[paid.amount >= 750_000].to_parquet("high.parquet")
+catalog = fixture("catalog")
+catalog.create_table("shop.orders", pa.table(paid).schema).append(pa.table(paid))
+
+client = fixture("client")
+pq.write_to_dataset(pa.table({"age": range(40)}), "loans")
 """,
     ),
     "ledger": Guide("KnownLogs.open().knows(ledger.key)", "setenv('ZKP_NB_PROJECT', '.zkp')" + TEST_SET),
@@ -130,11 +141,28 @@ pd.DataFrame({"city": ["Oslo"], "total": rows.amount.sum()}).to_parquet("totals.
         """
 assert "[proven]" in str(card) and "Training: Its gradient is within" in str(card)
 assert ranking.notes.unproven == ()
+assert zkp.verify("out/table.csv.zkp").exact
 zkp.trace("receipts").came_from("model predictions", "visits").exact
 """
     ),
-    "notebook": Guide("receipt.status == 'proven'"),
-    "publishing": Guide("len(zkp.verify('out/gaps.csv.zkp').published.rows) == 2", PAY_GAP),
+    "notebook": Guide(
+        """
+%zkp_track off
+assert Path("pay.result.html").exists()
+assert zkp.check_result("pay.result").trace.published
+assert receipt.status == "proven"
+assert len(zkp.verify("out/by_state.csv.zkp").published.rows) == 2
+assert len(zkp.verify("costly.parquet.zkp").published.rows) == 2
+totals.zkp.verify().exact and zkp.verify("costly.parquet.zkp").exact
+""",
+        OWN_CACHE
+        + f"""
+import nbformat
+shutil.copy(ROOT / "notebooks/staff.csv", ".")
+cell = nbformat.v4.new_code_cell({guide_blocks("notebook")[0][1]!r})
+nbformat.write(nbformat.v4.new_notebook(cells=[cell]), "pay.ipynb")
+""",
+    ),
     "receipt": Guide(
         "zkp.verify('adults.zkp', table=adults, opening='adults.opening').ok",
         LOANS
@@ -159,29 +187,14 @@ scored = zkp.sql(QUERY, test=test, weights=weights)
         "'Credit model' in Path('model.html').read_text('utf-8')",
         TEST_SET + "Path('policy.toml').write_text('tables.test.min_rows = 20')",
     ),
-    "scripts": Guide("zkp.verify('adults.parquet.zkp').exact"),
     "signing": Guide(
         "test.zkp.prove(zkp.sum('ill')).save('sum.zkp'); 'timestamps' in Path('sum.zkp').read_text('utf-8')",
         TEST_SET,
-    ),
-    "sources": Guide(
-        "zkp.verify('large.zkp').exact",
-        SALES
-        + """
-import deltalake
-for _ in range(42):
-    deltalake.write_deltalake("sales", rows, mode="overwrite")
-rows[rows.amount >= 750_000].to_parquet("large.parquet")
-catalog = fixture("catalog")
-catalog.create_table("shop.orders", pa.table(rows).schema).append(pa.table(rows))
-""",
     ),
     "standard-methods": Guide(
         "'quartiles' in zkp.Method.read('uk-gender-pay-gap.agreement').outputs and 'categories' in method.outputs",
         KEY + TO + OWN_CACHE + "shutil.copy(ROOT / 'docs/examples/payroll.xlsx', '.')\n",
     ),
-    "statistics": Guide("zkp.verify('out/table.csv.zkp').exact"),
-    "tracking": Guide("%zkp_track off\ntotals.zkp.verify().exact"),
     "supported": Guide("orphans.zkp.verify().exact and receipt.verify().exact and claimed.verify().exact"),
     "tables": Guide("zkp.verify('stock.zkp').exact"),
 }

@@ -105,6 +105,18 @@ def evaluate(
     The model stays hidden. Where the session's code shows it, the origin of the tables and the training of a linear
     model are proven too. See docs/models.md.
 
+    Features are found by name, also where LightGBM has changed `daily dose` to `daily_dose`. If one is missing or
+    ambiguous, list `features` in the order of fitting. Arrays without names are taken by position. So are the rows of a
+    Series in `label` or `by`, and the card warns if it has the index of `test` in another order.
+
+    Without `key`, two people with equal rows count as an overlap. Rows that differ only in columns that the model does
+    not read do not count, but the card warns of them. Tables that were scaled outside the model are compared unscaled,
+    since an audit refuses a comparison of computed values, so keep the unscaled ones in their variables. These
+    warnings are only on your card, and in no receipt.
+
+    A native XGBoost or LightGBM booster needs `test` as a frame. A multi-class one is scored by its most likely class.
+    A binary one is scored by the errors of its probabilities or, with `positive=1`, by its classes at 0.5.
+
     Args:
         model: a fitted classifier or regressor. Its predictions are proven if `zkp.commit_model` supports it.
         test: a pandas or polars frame, or a matrix.

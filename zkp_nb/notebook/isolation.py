@@ -4,6 +4,11 @@ Two kinds of process-wide state change under any code that calls libraries. An i
 `sys.modules`, where libraries such as scikit-learn look for it. And pandas replaces the warning filters in many
 functions, with `warnings.catch_warnings`, which is not thread-safe. numpy's error state and the decimal context belong
 to a thread already.
+
+So the thread imports only between cells, and with Run All its proofs may begin several cells late. To silence only its
+own warnings, the class of the `warnings` module is replaced with a subclass. The garbage collector runs less often
+between cells, and with the user's settings during one. Random number generators, library options, the working directory
+and signal handlers are not touched.
 """
 
 from __future__ import annotations

@@ -112,6 +112,9 @@ class ZkpMagics(Magics):
     def zkp_commit(self, line: str) -> Dataset | Datasets:
         """Commits frames, logs their records and returns the dataset of each.
 
+        The text of an expression becomes its public name, unless it has a literal, which could be private. `--scale`
+        and `--width` apply to every frame that has the column. The same content under the same name is committed once.
+
         Examples:
             >>> loans = pd.DataFrame({"age": [17, 40, 65]})
             >>> dataset = %zkp_commit loans --width age=8
@@ -160,7 +163,8 @@ class ZkpMagics(Magics):
         """Returns a receipt that proves how a frame was derived, or claims about it.
 
         `%zkp_prove adults` finds the parent and the strongest statement that holds. `%zkp_prove train test` proves a
-        split. `%zkp_prove adults mean("income")` proves a fact.
+        split. `%zkp_prove adults mean("income")` proves a fact, and a claim's arguments may be variables.
+        A split into more than six frames is stated as `folds`. Repeat `--from` for several parents.
 
         Examples:
             >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -241,7 +245,7 @@ class ZkpMagics(Magics):
 
     @no_var_expand
     @magic_arguments()
-    @argument("limit", nargs="?", type=int, default=50, help="how many entries, the newest first")
+    @argument("limit", nargs="?", type=int, default=50, help="how many of the newest entries (default: 50)")
     @line_magic
     def zkp_log(self, line: str) -> LogView:
         """Returns the newest entries of the log.
@@ -275,6 +279,9 @@ class ZkpMagics(Magics):
         """Controls tracking, which proves each cell's changes in the background, and returns its status.
 
         `wait` blocks until every step found so far is logged, including those that were deferred for their cost.
+        It covers the earlier lines of its own cell, and retries steps that failed on a full disk or an unreachable
+        server. `on` commits the existing frames, and resets the options that it is not given; `--budget inf` defers
+        nothing. `off` cancels running, pending and deferred proofs.
 
         Examples:
             >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -341,6 +348,23 @@ class ZkpMagics(Magics):
     @line_magic
     def zkp_graph(self, line: str) -> GraphView:
         """Returns the provenance graph of the project, or of one frame.
+
+        With `anywidget` installed, it updates as proofs finish, and is interactive:
+
+            Tab, arrow keys, Home, End   enter the graph, and move between frames
+            click or Enter, Escape       show a frame's columns, statements and receipt; clear the selection
+            /                            search by name, column, operation or status; Enter goes to the next match
+            +, -, Ctrl and wheel, drag   zoom and pan
+            0 or Fit                     switch between the whole graph and the selected frame
+
+        Fold hides earlier versions and intermediate tables behind a frame's last version, which shows their worst
+        status. Frames with proven facts or several children stay. A graph of more than 20 frames opens folded, and
+        JupyterLab's panel opens as a list beyond 12.
+
+        Of a long ledger, it draws the newest 500 entries and the lineage of the 80 newest datasets, so name an older
+        frame to see it. After a restart, it leaves out frames that the notebook has replaced; they stay in the log.
+        A frame that was committed under two trusted setups is drawn once, unless its origins differ: the earlier is
+        then named `NAME (other setup)`.
 
         Examples:
             >>> loans = pd.DataFrame({"age": [17, 40, 65]})

@@ -30,6 +30,14 @@ _TRIED: Final = 4
 def predicted(column: str, model: object, *, method: Method = "predict") -> Claim:
     """Claims that a column holds the predictions of a scikit-learn model. The receipt discloses the model.
 
+    Later steps that use the same model disclose it too, until the project is reopened. The claim is refused if
+    scikit-learn's predictions differ from the proven ones.
+
+    All trees together may have 40 leaves, and an ensemble must be a regression or have two classes. Train with
+    `min_samples_leaf=10`, which protects the training rows. Linear models record no counts and are not checked, so the
+    weight of a rare category can reveal something about its few rows. `GridSearchCV` and `ColumnTransformer` are
+    accepted, but only scalers may precede a linear model with more than two classes.
+
     Args:
         column: the predictions. Floats are proven within a tolerance, and decimals as rounded to their digits.
         model: a decision tree, a small forest or boosting model, or a linear model, optionally in a pipeline after
