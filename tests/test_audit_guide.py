@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 ROOT = Path(__file__).parents[1]
-GUIDE = (ROOT / "docs/cryptographic-audit.md").read_text("utf-8")
+GUIDE = (ROOT / "docs/specification/cryptographic-audit.md").read_text("utf-8")
 
 
 def test_cited_files_exist():

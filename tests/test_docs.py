@@ -23,9 +23,9 @@ PAGES = [
 ]
 NOT_GUIDES = {
     # Their commands need servers or a download. The job `backups` runs those for a local cluster.
-    *("backups", "ceremony", "cluster", "deployment", "monitoring", "register", "server", "teams"),
-    # Their commands run benchmarks and tests.
-    *("benchmarks", "compatibility", "cryptographic-audit"),
+    *("backups", "ceremony", "deployment", "register"),
+    # Its commands run benchmarks.
+    "benchmarks",
 }
 
 

@@ -25,6 +25,11 @@ def shell_blocks(page):
     return re.findall(r"^```sh\n(.*?)^```", (DOCS / page).read_text(), re.M | re.S)
 
 
+def deployment_block(words):
+    (block,) = (block for block in shell_blocks("deployment.md") if words in block)
+    return block
+
+
 def run_script(blocks, home, python=sys.executable):
     variables = {name: os.environ[name] for name in ("ZKP_NB_PROGRAMS", "PYTHONPATH") if name in os.environ}
     variables |= {"HOME": str(home), "PATH": f"{Path(python).parent}:{os.environ['PATH']}"}
@@ -33,16 +38,17 @@ def run_script(blocks, home, python=sys.executable):
 
 
 def pay_gap_on_the_cluster(*before_the_manual):
-    """The README's job, with the commands that cluster.md puts before its third step."""
+    """The README's job, with the commands that deployment.md puts before its third step."""
     prepare, agree, sign, prove, check = shell_blocks("../README.md")[2:7]
     prepare = prepare.removeprefix(". .venv/bin/activate\n").replace("mktemp -d", "mktemp -d -p ~")
-    connect = shell_blocks("cluster.md")[2]
+    connect = deployment_block("ZKP_NB_PROVER=remote")
     return [f"cd '{DOCS.parent}'", prepare, agree, sign, *before_the_manual, connect, prove, check]
 
 
 @pytest.mark.timeout(1800)  # it starts a cluster twice, beside the drill and other jobs
 def test_the_manual_restores_every_acknowledged_entry(home, capsys):
-    failover, (back_up, restore, prove_on) = shell_blocks("cluster.md")[1], shell_blocks("backups.md")[:3]
+    failover = deployment_block("zkp cluster kill primary")
+    back_up, restore, prove_on = shell_blocks("backups.md")[:3]
     too_early = "! zkp prove loans.csv --claim 'max(\"amount\")' 2> fenced.txt"
     restore = restore.replace("zkp cluster resume", f"{too_early}\nzkp cluster resume")
     script = [

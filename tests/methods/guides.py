@@ -19,6 +19,8 @@ def code_blocks(page):
 
 
 def guide_blocks(name):
+    if name == "server":  # Its other examples need a running server.
+        return [(language, code) for language, code in code_blocks("docs/server.md") if "Ledger.open" in code]
     # The job `integrations` installs Dagster, and runs its recipe.
     return [(language, code) for language, code in code_blocks(f"docs/{name}.md") if "dagster" not in code]
 
@@ -132,7 +134,7 @@ client = fixture("client")
 pq.write_to_dataset(pa.table({"age": range(40)}), "loans")
 """,
     ),
-    "ledger": Guide("KnownLogs.open().knows(ledger.key)", "setenv('ZKP_NB_PROJECT', '.zkp')" + TEST_SET),
+    "server": Guide("KnownLogs.open().knows(ledger.key)", "setenv('ZKP_NB_PROJECT', '.zkp')" + TEST_SET),
     "methods": Guide(
         "method = zkp.Method.read('pay_gap.method'); method.approvals and method.timestamps",
         PAY_GAP + KEY + OWN_CACHE + VISITS_AND_NAMES,

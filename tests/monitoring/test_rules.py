@@ -271,5 +271,5 @@ def test_a_single_node_exports_what_its_panels_ask_for(tmp_path: Path) -> None:
 
 
 def test_the_manual_lists_every_alert() -> None:
-    listed = re.findall(r"^\| `(\w+)` \| (page|ticket) \|", (ROOT / "docs/monitoring.md").read_text(), re.M)
+    listed = re.findall(r"^\| `(\w+)` \| (page|ticket) \|", (ROOT / "docs/deployment.md").read_text(), re.M)
     assert dict(listed) == {rule["alert"]: rule["labels"]["severity"] for rule in rules()}
