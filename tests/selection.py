@@ -6,7 +6,8 @@
     pytest --suite=all        every test, which is also the default with a path, `-k` or `-m`
 
 Every test is in exactly one suite. The closest marker decides: that of the case, the function, the module or the
-folder. A folder is marked by `pytestmark` in its `conftest.py`.
+folder. A folder is marked by `pytestmark` in its `conftest.py`. No marker takes a test of `tests/guards.txt` out of
+`.ci/run`.
 """
 
 from __future__ import annotations
@@ -14,6 +15,8 @@ from __future__ import annotations
 import hashlib
 from collections import defaultdict
 from collections.abc import Iterator
+from fnmatch import fnmatchcase
+from fractions import Fraction
 from functools import cache
 from pathlib import Path
 
@@ -27,6 +30,8 @@ MARKERS = {
 """`cases` lists the ids of the parametrized cases to which a marker applies."""
 
 RELEASED_DATA = "tests/compatibility/"
+
+_SHARES = {"all": "1", "none": "0"}
 
 _MISTAKE = pytest.StashKey[str]()
 
@@ -96,9 +101,36 @@ def _assign_suites(items: list[pytest.Item]) -> dict[pytest.Item, str]:
         if one_in := marker.kwargs.get("one_in"):
             sampled[item.nodeid.partition("[")[0], one_in].append(item)
     for (_, one_in), cases in sampled.items():
-        cases.sort(key=lambda case: hashlib.sha256(case.nodeid.encode()).digest())
-        suites |= dict.fromkeys(cases[: max(len(cases) // one_in, 1)], "standard")
-    return suites
+        suites |= dict.fromkeys(_sample(cases, max(len(cases) // one_in, 1)), "standard")
+    return suites | dict.fromkeys(_missing_guards(suites), "standard")
+
+
+def _sample(cases: list[pytest.Item], count: int) -> list[pytest.Item]:
+    return sorted(cases, key=lambda case: hashlib.sha256(case.nodeid.encode()).digest())[:count]
+
+
+def _missing_guards(suites: dict[pytest.Item, str]) -> Iterator[pytest.Item]:
+    """The slow cases that `.ci/run` needs to have its share of each guard."""
+    by_function = defaultdict(list)
+    for item in suites:
+        by_function[item.nodeid.partition("[")[0]].append(item)
+    for function, cases in by_function.items():
+        slow = [case for case in cases if suites[case] not in ("quick", "standard")]
+        guards = read_guards(cases[0].config.rootpath)
+        shares = (share for pattern, share in guards.items() if fnmatchcase(function, pattern))
+        if slow and (share := next(shares, 0)):
+            required = max(int(len(cases) * share), 1)
+            present = len(cases) - len(slow)
+            yield from _sample(slow, max(required - present, 0))
+
+
+@cache
+def read_guards(root: Path) -> dict[str, Fraction]:
+    """The patterns of tests/guards.txt, each with the least share of cases that `.ci/run` runs."""
+    file = root / "tests/guards.txt"
+    lines = file.read_text("utf-8").splitlines() if file.exists() else []
+    rules = (line.split() for line in lines if line and not line.startswith("#"))
+    return {f"tests/{pattern}": Fraction(_SHARES.get(share, share)) for share, pattern in rules}
 
 
 def _closest_marker(item: pytest.Item) -> pytest.Mark:

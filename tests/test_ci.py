@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import fnmatch
 import os
 import re
 import subprocess
@@ -9,6 +10,8 @@ import sys
 from pathlib import Path
 
 import pytest
+
+from tests.selection import read_guards
 
 ROOT = Path(__file__).parents[1]
 
@@ -60,6 +63,26 @@ def test_every_test_is_in_exactly_one_suite(tmp_path):
     assert [name.partition("[")[0] for name in standard] == ["kept", "cases", "cases", "unmarked"]
     assert {"slow", "cases[7]"} < set(slow)
     assert sorted(quick + standard + slow) == sorted(passed_tests(tmp_path, PROJECT, "tests"))
+
+
+@pytest.mark.parametrize(
+    ("guards", "left"),
+    [("all *::test_slow\n1/2 heavy/*", ["cases"] * 4), ("none *::test_slow\nall heavy/*", ["slow"])],
+)
+def test_a_slow_marker_leaves_guards_in_the_standard_suite(tmp_path, guards, left):
+    files = PROJECT | {"tests/guards.txt": guards}
+    slow = passed_tests(tmp_path, files, "--suite=long")
+    assert [name.partition("[")[0] for name in slow] == left
+    assert len(passed_tests(tmp_path, files, "--suite=standard")) == 10 - len(left)
+
+
+def test_no_guard_is_lost_by_a_rename():
+    functions = [
+        f"{path.relative_to(ROOT).as_posix()}::{name}"
+        for path in ROOT.glob("tests/**/test_*.py")
+        for name in re.findall(r"^(?:async )?def (test_\w+)", path.read_text("utf-8"), re.M)
+    ]
+    assert [pattern for pattern in read_guards(ROOT) if not fnmatch.filter(functions, pattern)] == []
 
 
 def test_an_imported_test_is_in_the_suite_of_the_importing_module(tmp_path):
