@@ -54,7 +54,6 @@ def test_a_table_that_is_made_from_a_model_alone():
     assert trace.came_from("result").sentence == "`result` came from `hidden` by 1 proven step."
 
 
-@pytest.mark.slow("workflows")
 def test_test_rows_that_reach_the_training_table_by_another_way(sender):  # noqa: F811
     sender.shell.set(again=PATIENTS.iloc[::-1].reset_index(drop=True))
     sender.run(
@@ -69,7 +68,6 @@ def test_test_rows_that_reach_the_training_table_by_another_way(sender):  # noqa
     assert "It also depends on `again`" in sender.failures(source="adults", train="with_copy")
 
 
-@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize(("key", "options"), [("'age'", "shuffle=False"), ("'ill'", "random_state=7")])
 def test_chosen_splits_accepts_a_split_of_rows_in_any_order(sender, key, options):  # noqa: F811
     sender.run(

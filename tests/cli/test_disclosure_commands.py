@@ -58,7 +58,6 @@ def test_a_dry_run_without_code(src, capsys):
         assert not [*project.folder.glob("dry-run*")]
 
 
-@pytest.mark.slow("workflows")
 def test_a_script_and_its_revealed_source(src, capsys, tmp_path):
     (tmp_path / "script.py").write_text(SCRIPT)
     subprocess.run([sys.executable, "-m", "zkp_nb.cli", "run", "script.py"], capture_output=True, check=False)

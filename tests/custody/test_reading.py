@@ -159,7 +159,6 @@ def test_the_self_check_finds_a_changed_source(route):
         route.make(code, csv(header=False), check=True)
 
 
-@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(("signed", "agreed"), [(None, CODED), (PLAIN, CODED), (CODED, PLAIN)])
 def test_another_reading_is_refused(route, signed, agreed):
     other = route.make(signed or PLAIN, csv())

@@ -122,7 +122,6 @@ def test_any_cut_or_added_byte_is_refused(receipt: bytes, data: st.DataObject) -
             verified(altered)
 
 
-@pytest.mark.slow("workflows")
 @settings(deadline=None, max_examples=200)
 @given(st.binary(max_size=200) | st.text(max_size=200).map(str.encode))
 def test_anything_else_is_refused(content: bytes) -> None:

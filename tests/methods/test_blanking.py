@@ -79,7 +79,6 @@ def test_a_further_cell_is_blank_only_if_the_total_would_reveal_a_small_one(with
     assert blank_labels(method, *sizes) == [expected, ""]
 
 
-@pytest.mark.slow("methods")
 def test_the_figures_and_the_pattern_of_blanks_determine_no_count_below_the_threshold():
     method = make(COUNTS, TOTAL, rule="threshold=3,blank")
     assert method.version == 4

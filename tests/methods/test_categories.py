@@ -60,7 +60,6 @@ def test_a_rare_category_that_the_output_lacks_is_not_disclosed(analyst):
     assert "Secret" not in str(error.value)
 
 
-@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("stated", ["FM", "FMXY", "FMY"])
 def test_other_categories_than_those_in_the_data_have_no_proof(analyst, prove_plan, stated):
     template = analyst.method("out = pd.crosstab(staff.team, staff.sex)").outputs["out"]

@@ -49,7 +49,6 @@ def failures(method, **policy):
     return " ".join(finding.detail for finding in zkp.audit("out", LENIENT | policy, method=method).failures)
 
 
-@pytest.mark.slow("methods")
 def test_the_rule_needs_no_flag_or_policy():
     write_staff(6, 5)
     method = agree(COUNTS + TOTAL, BOTH, rule="acro")
@@ -103,7 +102,6 @@ def test_make_accepts(code):
     assert agree(code, rule="acro").rule == OutputRule(9, dominance=90)
 
 
-@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("code", "reason"),
     [

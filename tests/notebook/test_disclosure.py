@@ -179,7 +179,6 @@ def test_real_receipts(patients, case):
     assert not re.search(ALWAYS_PRIVATE, whole_log())
 
 
-@pytest.mark.slow("workflows")
 def test_tracking(notebook):
     notebook.run("%zkp_track on")
     try:

@@ -74,7 +74,6 @@ def dry_run(notebook, code):
     return notebook.run("out.zkp.prove(dry_run=True)")
 
 
-@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(("code", "constant"), TRANSLATED.values(), ids=TRANSLATED)
 def test_what_a_translation_makes_is_public(stays, code, constant):
     disclosed = dry_run(stays, code)
@@ -121,7 +120,6 @@ print(zkp.sql("SELECT upper(zone) AS z FROM t").zkp.prove(dry_run=True).steps)
 """
 
 
-@pytest.mark.slow("workflows")
 def test_headers_in_a_plain_script(tmp_path, monkeypatch):
     monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
     (tmp_path / "script.py").write_text(SCRIPT)
@@ -135,7 +133,6 @@ def test_headers_in_a_plain_script(tmp_path, monkeypatch):
     assert steps == "('plan',)"
 
 
-@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(
     "bands",
     [

@@ -43,7 +43,6 @@ def negated(content, index):
     return with_point(content, index, bytes([point[0] ^ 0x40]) + point[1:])
 
 
-@pytest.mark.slow("methods")
 def test_malformed_bases_are_refused_before_anything_is_committed(job, empty_cache, small_ceremony):
     agreement = zkp.agree(
         "total.py", by="Union", custodians=job.key, setup=small_ceremony, rows=9, check=False, out="small"
@@ -89,7 +88,6 @@ def test_an_agreement_with_a_whole_ceremony_takes_further_contributions(job, emp
     assert approved.method.setup.contributors == ("Employer", "Union", "Council")
 
 
-@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize("kind", ["powers", "bases"])
 def test_a_file_is_checked_again_only_if_it_or_its_points_change(
     empty_cache, small_ceremony, kind, monkeypatch

@@ -34,7 +34,6 @@ def test_a_second_table_must_be_called_a_correction(job):
     assert again.statements[0].reason == "A late rise"
 
 
-@pytest.mark.slow("methods")
 def test_the_custodian_is_warned_that_two_results_can_be_compared(job):
     warning = "can reveal those people's values"
     assert warning not in " ".join(job.handover.notes)
@@ -46,7 +45,6 @@ def test_the_custodian_is_warned_that_two_results_can_be_compared(job):
         )
 
 
-@pytest.mark.slow("methods")
 def test_the_same_table_or_other_terms_need_no_correction(job):
     assert zkp.make_handover(PAYROLL, job.agreement).statements == job.handover.statements
     assert not zkp.make_handover(RAISED, job.agreement, organisation="Branch").statements[0].reason
@@ -76,7 +74,6 @@ def test_a_mistyped_id_does_not_blame_the_result(job):
             zkp.check_result(job.result, wrong)
 
 
-@pytest.mark.slow("methods")
 def test_the_approver_supplies_the_keys_and_the_verdict_names_the_one_that_signed(job):
     with party("analyst"):
         own = zkp.create_key("payroll@example.org")

@@ -146,7 +146,6 @@ def test_a_prover_changes_all_free_fields(honest, is_shared):
     assert zkp.check_result([report.path], "total.agreement").status == "confirmed"
 
 
-@pytest.mark.slow("methods")
 @pytest.mark.parametrize("model", MAKERS, ids=lambda model: model.__name__)
 def test_each_field_that_a_prover_fills(model, honest, is_shared):
     accepted = set()

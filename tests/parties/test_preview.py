@@ -36,7 +36,6 @@ def test_a_dry_run_names_small_figures_and_signs_nothing(job):
     assert custodian_files() == before
 
 
-@pytest.mark.slow("methods")
 def test_an_accepted_finding_reaches_the_reader_without_its_cells(job, capsys):
     Path("payroll.csv").write_text("name,sex,pay,team\nAda,F,31,a\nBo,M,29,b\nTotal of Secret,M,60,\n")
     before = custodian_files()

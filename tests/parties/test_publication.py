@@ -75,7 +75,6 @@ def test_only_the_reviewed_figures_reach_a_reader(publication):
     assert str(publication.notebook.parent).encode() not in content
 
 
-@pytest.mark.slow("methods")
 def test_readers_learn_of_the_accepted_findings_on_a_file(tmp_path):
     pd.DataFrame({"sex": ["F", "M"] * 30 + ["f "], "pay": range(61)}).to_csv("staff.csv", index=False)
     published = publish(prepare(run_notebook(tmp_path, CELLS[:3])))

@@ -75,7 +75,6 @@ def test_a_short_check_says_all_that_did_not_pass(job, printed):
     assert "Next: do not use these figures" in failed
 
 
-@pytest.mark.slow("methods")
 def test_prove_names_unread_columns_and_warns_even_if_quiet(job, printed):
     short = printed("prove payroll.handover")
     assert re.search("`payroll` has 4 rows.*`name`", short)
@@ -106,7 +105,6 @@ def test_agree_warns_of_missing_terms_and_keeps_conventions_for_details(agree):
         assert convention not in short
 
 
-@pytest.mark.slow("methods")
 def test_agree_lists_a_withheld_result_once(agree):
     Path("shown.py").write_text(
         "import pandas as pd\nstaff = pd.read_csv('payroll.csv')\nprint(staff)\nprint(len(staff))\n"

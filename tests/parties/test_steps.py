@@ -82,7 +82,6 @@ def test_nothing_in_a_file_confirms_its_setup(job, capsys):
             zkp.check_result(job.result, job.result)
 
 
-@pytest.mark.slow("methods")
 def test_approving_a_proposal_takes_its_setup_from_its_author(job):
     with party("council"):
         approved = zkp.agree(job.agreement, by="Council", custodians=job.key, out="approved")
@@ -181,7 +180,6 @@ def test_two_custodians_with_a_pattern_a_file_and_a_frame(job):
     assert table.rows == (("F", "13"), ("M", "6"))
 
 
-@pytest.mark.slow("methods")
 def test_an_agreement_with_a_rule_pads_its_source_and_proves_the_rule(job):
     counts = (
         'n = payroll.groupby("sex").size().reset_index(name="n")\nn[n.n > 10].to_csv("n.csv", index=False)'

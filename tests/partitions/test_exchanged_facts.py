@@ -122,7 +122,6 @@ def test_an_empty_table_is_refused(dry):
         dry.prove(in_partitions(T, 4), [zkp.disjoint(T.slice(0, 0))])
 
 
-@pytest.mark.slow("circuits")
 def test_the_parts_do_not_depend_on_the_values(dry):
     def shape(values):
         t = dry.commit(in_partitions(pa.table({"x": values, "y": [True, False] * 45}), 30), f"t{values[1]}")
@@ -206,7 +205,6 @@ def test_forged_keys_have_no_proof(held, lie, kind):
         t.prove(zkp.in_key("id", u) if kind == "in_key" else zkp.disjoint_keys(u, "id", "late"))
 
 
-@pytest.mark.slow("circuits")
 def test_forged_buckets_cannot_keep_a_shared_key_apart(held, lie, monkeypatch):
     _, t, u = held
     monkeypatch.setattr(
@@ -216,7 +214,6 @@ def test_forged_buckets_cannot_keep_a_shared_key_apart(held, lie, monkeypatch):
         t.prove(zkp.disjoint_keys(u, "id", "late"))
 
 
-@pytest.mark.slow("circuits")
 def test_forged_ranks_have_no_proof(held, lie):
     lie(lambda totals: [*totals[:2], totals[2] + 5, 0])
     with pytest.raises(StatementFalse, match=UNSATISFIED):

@@ -146,7 +146,6 @@ def substituted(request, project):
     return both.to_bytes(), sales.id, project.dataset(few).id
 
 
-@pytest.mark.slow("circuits", one_in=4)
 @pytest.mark.parametrize("name", ["sales", "SaLeS", "\N{LATIN SMALL LETTER LONG S}ales"])
 def test_a_pin_applies_to_the_table_that_the_query_reads(substituted, name):
     file, whole, part = substituted

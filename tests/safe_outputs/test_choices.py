@@ -98,7 +98,6 @@ def public_part(prover, output):
     return evaluation.fields, shapes, evaluation.deviations
 
 
-@pytest.mark.slow("circuits", one_in=4)
 @pytest.mark.parametrize(
     ("name", "strings"),
     [*((name, "packed") for name in QUERIES), ("suppression", "hashed"), ("join", "hashed")],
@@ -134,7 +133,6 @@ def test_a_receipt_lists_only_deviations(project, outlier, count):
     assert ["largest magnitude of dose" in line for line in receipt.disclosed.properties] == [True] * count
 
 
-@pytest.mark.slow("circuits")
 def test_a_deviation_is_logged_only_once_it_is_accepted(analyst):  # noqa: F811
     zkp.set_disclosure(outputs_only=True)
     code = "out = staff.merge(staff[['grade']], on='grade').groupby('sex').size().reset_index(name='n')"

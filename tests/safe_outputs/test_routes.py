@@ -108,7 +108,6 @@ def test_a_query_does_not_see_the_marker(analyst):
     assert zkp.verify(analyst.publish(f"out = zkp.sql({query!r})"), query=query)
 
 
-@pytest.mark.slow("circuits")
 def test_a_query_joins_two_padded_tables(tmp_path):
     query = "select * from a join b on k=j"
     (tmp_path / "q.sql").write_text(query)
@@ -122,7 +121,6 @@ def test_a_query_joins_two_padded_tables(tmp_path):
     assert zkp.audit(receipt, LENIENT | {"tables": {"q": {"from": ["a", "b"]}}}).ok
 
 
-@pytest.mark.slow("circuits")
 def test_a_padded_handover(notebook, tmp_path, monkeypatch):
     exact = sign(tmp_path / "exact" / "staff.csv", STAFF)
     monkeypatch.setenv("ZKP_NB_OUTPUTS_ONLY", "1")
@@ -152,7 +150,6 @@ def test_a_padded_handover(notebook, tmp_path, monkeypatch):
     assert logged() == {"staff": 256, "out": 2}
 
 
-@pytest.mark.slow("methods")
 def test_a_script_sets_it_itself(tmp_path):
     staff_table().to_csv(tmp_path / "staff.csv", index=False)
     (tmp_path / "job.py").write_text(

@@ -76,7 +76,6 @@ def test_a_file_has_no_free_choice(publish):
         assert failures("opensafely") == ["file"]
 
 
-@pytest.mark.slow("circuits")
 def test_a_mean_of_floats_passes(publish):
     publish(IDIOMS["mean"], "opensafely,dominance=90", staff=STAFF.assign(pay=STAFF["pay"] / 7))
     assert failures("opensafely") == []
@@ -93,7 +92,6 @@ def test_the_checks_do_not_disclose_a_magnitude(publish):
         publish(code, staff=staff)
 
 
-@pytest.mark.slow("circuits")
 def test_the_reader_sees_and_requires_the_rule(analyst, publish, capsys):  # noqa: F811
     method = analyst.method(SIZES + MASK + ROUND)
     publish(SIZES + MASK + ROUND, method=method)
@@ -128,7 +126,6 @@ def test_a_violation_logs_nothing_and_names_no_value(publish):
     assert failures("opensafely") == ["output"]
 
 
-@pytest.mark.slow("circuits")
 def test_a_query_from_the_command_line(tmp_path):
     STAFF.to_csv(tmp_path / "staff.csv", index=False)
     query = (

@@ -299,7 +299,6 @@ def test_a_restore_falls_back_from_a_damaged_snapshot(data, tmp_path, monkeypatc
     assert output.out.count(": 1 entries") == 2
 
 
-@pytest.mark.slow("server")
 def test_encrypted_snapshots_need_their_passphrase(data, tmp_path, monkeypatch, capsys):
     monkeypatch.setenv("BACKUP_PASSPHRASE", PASSPHRASE)
     _, newer = two_snapshots(data)

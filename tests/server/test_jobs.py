@@ -171,7 +171,6 @@ async def test_a_job_is_its_owners_and_is_made_once(app: FastAPI) -> None:
         assert len((await client.get("/api/v1/jobs")).json()["jobs"]) == 1
 
 
-@pytest.mark.slow("server", one_in=4)
 @pytest.mark.anyio
 @pytest.mark.parametrize("when", ["waiting", "running", "queued"])
 async def test_cancelling_deletes_the_data(app: FastAPI, gate: Gate, when: str) -> None:

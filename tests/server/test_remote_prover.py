@@ -209,7 +209,6 @@ def test_the_caller_can_stop_it(app: FastAPI, url: str, prover: RemoteProver) ->
     assert left_behind(app.state.node.settings.server.data_folder) == []
 
 
-@pytest.mark.slow("server")
 def test_a_server_that_lies_is_not_believed(prover: RemoteProver, gate: Gate) -> None:
     gate.opened.set()
     task = task_of(prover, claims.mean("age"), "a ledger")

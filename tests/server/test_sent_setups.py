@@ -71,7 +71,6 @@ def test_old_and_surplus_setups_are_dropped_and_sent_again(app, setups, monkeypa
         assert times_sent(first) == 3
 
 
-@pytest.mark.slow("server")
 def test_malformed_bases_are_not_kept(app, setups, tmp_path):
     file = tmp_path / "first"
     honest = file.read_bytes()

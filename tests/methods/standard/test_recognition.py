@@ -61,7 +61,6 @@ def test_a_changed_script_gets_a_new_edition():
     )
 
 
-@pytest.mark.slow("methods")
 def test_a_new_edition_leaves_the_earlier_one_recognised(tmp_path, monkeypatch):
     earlier = standard_method(UK)
     compile_edition = runpy.run_path(Path(__file__).parents[3] / "scripts/standard_editions.py")[

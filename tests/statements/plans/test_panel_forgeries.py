@@ -29,14 +29,12 @@ from zkp_nb.verification.verifiers import verify_all
 DATA = panel("x1 f1 f2", 24)
 
 
-@pytest.mark.slow("circuits")
 def test_both_verifiers_accept_effects_with_instruments(monkeypatch):
     data = panel("e1 z1 f1 f2 w", 24)
     plan = plan_for(data, covariance="cluster")
     verify_all(*proven(plan, circuit_with_output(plan, data), monkeypatch), verifier="both")
 
 
-@pytest.mark.slow("circuits")
 def test_both_verifiers_reject_forged_moments_of_clusters(monkeypatch):
     honest, excess = matrices.cross_products, np.array([[-1 << 150, 0], [0, 0]], object)
 

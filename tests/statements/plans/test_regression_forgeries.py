@@ -131,7 +131,6 @@ def test_a_small_gradient_under_separation_is_refused(slope, monkeypatch):
         Forger(plan_of("logit", features=(X,)), pd.DataFrame({"x": [-1, 1, 1], "y": [0, 1, 1]}))
 
 
-@pytest.mark.slow("circuits")
 def test_every_witness_column_but_the_solution_is_determined():
     plan = plan_of(covariance="HC1", quantities=QUANTITIES[:2])
     honest = Forger(plan)
