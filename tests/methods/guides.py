@@ -59,28 +59,30 @@ visits.groupby(visits["name"].str[:1]).size().rename("n").to_csv("initials.csv")
 
 GUIDES = {
     "audit": Guide(
-        "audit.status == 'confirmed'",
-        "shutil.copytree(fixture('pay_gap') / 'union', '.', dirs_exist_ok=True)",
+        """
+assert audit.status == "confirmed" and "13.6" in Path("confirmed.ipynb").read_text("utf-8")
+assert zkp.verify("adults.zkp", table=adults, opening="adults.opening").ok
+assert "Credit model" in Path("model.html").read_text("utf-8")
+test.zkp.prove(zkp.sum("ill")).save("sum.zkp")
+"timestamps" in Path("sum.zkp").read_text("utf-8")
+""",
+        "shutil.copytree(fixture('pay_gap') / 'union', '.', dirs_exist_ok=True)"
+        + LOANS
+        + TEST_SET
+        + """
+receipt = adults.zkp.prove(zkp.filter("age >= 18"), parents=loans)
+scored = pd.DataFrame({"label": [0, 1] * 10, "predicted": [0, 1, 1, 1] * 5, "income": range(20)})
+scored.zkp.prove(zkp.confusion("label", "predicted"), zkp.mean("income")).save("model.zkp")
+""",
     ),
     "catalogue": Guide("adults.zkp.verify().exact", LOANS),
     "reference/commands": Guide("'119.5' in str(zkp.trace('.'))", LOANS),
-    "confirmed-notebooks": Guide(
-        "'60.0%' in Path('confirmed.ipynb').read_text()",
-        OWN_CACHE
-        + KEY
-        + """
-shutil.copy(ROOT / "zkp_nb/cli/punctuality.ipynb", ".")
-flights = {"carrier": "UA", "origin": ["EWR", "JFK"] * 300, "dep_delay": [0, 5, 20, 30, 40] * 120}
-pd.DataFrame(flights).to_csv("departures.csv", index=False)
-""",
-    ),
     "custodians": Guide(
         "len(list(Path('slips').glob('*.slip'))) == 60",
         OWN_CACHE
         + """
 shutil.copytree(fixture("pay_gap") / "provider", ".", dirs_exist_ok=True)
 Path("payroll.handover").unlink()
-shutil.copy(fixture("pay_gap") / "union/pay_gap.result", ".")
 setenv("ZKP_NB_PROJECT", ".zkp")
 setenv("KEY", str(zkp.public_key("payroll@example.org")))
 """
@@ -136,8 +138,20 @@ pq.write_to_dataset(pa.table({"age": range(40)}), "loans")
     ),
     "server": Guide("KnownLogs.open().knows(ledger.key)", "setenv('ZKP_NB_PROJECT', '.zkp')" + TEST_SET),
     "methods": Guide(
-        "method = zkp.Method.read('pay_gap.method'); method.approvals and method.timestamps",
-        PAY_GAP + KEY + OWN_CACHE + VISITS_AND_NAMES,
+        """
+assert "60.0%" in Path("confirmed.ipynb").read_text("utf-8")
+method = zkp.Method.read("pay_gap.method")
+method.approvals and method.timestamps
+""",
+        PAY_GAP
+        + KEY
+        + OWN_CACHE
+        + VISITS_AND_NAMES
+        + """
+shutil.copy(ROOT / "zkp_nb/cli/punctuality.ipynb", ".")
+flights = {"carrier": "UA", "origin": ["EWR", "JFK"] * 300, "dep_delay": [0, 5, 20, 30, 40] * 120}
+pd.DataFrame(flights).to_csv("departures.csv", index=False)
+""",
     ),
     "models": Guide(
         """
@@ -165,15 +179,6 @@ cell = nbformat.v4.new_code_cell({guide_blocks("notebook")[0][1]!r})
 nbformat.write(nbformat.v4.new_notebook(cells=[cell]), "pay.ipynb")
 """,
     ),
-    "receipt": Guide(
-        "zkp.verify('adults.zkp', table=adults, opening='adults.opening').ok",
-        LOANS
-        + """
-receipt = adults.zkp.prove(zkp.filter("age >= 18"))
-test = pd.DataFrame({"label": [0, 1] * 10, "predicted": [0, 1, 1, 1] * 5, "income": range(20)})
-test.zkp.prove(zkp.confusion("label", "predicted"), zkp.mean("income")).save("model.zkp")
-""",
-    ),
     "reference/policy": Guide(
         "scored.zkp.verify().exact and 'min_rows = 20' in Path('policy.toml').read_text()",
         TEST_SET
@@ -184,14 +189,6 @@ train, weights = pd.DataFrame({"patient": range(20, 40)}), pd.DataFrame({"cutoff
 QUERY = "SELECT ill, CASE WHEN income > cutoff THEN 1 ELSE 0 END AS guess FROM test CROSS JOIN weights"
 scored = zkp.sql(QUERY, test=test, weights=weights)
 """,
-    ),
-    "report": Guide(
-        "'Credit model' in Path('model.html').read_text('utf-8')",
-        TEST_SET + "Path('policy.toml').write_text('tables.test.min_rows = 20')",
-    ),
-    "signing": Guide(
-        "test.zkp.prove(zkp.sum('ill')).save('sum.zkp'); 'timestamps' in Path('sum.zkp').read_text('utf-8')",
-        TEST_SET,
     ),
     "standard-methods": Guide(
         "'quartiles' in zkp.Method.read('uk-gender-pay-gap.agreement').outputs and 'categories' in method.outputs",

@@ -1,4 +1,4 @@
-"""The values of a table, as a receipt holds them (docs/receipt.md, "Published values")."""
+"""The values of a table, as a receipt holds them (docs/specification/receipts.md, "Published values")."""
 
 from __future__ import annotations
 

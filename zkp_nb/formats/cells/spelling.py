@@ -1,4 +1,4 @@
-"""Cells as text, exactly and without data libraries (docs/receipt.md, "Published values")."""
+"""Cells as text, exactly and without data libraries (docs/specification/receipts.md, "Published values")."""
 
 from __future__ import annotations
 
