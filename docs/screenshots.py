@@ -107,7 +107,8 @@ def take_notebook(browser: Browser) -> None:
     """Runs the README's first cell in JupyterLab, beside the graph panel."""
     readme = (IMAGES.parents[1] / "README.md").read_text("utf-8")
     code = re.findall(r"```python\n(.*?)\n```", readme, re.DOTALL)[0]
-    with run_in_lab(browser, [code], height=760) as view:
+    shutil.copy(TUTORIAL.with_name("staff.csv"), ".")
+    with run_in_lab(browser, [code], height=760, name="staff.ipynb") as view:
         view.get_by_text("Checked just now").nth(1).wait_for()
         run_command(view, "zkp-nb:show-graph")
         view.locator("#zkp-nb-graph .zkp-node", has_text="counts").first.wait_for()

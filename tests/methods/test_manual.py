@@ -82,6 +82,7 @@ def pay_gap(tmp_path_factory):
 
 
 def test_the_first_cell_of_the_readme_gives_a_proof(notebook):
+    shutil.copy(ROOT / "notebooks/staff.csv", ".")
     receipt = notebook.run(code_blocks("README.md")[0][1])
     assert receipt.verify().status == "proven"
     notebook.run('counts.zkp.publish("counts.csv")')
@@ -100,15 +101,14 @@ def test_the_pay_gap_passes_its_audit_until_it_is_edited(pay_gap, tmp_path, monk
 
 
 @pytest.mark.quick
-def test_the_four_steps_print_few_lines_and_the_readme_quotes_them(pay_gap):
+def test_the_four_steps_print_few_lines_and_the_readme_quotes_the_verdict(pay_gap):
     _, agreed, *others = (pay_gap / "printed.txt").read_text("utf-8").split(f"{NEXT_STEP}\n")
     assert len(beside_method(agreed)) <= MAX_LINES
     after_method = others[0][others[0].index("The method reads") :]
     assert [len(beside_figures(text)) <= MAX_LINES for text in (after_method, *others[1:])] == [True] * 3
-    quotes = re.findall(r"```text\n(.*?)```", (ROOT / "README.md").read_text("utf-8"), re.DOTALL)
-    for quote, text in zip(quotes[:4], [agreed, *others], strict=True):
-        for fragment in re.split(r"\n|\S*\.\.\.|agreed-\S+", quote):
-            assert fragment in text
+    (quote,) = re.findall(r"```text\n(.*?)```", (ROOT / "README.md").read_text("utf-8"), re.DOTALL)
+    for fragment in re.split(r"\n|\.\.\.", quote):
+        assert fragment in others[-1]
 
 
 @pytest.mark.slow("methods")
