@@ -50,10 +50,7 @@ validation:
   anchors: warn
 nav:
   - Home: index.md
-  - Check a result: check-receipts.html
-  - Concepts:
-      - How it works: how-it-works.md
-      - Glossary: glossary.md
+  - Check in your browser: check-receipts.html
   - Tutorials:
       - tutorials/00-confirm-your-notebook.md
       - tutorials/01-first-proof.md
@@ -67,58 +64,37 @@ nav:
       - tutorials/09-from-data-to-audit.md
       - tutorials/10-a-pay-gap.md
       - tutorials/11-a-confirmed-notebook.md
-  - Publishing a number:
-      - Statistics: statistics.md
-      - Methods: methods.md
-      - Confirmed notebooks: confirmed-notebooks.md
-      - Standard methods: standard-methods.md
-      - Published values: publishing.md
-      - Output rules: output-rules.md
-      - Custodians: custodians.md
-      - The register: register.md
-      - Safe outputs: safe-outputs.md
-  - Guides:
-      - Notebooks: notebook.md
-      - Tracking: tracking.md
-      - pandas and numpy: pandas.md
-      - Scripts: scripts.md
-      - SQL: sql.md
-      - Reading files: files.md
-      - Models: models.md
-      - Distributed proving: distributed.md
-      - Integrations: integrations.md
-      - JupyterLab: jupyterlab.md
-      - Trusted setup: ceremony.md
-  - What a receipt discloses: disclosure.md
-  - For auditors:
-      - Checking a result: audit.md
-      - report.md
-      - signing.md
-      - Receipts: receipt.md
-      - The ledger: ledger.md
-      - Security: security.md
-      - Cryptographic audit: cryptographic-audit.md
+  - Your own work:
+      - notebook.md
+      - models.md
+      - disclosure.md
+      - large-tables.md
+      - integrations.md
+  - With other parties:
+      - methods.md
+      - standard-methods.md
+      - custodians.md
+      - audit.md
+      - register.md
+      - ceremony.md
+  - Operate:
+      - server.md
+      - deployment.md
+      - backups.md
   - Reference:
-      - Supported operations: supported.md
-      - Statement catalogue: catalogue.md
-      - Claims: reference/claims.md
-      - Tested examples: reference/operations.md
-      - Tables and types: tables.md
-      - Large tables: large-tables.md
-      - Object stores, Delta and Iceberg: sources.md
-      - reference/audit-checks.md
+      - supported.md
+      - reference/operations.md
+      - tables.md
       - reference/policy.md
-      - Python API: reference/python.md
-      - Command line: reference/commands.md
-  - Deployment:
-      - Server: server.md
-      - Teams: teams.md
-      - Containers: deployment.md
-      - Cluster: cluster.md
-      - Monitoring: monitoring.md
-      - Backups: backups.md
-  - Performance: benchmarks.md
-  - Specification:
+      - benchmarks.md
+      - compatibility.md
+      - reference/commands.md
+      - catalogue.md
+      - reference/python.md
+      - security.md
+  - Specification of the proofs:
+      - specification/terms.md
+      - specification/cryptographic-audit.md
       - specification/argument.md
       - specification/encodings.md
       - specification/programs.md
@@ -154,7 +130,27 @@ nav:
       - specification/openings.md
       - specification/ceremonies.md
       - specification/soundness.md
-      - Compatibility: compatibility.md
+      - specification/kinds.md
+      - specification/public-values.md
+  - Specification of formats and tools:
+      - specification/versions.md
+      - specification/cells.md
+      - specification/receipts.md
+      - specification/log.md
+      - specification/audits.md
+      - specification/compiler.md
+      - specification/standard-methods.md
+      - specification/views.md
+      - specification/published-files.md
+      - specification/recorded-steps.md
+      - specification/sql.md
+      - specification/file-formats.md
+      - specification/table-formats.md
+      - specification/exports.md
+      - specification/workers.md
+      - specification/http-api.md
+      - specification/stack.md
+      - specification/telemetry.md
   - Retired specification:
       - specification/retired/index.md
       - specification/retired/columns.md

@@ -1,4 +1,4 @@
-# Three machines with Debian 13. Copy this file, put in your addresses; docs/cluster.md goes on from there.
+# Three machines with Debian 13. Copy this file, put in your addresses; docs/deployment.md goes on from there.
 ledger:
   hosts:
     ledger-1: {address: 10.0.0.1}   # on which the machines reach each other; IPv4

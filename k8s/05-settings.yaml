@@ -8,7 +8,7 @@ data:
   shipped.toml: |
     # Settings of a production node. Every key is here with its default, except where a comment says otherwise.
     # The environment wins: ZKP_LEDGER_<SECTION>__<KEY>, and the named variables in docs/server.md.
-    # What a node behind a proxy or in a cluster needs besides has no default and is a comment here; see docs/cluster.md.
+    # What a node behind a proxy or in a cluster needs besides has no default and is a comment here; see docs/deployment.md.
     # Secrets come from the environment alone: JWT_SECRET, and with PostgreSQL DB_PASSWORD.
     # On Kubernetes, apply your edits with `./deploy.sh kubernetes`: `kubectl apply -f k8s/` has only the shipped copy.
 

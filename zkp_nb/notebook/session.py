@@ -175,7 +175,7 @@ def set_disclosure(
         publish: "code" logs the full source of asserted steps; "values" allows private cell values in statements and
             names; "rows" leaves sources unpadded under `outputs_only`, and "properties" accepts the properties of
             the data that a proof cannot withhold there; "class-sizes" makes stratified splits exact.
-        outputs_only: log only padded sources and whole outputs; see docs/safe-outputs.md. By default it stays as it is.
+        outputs_only: log only padded sources and whole outputs; see docs/disclosure.md. By default it stays as it is.
 
     Examples:
         >>> zkp.set_disclosure(label_rows=50).label_rows

@@ -1,4 +1,4 @@
-//! Encodes strings and bytes as cells: two slices of their SHA-256 digest (docs/tables.md, "Text and bytes").
+//! Encodes strings and bytes as cells: two slices of their SHA-256 digest (docs/specification/cells.md, "Text and bytes").
 
 use crate::sha256::{digests, Message};
 use crate::{PIECE, WIDE};

@@ -32,7 +32,7 @@ class Policy:
         publish: "code" logs the full source of asserted steps. "values" lets private cell values appear in
             statements and names. "rows" leaves sources unpadded under `outputs_only`, and "properties" accepts
             the properties of the data that a proof cannot withhold there. "class-sizes" makes stratified splits exact.
-        outputs_only: only sources and outputs are logged; see docs/safe-outputs.md.
+        outputs_only: only sources and outputs are logged; see docs/disclosure.md#safe-outputs.
 
     Raises:
         ZkpError: a setting is not valid.

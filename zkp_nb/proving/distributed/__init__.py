@@ -1,4 +1,4 @@
-"""Proving on the workers of a Dask cluster; see docs/distributed.md."""
+"""Proving on the workers of a Dask cluster; see docs/large-tables.md#distributed-proving."""
 
 from zkp_nb.errors import SetupError
 

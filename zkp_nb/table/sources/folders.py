@@ -1,4 +1,4 @@
-"""Which files of a folder belong to its table, by the markers that writers leave (docs/sources.md)."""
+"""Which files of a folder belong to its table, by its writer's markers (docs/specification/table-formats.md)."""
 
 from __future__ import annotations
 

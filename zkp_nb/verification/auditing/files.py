@@ -1,4 +1,4 @@
-"""Accounts for the table files that came with the receipts (docs/publishing.md)."""
+"""Accounts for the table files that came with the receipts (docs/specification/published-files.md)."""
 
 from __future__ import annotations
 
