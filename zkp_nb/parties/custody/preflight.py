@@ -27,6 +27,7 @@ from zkp_nb.methods.evaluation import (
 from zkp_nb.methods.output_rules import check_rule, check_together
 from zkp_nb.methods.review.reviewing import Evaluated, Review, Reviewer, hides_groups, people_in
 from zkp_nb.methods.shown.bin_edges import DoubtfulBins
+from zkp_nb.methods.sizing.evaluated import proof_sizes
 from zkp_nb.parties.custody.inspection import UnmetConditions, Violation
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.srs import check_grid, check_mixed_sizes, chosen, current_srs, override, table_depth, usable_rows
@@ -189,11 +190,9 @@ def _check_evaluated_size(method: Method, evaluated: Evaluated, tables: Tables) 
     plan = evaluated.result.plan
     assert plan
     try:
-        _check_sizes(plan, evaluated.result.sizes | evaluated.lowering.table_sizes(), tables)
-    except (
-        SetupError,
-        StatementError,
-    ):  # Its tables may be too large only together with those of other outputs.
+        _check_sizes(plan, proof_sizes(method, evaluated, tables), tables)
+    except (SetupError, StatementError):
+        # Its tables may be too large only together with those of other outputs.
         _check_plan(method, plan, tables)
 
 
