@@ -67,8 +67,10 @@ def test_only_the_reviewed_figures_reach_a_reader(publication):
     assert {path.name for path in publication.notebook.parent.iterdir()} == {"pay.ipynb", "staff.csv"}
     with party("reader"):
         checked = zkp.check_result(published.result, published.method.agreement_id)
+        assert "If an author published alone" in str(zkp.check_result(published.result))
     assert checked.method.author_vouches
     assert "draft" in checked.summary.lower()
+    assert checked.to_json()["draft"]
     assert [*figure_texts(checked._shown)] == FIGURES
     content = b"".join(members_of(published.result).values())
     assert b"Person " not in content

@@ -32,9 +32,9 @@ from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import is_apple_double
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import Audit, AuditPolicy, Finding, audit
-from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.policy import AnyPolicy
 from zkp_nb.verification.auditing.rules import audit_unpacked_result
+from zkp_nb.verification.auditing.setups import request_for_id
 from zkp_nb.verification.edges import order_edges, read_edges
 from zkp_nb.verification.register.carried import carried_history
 from zkp_nb.verification.register.standing import with_standing
@@ -44,15 +44,8 @@ METHOD_SUFFIXES: Final = (".method", ".agreement")
 
 _MAX_FOREIGN_MEMBERS: Final = 16
 
-_ENCLOSED: Final = Finding(
-    "method",
-    False,
-    "The method came with the result, so the sender could have chosen its steps, custodians and setup.",
-    unconfirmed=Unconfirmed(
-        "the method",
-        "Get the agreement id from a party that approved the method, and not from the sender.",
-        "zkp check RESULT --method ID",
-    ),
+_ENCLOSED: Final = (
+    "The method came with the result, so the sender could have chosen its steps, custodians and setup."
 )
 
 
@@ -116,7 +109,10 @@ def check_result(
 
     # 5. method
     if checked.method and not is_confirmed:
-        checked = replace(checked, findings=(_ENCLOSED, *checked.findings))
+        enclosed = Finding(
+            "method", False, _ENCLOSED, unconfirmed=request_for_id("the method", checked.method)
+        )
+        checked = replace(checked, findings=(enclosed, *checked.findings))
 
     # 6. ledger
     if checked.method and checked.method.ledger:

@@ -129,12 +129,14 @@ def passage_lines(passage: Passage, verdict: str, *, with_name: bool = False) ->
     mark = mark_of(passage, verdict) + (f" ({fence(_unbracketed(name))})" if name else "")
     reason = f"The author's reason: {_unbracketed(safe_line(passage.reason))!r}" if passage.reason else ""
     yield ". ".join(filter(None, [mark, f"{remark_of(passage)} {reason}".strip()]))
-    for paragraph in paragraphs_of(passage):
+    for previous, paragraph in pairwise([None, *paragraphs_of(passage)]):
         if isinstance(paragraph, ShownTable):
+            if isinstance(previous, ShownTable):
+                yield ""
             if paragraph.chart and paragraph.chart.description.title:
                 yield f"> {_unbracketed(safe_line(paragraph.chart.description.title))}"
             yield from (f"| {safe_line(line)}" for line in paragraph.text.split("\n"))
-        else:
+        elif paragraph:
             yield from (f"> {''.join(map(_part_text, line))}".rstrip() for line in paragraph)
 
 

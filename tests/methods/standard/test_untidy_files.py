@@ -235,6 +235,6 @@ def test_subheadings_footnotes_and_dashes_get_advice(tmp_path):
     with pytest.raises(DataRefused) as refusal:
         preview_of(tmp_path, rows)
     report = refusal.value.report()
-    assert "empty the cell or write 0" in report
+    assert "Write 0 for no amount" in report
     assert re.search(r"subheadings.*\n.*row 3: .*Warehouse.*\n.*row 104: .*\n +Delete such rows", report)
     assert "do not meet a condition" not in report

@@ -208,7 +208,7 @@ def _needs_correction(source: str, previous: CustodyEvent, *, is_different: bool
     if not is_different:
         todo += " To send the same table again, use the project folder and the options of that handover."
     else:
-        todo += f" {DIFFERENCING_RISK} To compare the figures before you sign, also add --dry-run."
+        todo += f" {DIFFERENCING_RISK} To see the new figures before you sign, also add --dry-run."
     return MethodError(
         f"{'A different' if is_different else 'A'} table was already handed over as {fence(source)} "
         f"for the same terms, on {previous.statement.date[:10]}.",

@@ -175,7 +175,8 @@ def _read_source(file: DataFile, method: Method, name: str) -> ReadTable:
         table = _read_with_own_reader(file, source.columns)
         check_own_reading(table.frame, file, method, name)
     kinds = _kinds(table.frame, source.columns)
-    for column, family in source.unmet_columns(kinds):
+    # A missing column comes first, since the cells at fault are listed only once all columns are there.
+    for column, family in sorted(source.unmet_columns(kinds), key=lambda unmet: unmet[0] in kinds):
         fault = f"has as {type_family(kinds[column])}" if column in kinds else "lacks"
         raise MethodError(
             f"The method needs a column {quoted(column)} of the type {family}, which {file.name} {fault}.",

@@ -410,6 +410,7 @@ class Audit:
         return {
             "ok": self.ok,
             "status": self.status,
+            **({"draft": True} if is_authors_draft(self.method) else {}),
             "unconfirmed": [*map(asdict, self.unconfirmed)],
             "policy": self.policy_name,
             **({"method": {"name": self.method.name, "id": self.method.id}} if self.method else {}),

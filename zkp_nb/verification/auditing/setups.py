@@ -8,6 +8,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.verification.agreed_setup import accepts_setup
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.auditing.policy import PUBLIC, MethodRule, Trusted
@@ -16,11 +17,14 @@ from zkp_nb.verification.verdict import Verifier
 
 DEVELOPMENT: Final = "This is a development setup: its maker could forge every proof."
 _ASK_FOR_ANOTHER: Final = "Ask for receipts made after `zkp setup public`, or after a ceremony with you."
-_ASK_FOR_ID: Final = Unconfirmed(
-    "the setup",
-    "Get the agreement id from a party that approved the method, and not from the sender.",
-    "zkp check RESULT --method ID",
-)
+
+
+def request_for_id(subject: str, method: Method) -> Unconfirmed:
+    """Tells a reader where to get the agreement id."""
+    advice = "Get the agreement id from a party that approved the method, and not from the sender."
+    if method.author_vouches:
+        advice += " If an author published alone, use the id on a page that you know to be theirs."
+    return Unconfirmed(subject, advice, "zkp check RESULT --method ID")
 
 
 def check_setup(
@@ -67,9 +71,9 @@ def check_setup(
     for_others = (
         f"The setup says that it was made by {_makers(trust) if trust.contributions else 'others'}. {opinion}"
     )
-    if required and not trust.known:
+    if agreed and required and not trust.known:
         reason = f"{required.sentence()} The sender could have made it under any name."
-        return finding(False, reason, _ASK_FOR_ID, for_others)
+        return finding(False, reason, request_for_id("the setup", agreed.file), for_others)
     return finding(trust.origin in TRUSTED, str(trust), unconfirmed_setup(trust), for_others)
 
 

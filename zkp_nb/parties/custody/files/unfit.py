@@ -28,7 +28,7 @@ _Values: TypeAlias = "pd.Series[float] | pd.Series[bool] | pd.Series[str] | pd.S
 NEEDED_VALUES: Final = {
     "number": (
         "a number",
-        "Write plain numbers with the agreed decimal mark. Where there is no amount, empty the cell or write 0.",
+        "Write plain numbers with the agreed decimal mark. Write 0 for no amount, and leave an unknown one empty.",
     ),
     "bool": ("True or False", "Write one of these two words."),
     "time": ("a date", "Write all dates in the same form."),
