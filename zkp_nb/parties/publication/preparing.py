@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from math import ceil
 from pathlib import Path
+from typing import Final
 
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.methods.document import Method
@@ -23,9 +24,11 @@ from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_wa
 from zkp_nb.parties.publication.sources import digest_of, inspect_files, refuse_written_since
 from zkp_nb.progress import Progress
 from zkp_nb.proving.public_setup import bytes_to_download
-from zkp_nb.srs import MAX_SMALL_ROWS
+from zkp_nb.srs import MAX_ROWS, MAX_SMALL_ROWS
 from zkp_nb.util.connection import Connection, current_connection
 from zkp_nb.util.shared_work import sharing_work
+
+_HEADROOM: Final = 2
 
 
 @dataclass(frozen=True, repr=False)
@@ -163,8 +166,9 @@ def required_method(notebook: Path, marked: MarkedNotebook) -> Method:
 
 
 def _setup_rows(marked: MarkedNotebook) -> int:
-    """The real data give the exact size, which `agree` can only estimate."""
-    sizes = [bound.table.n_rows for bound in marked.tables.values()]
+    """The review evaluates the plans together. A plan that is proven alone may have larger witness tables."""
+    source_sizes = {bound.table.n_rows for bound in marked.tables.values()}
+    sizes: list[int] = []
     for evaluated in marked.evaluated:
         result = evaluated.result
         assert result.plan
@@ -172,4 +176,5 @@ def _setup_rows(marked: MarkedNotebook) -> int:
             sizes += result.sizes | evaluated.lowering.table_sizes()
         except StatementError:  # Its tables may be too large only together with those of other outputs.
             sizes += evaluate_plan(result.plan, marked.tables, runs_deferred=True).sizes
-    return max(MAX_SMALL_ROWS, *sizes)
+    witness_rows = max({*sizes} - source_sizes, default=0)
+    return max(MAX_SMALL_ROWS, *source_sizes, min(_HEADROOM * witness_rows, MAX_ROWS))
