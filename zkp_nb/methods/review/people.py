@@ -24,6 +24,7 @@ from zkp_nb.circuits.plans.integers import Places, ranks
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.methods.review.headings import Heading, classify_heading
 from zkp_nb.table import Table
 from zkp_nb.table.cell_texts import cell_texts
@@ -38,6 +39,9 @@ _MIN_PANEL: Final = 10
 _MIN_ROWS_PER_GROUP: Final = 10
 _SAMPLE: Final = 50
 _EMAIL: Final = re.compile(r"[^@\s]+@[^@\s]+\.\w+")
+_PLACEHOLDER: Final = re.compile(
+    r"(?i)\W*(name )?(redacted|withheld|suppressed|anonymous|confidential|unknown|not (given|provided))\W*"
+)
 _DATE_OR_AMOUNT: Final = re.compile(r"\d{1,4}[-/.]\d\d?([-/.]\d{1,4})?([T ].*)?|[-$£€]?\d+[.,:][\d.,:]+%?")
 
 
@@ -91,6 +95,21 @@ class _Profile:
     @cached_property
     def sample(self) -> list[str]:
         return self._first_texts(min(self.count, _SAMPLE))
+
+    @cached_property
+    def is_placeholder(self) -> Mask:
+        """The rows with a word such as REDACTED, if they are far too many for one person."""
+        sizes = np.bincount(self.codes + 1)[1:]
+        if self.is_text and len(sizes) > 1 and sizes.max() > _MIN_ROWS_PER_GROUP * np.sort(sizes)[-2]:
+            is_commonest: Mask = self.codes == sizes.argmax()
+            (text,) = cell_texts(self.column.take(np.flatnonzero(is_commonest)[:1]))
+            if _PLACEHOLDER.fullmatch(text or ""):
+                return is_commonest
+        return np.zeros(len(self.codes), np.bool_)
+
+    @cached_property
+    def is_missing(self) -> Mask:
+        return np.asarray((self.codes < 0) | self.is_placeholder)
 
     def looks_like(self, pattern: re.Pattern[str]) -> bool:
         return self.is_text and _is_majority([bool(pattern.fullmatch(text)) for text in self.sample])
@@ -152,6 +171,8 @@ def find_people(
         if key:
             numbers = _person_numbers(key, numbers, known if len(keys) > 1 else None)
             clause = f"each {fence(key.column.name)} in {fence(name)} is a person"
+            if key.is_placeholder.any():
+                clause += ", and so is each row that has a placeholder there"
         elif given[name] == NO_PEOPLE if name in given else _lists_groups(name, profiles):
             numbers[:] = -1
             clause = f"{fence(name)} is not about people"
@@ -200,7 +221,7 @@ def _person_column(columns: Sequence[_Profile]) -> _Profile | None:
     """The candidate that gives the fewest people, since a column such as `id` may only number the rows."""
 
     def count_people(profile: _Profile) -> int:
-        return profile.count + int((profile.codes < 0).sum())
+        return profile.count + int(profile.is_missing.sum())
 
     candidates = _identifiers(columns)
     if all(profile.column.name.casefold() == "id" for profile in candidates):
@@ -262,7 +283,7 @@ def _person_numbers(key: _Profile, row_numbers: Places, known: dict[str, int] | 
     by_code[key.codes] = row_numbers
     if known is not None:
         by_code[:-1] = [*map(known.setdefault, key.texts, by_code.tolist())]
-    return np.where(key.codes < 0, row_numbers, by_code[key.codes])
+    return np.where(key.is_missing, row_numbers, by_code[key.codes])
 
 
 def _naming_columns(
