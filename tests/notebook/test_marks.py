@@ -22,7 +22,8 @@ def saved(tmp_path):
 
 def test_the_magic_gives_a_table_for_the_frame_as_it_was_committed(saved, notebook):
     with pytest.raises(ZkpError, match="--notebook"):
-        notebook.run("%zkp_marks")
+        notebook.run("%zkp_marks table")
+    assert notebook.run("%zkp_marks --person none") is None
     notebook.set(staff=staff_table(), __vsc_ipynb_file__=str(saved))
     notebook.run("%zkp_commit staff\nstaff.pay += 1")
     table = notebook.run("%zkp_marks")

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from IPython.core.magic import no_var_expand
 from IPython.core.magic_arguments import argument, magic_arguments
 
+from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.code.claimtext import read_arguments, unquoted
 from zkp_nb.notebook.marks.comm import page
 from zkp_nb.notebook.marks.front_end import has_extension, saved_notebook
@@ -66,9 +67,16 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
     if is_live:
         print("Marks are on. `%zkp_marks table` lists them.")
         return None
+    try:
+        path = saved_notebook(magics._shell, given.notebook)
+    except ZkpError as error:
+        if given.switch == "table":
+            raise
+        # The line stays in the notebook, so it must not stop nbconvert or papermill.
+        print(f"No marks are shown. {error}")
+        return None
     from zkp_nb.notebook.marks.table import mark_saved_notebook
 
-    path = saved_notebook(magics._shell, given.notebook)
     return magics._shown(mark_saved_notebook(path, given.public, given.person, quiet=given.quiet))
 
 
