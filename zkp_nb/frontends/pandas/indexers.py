@@ -32,7 +32,9 @@ class Indexer(Symbolic):
 
     def _split(self, key: Any) -> tuple[Any, Any]:
         table, columns = self._table, slice(None)
-        if isinstance(table, DataFrame) and isinstance(key, tuple):
+        if isinstance(key, tuple) and len(key) == 1 and (self._by_place or len(table.levels) == 1):
+            (key,) = key  # `iloc[:-1, ]`
+        elif isinstance(table, DataFrame) and isinstance(key, tuple):
             is_label = not self._by_place and len(table.levels) > 1 and not any(map(is_several, key))
             if not is_label or isinstance(key[0], tuple) or key[1] in table.columns:
                 key, columns = key

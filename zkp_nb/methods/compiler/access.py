@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import calendar
 import operator
 import re
 from contextlib import suppress
@@ -209,6 +210,8 @@ def item(owner: Value, key: Value) -> Value:
         return value_for(owner, key)
     if is_constant(key) and not is_open(owner):
         return owner[key]
+    if isinstance(owner, type(calendar.month_name) | type(calendar.day_name)):
+        owner = [*owner]
     if isinstance(owner, list | tuple) and not (is_in_row_function() and is_constant(owner)):
         return item_of_list(owner, key)
     if (lifted := _with_stand_in(owner)) is not None:
