@@ -121,6 +121,35 @@ def test_a_further_column_or_line_of_the_cell_is_named(tmp_path, editing):
     assert (unchanged.state, unchanged.detail) == ("confirmable", "")
 
 
+def test_a_withheld_result_says_who_was_taken_for_a_person(tmp_path, editing):
+    path = run_notebook(tmp_path, [READ, "staff.groupby('name').pay.sum().nlargest(3)"])
+    (mark,) = mark_notebook(path, editing=editing).marks
+    assert "Assumed: each `name` in `staff` is a person. If" in mark.detail
+
+
+def test_month_names_and_an_index_with_a_trailing_comma_are_confirmed(tmp_path, editing):
+    cells = [
+        f"import calendar\n{READ}",
+        "staff.groupby('desk')[['pay']].sum().iloc[:-1, ]",
+        "staff.loc[staff.age > 30, ].pay.sum()",
+        "(staff.age % 3 + 1).map(lambda month: calendar.month_name[month]).value_counts().sort_index()",
+        "staff.age.map(lambda age: calendar.day_abbr[age % 2]).value_counts().sort_index()",
+    ]
+    marks = mark_notebook(run_notebook(tmp_path, cells), editing=editing).marks
+    assert [mark.state for mark in marks] == ["confirmable"] * 4, marks
+
+
+def test_what_other_code_draws_is_marked_as_unconfirmed(tmp_path, editing):
+    path = run_notebook(tmp_path, [READ, "class Map:\n    pass\nMap()", ""])
+    notebook = nbformat.read(path, 4)
+    notebook.cells[2].source = "import atlas\natlas.draw(staff.groupby('desk').size());"
+    notebook.cells[2].outputs = [nbformat.v4.new_output("display_data", {"image/png": "AAAA"})]
+    nbformat.write(notebook, path)
+    marks = mark_notebook(path, editing=editing).marks
+    assert [(mark.cell, mark.state) for mark in marks] == [(2, "unconfirmed"), (3, "unconfirmed")]
+    assert all("show them as a table" in mark.detail for mark in marks)
+
+
 def test_a_ranking_that_ends_among_tied_rows_gets_advice_that_works(tmp_path, editing):
     pd.DataFrame({"desk": [*range(40)] * 12 + [*range(0, 40, 2)]}).to_csv(tmp_path / "staff.csv", index=False)
     ranking = 'value_counts(sort=False).sort_values(ascending=False, kind="{}")'

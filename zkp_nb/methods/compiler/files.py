@@ -36,7 +36,8 @@ class OpenFile(Foreign):
     def __init__(self, path: Path, mode: str, encoding: str | None) -> None:
         reason = current().reason(
             f"The value comes from {path.name}, which is not read as a table.",
-            "Read a table with pandas or polars. If the file is small and not confidential, name it with --public.",
+            "Read a table with pandas or polars. If neither can read this file, save its table as CSV beforehand, and "
+            "read that. If the file is small and not confidential, name it with --public.",
         )
         super().__init__(reason, is_display="r" not in mode)
         self.path, self.mode, self.encoding = path, mode, encoding

@@ -207,7 +207,7 @@ def _possibly_changed(function: Foreign) -> Foreign:
     cause = session.causes[session.reason(function.reason)][0].cause
     return session.unknown(
         f"{cause} It might change the table or list that it is given here.",
-        "If it only reads it, give it a `.copy()`.",
+        "If it only reads it, give it a `.copy()`. What it returns or draws itself still cannot be confirmed.",
     )
 
 

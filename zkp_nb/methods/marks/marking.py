@@ -33,6 +33,10 @@ from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
 
 _ROWS: Final = "It shows rows of the data, which stay private."
+_OTHER_PICTURE: Final = (
+    "This cell's picture is not published. If it presents figures, show them as a table, or draw them in this cell "
+    "with pandas, matplotlib, seaborn, plotly or Altair."
+)
 _LEFT_OUT_AS: Final[dict[State, tuple[Status, str]]] = {
     "different": ("unconfirmed", "Its compiled steps did not give what the notebook showed."),
     "unconfirmed": ("unconfirmed", "It could not be compared with the notebook."),
@@ -222,7 +226,7 @@ class _Marker:
             frames = {name: self._compilation.sources[name].frame for name in method.sources}
             reviewer = reviewer_of(method, frames, person)
             review = reviewer.review()
-            outcomes = apply_findings(self._outcomes, self._selection.all_results, review.findings)
+            outcomes = apply_findings(self._outcomes, self._selection.all_results, method, review)
             left_out = {name: outcome for name, outcome in outcomes.items() if outcome.state in _LEFT_OUT_AS}
             self._record(left_out or outcomes)
             if not left_out:
@@ -235,11 +239,20 @@ class _Marker:
             if problem not in self._selection.problems.values():
                 _, line, cell = problem.location
                 marks.append(_with_problem(Mark("", cell or 1, line, "value", "unconfirmed"), problem))
+        marks += self._mark_other_pictures({mark.cell for mark in marks if mark.state != "constant"})
         # Fixed text is mostly a heading for the figures of its cell, and then needs no mark.
         others = [mark for mark in marks if mark.state != "constant"]
         marked_cells = {mark.cell for mark in others}
         constants = {mark.cell: mark for mark in reversed(marks) if mark.cell not in marked_cells}
         return sorted([*others, *constants.values()], key=lambda mark: (mark.cell, mark.line))
+
+    def _mark_other_pictures(self, marked_cells: set[int]) -> Iterator[Mark]:
+        """The compiler cannot tell that a call of an unknown library draws, but the cell's output can."""
+        changes = (compiled.changed_at for compiled in self._selection.all_results)
+        known = marked_cells | {change.cell for change in changes if change}
+        for number, cell in self._document.code_cells.items():
+            if number not in known and any(output.data and output.data.png for output in cell.outputs):
+                yield Mark("", number, 1, "chart", "unconfirmed", _OTHER_PICTURE)
 
     def _mark_result(self, compiled: CompiledResult) -> Mark:
         result = compiled.result

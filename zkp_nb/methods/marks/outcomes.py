@@ -18,7 +18,7 @@ from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_run, run_again, 
 from zkp_nb.methods.marks.saved_outputs import SavedOutputs
 from zkp_nb.methods.marks.saved_pictures import OTHER_PICTURE, picture_difference, saved_pictures
 from zkp_nb.methods.published import published_rows
-from zkp_nb.methods.review import ReviewFinding
+from zkp_nb.methods.review import Review
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.methods.script import Script
 from zkp_nb.proving.bound_table import uncommitted
@@ -32,7 +32,8 @@ _SORT_STABLY: Final = (
     'and rank counts with `value_counts(sort=False).sort_values(ascending=False, kind="stable")`.'
 )
 _NO_PEOPLE: Final = (
-    "If the rows are not about people, add a cell with `%load_ext zkp_nb` and `%zkp_marks --person none`."
+    "If the rows are not about people, add a cell with `%load_ext zkp_nb` and `%zkp_marks --person none`. "
+    "If they are, `--person COLUMN` there names the column that identifies them."
 )
 _MAY_BE_STALE: Final = "This output may be out of date. Run all cells from the top to see what is published."
 
@@ -121,17 +122,22 @@ def compare_results(
 
 
 def apply_findings(
-    outcomes: Mapping[str, Outcome], results: Sequence[CompiledResult], findings: Sequence[ReviewFinding]
+    outcomes: Mapping[str, Outcome], results: Sequence[CompiledResult], method: Method, review: Review
 ) -> dict[str, Outcome]:
     """The new outcomes of the results on which the review has findings."""
+    assumptions = dict(zip(method.sources, review.assumptions, strict=True))
     changed = {}
     for compiled in results:
         name = compiled.result.name
         # The review calls a written table by the name of its output.
         names = [name] if compiled.result.outputs else [*map(output_name, compiled.outputs)]
-        sentences = {finding.kind: finding.sentence for finding in findings if finding.result in names}
+        sentences = {finding.kind: finding.sentence for finding in review.findings if finding.result in names}
         if "single-people" in sentences:
-            changed[name] = Outcome("withheld", f"{sentences['single-people']} {_NO_PEOPLE}")
+            sources = {
+                source for path in compiled.outputs for source in method.outputs[output_name(path)].sources
+            }
+            assumed = " ".join(assumptions[source] for source in sorted(sources))
+            changed[name] = Outcome("withheld", f"{sentences['single-people']} {assumed} {_NO_PEOPLE}")
         elif "condition" in sentences:
             changed[name] = Outcome("unconfirmed", sentences["condition"])
         elif sentences:

@@ -75,7 +75,9 @@ def _pieces_of(value: object, spec: str, is_quoted: bool) -> Sequence[Piece]:
     if is_scalar(value) or isinstance(value, PurePath):
         return [repr(value) if is_quoted else format(value, spec)]
     raise Unsupported(
-        "It is not a figure that is computed from the values of the data.", todo="Nothing needs to change."
+        f"An object of the class `{type(value).__name__}` cannot be shown.",
+        todo="If it presents figures, show them as a table, "
+        "or draw them with pandas, matplotlib, seaborn, plotly or Altair.",
     )
 
 
