@@ -33,6 +33,7 @@ from tempfile import TemporaryDirectory
 
 import nbclient
 import nbformat
+import pandas as pd
 from nbclient.exceptions import CellExecutionError
 from public_notebooks import (
     Outcome,
@@ -164,13 +165,15 @@ def undrawn_values(passages: Sequence[Passage], plain: nbformat.NotebookNode) ->
 
 
 def compare_files(shown: ShownNotebook, folder: Path, outcome: Outcome) -> None:
-    """Compares the published tables that no cell shows with the CSV files that the notebook has written."""
-    files = {output_name(path): path for path in folder.rglob("*.csv")}
+    """Compares the published tables that no cell shows with the CSV, TSV and Excel files of the notebook."""
+    files = {
+        output_name(path): path for path in folder.rglob("*") if path.suffix in (".csv", ".tsv", ".xlsx")
+    }
     for passage in shown.passages():
         name = passage.names[0]
         tables = [block for block in passage.blocks if isinstance(block, ShownTable)]
         if passage.kind == "file" and name in files:
-            written = numbers_in(files[name].read_text("utf-8", "replace").replace(",", " "))
+            written = numbers_in(table_text(files[name]).replace(",", " "))
             published = numbers_in(tables[0].text.replace(",", " "))
             if missing := missing_values([*map(float, published)], [*map(float, written)]):
                 outcome.wrong.append(f"{files[name].name}: {missing}")
@@ -178,6 +181,13 @@ def compare_files(shown: ShownNotebook, folder: Path, outcome: Outcome) -> None:
             passage.outputs and passage.kind in ("file", "chart") and not any(table.chart for table in tables)
         ):
             outcome.notes.append(f"{name} was not compared.")
+
+
+def table_text(path: Path) -> str:
+    """The text of a table file, or of the first sheet of a workbook."""
+    if path.suffix == ".xlsx":
+        return pd.read_excel(path).to_csv(index=False)
+    return path.read_text("utf-8", "replace")
 
 
 def use_home(folder: Path) -> None:

@@ -12,10 +12,13 @@ from typing import Final
 from drawn_numbers import MIME_TYPE, plotly_numbers
 from nbformat import NotebookNode
 
-NUMBER: Final = re.compile(r"(?<![\w.])-?\d+(?:,\d{3}(?!\d))*(?:\.\d+)?(?:e[-+]?\d{1,3})?(?!\w)")
+NUMBER: Final = re.compile(r"(?<![\w.])-?\d+(?:,\d{3}(?!\d))*(?:\.\d+)?(?:e[-+]?\d{1,3})?")
 MARKUP: Final = re.compile(r"<(style|script)\b.*?</\1>|<[^>]*>", re.DOTALL)
 SHAPE: Final = re.compile(r"\[\d+ rows x \d+ columns\]")
 RELATIVE_TOLERANCE: Final = Decimal("1e-9")
+SCIENTIFIC_FROM: Final = 10**6
+"""pandas may round a number of this size to seven digits, as in 2.275661e+06."""
+
 UNCOMPARED_KINDS: Final = ("chart", "file")
 """The plain notebook does not have the numbers of these results as text."""
 
@@ -80,7 +83,7 @@ def numbers_in(text: str) -> list[Decimal]:
 def is_shown_as(number: Decimal, shown: Decimal) -> bool:
     """Whether the number rounds to the shown one, or differs only by the error of float arithmetic."""
     exponent = int(shown.as_tuple().exponent)
-    if exponent == 0:
+    if exponent == 0 and abs(shown) < SCIENTIFIC_FROM:
         # Otherwise the row label 0 would match every small fraction.
         return number == shown
     half_a_digit = Decimal("0.5").scaleb(exponent)
