@@ -84,15 +84,6 @@ def test_readers_learn_of_the_accepted_findings_on_a_file(tmp_path):
     assert [finding.column for finding in statement.accepted] == ["sex"]
 
 
-@pytest.mark.slow("methods")
-def test_the_setup_has_room_for_larger_witness_tables(tmp_path):
-    pd.DataFrame({"desk": [row % 20 for row in range(600)], "pay": range(600)}).to_csv(
-        "staff.csv", index=False
-    )
-    notebook = run_notebook(tmp_path, [READ, "print(staff.merge(staff, on='desk').pay_x.median())"])
-    assert prepare(notebook).setup_rows >= 2 * 20 * 30 * 30
-
-
 def test_a_warning_needs_the_authors_word(publication):
     assert [finding.name for finding in publication.review.findings] == ["extreme:cell_5"]
     assert ask(publication, lambda _: False)[0] is None

@@ -8,27 +8,23 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from math import ceil
 from pathlib import Path
-from typing import Final
 
-from zkp_nb.errors import StatementError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.assembling import ScriptRefused
-from zkp_nb.methods.evaluation import evaluate_plan
 from zkp_nb.methods.marks.mark import tally
 from zkp_nb.methods.marks.marking import MarkedNotebook, mark_notebook
 from zkp_nb.methods.review import Review
 from zkp_nb.methods.script import ShownOptions
+from zkp_nb.methods.sizing.evaluated import proof_sizes
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.author import default_author
 from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings
 from zkp_nb.parties.publication.sources import digest_of, inspect_files, refuse_written_since
 from zkp_nb.progress import Progress
 from zkp_nb.proving.public_setup import bytes_to_download
-from zkp_nb.srs import MAX_ROWS, MAX_SMALL_ROWS
+from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.util.connection import Connection, current_connection
 from zkp_nb.util.shared_work import sharing_work
-
-_HEADROOM: Final = 2
 
 
 @dataclass(frozen=True, repr=False)
@@ -147,7 +143,7 @@ def prepare(
         review=marked.review,
         digests=digests,
         file_findings=inspect_files(method, marked.sources),
-        setup_rows=_setup_rows(marked),
+        setup_rows=_setup_rows(method, marked),
         connection=connection or current_connection(),
         author=default_author(),
         mark_again=mark,
@@ -165,16 +161,9 @@ def required_method(notebook: Path, marked: MarkedNotebook) -> Method:
     return marked.method
 
 
-def _setup_rows(marked: MarkedNotebook) -> int:
-    """The review evaluates the plans together. A plan that is proven alone may have larger witness tables."""
-    source_sizes = {bound.table.n_rows for bound in marked.tables.values()}
-    sizes: list[int] = []
+def _setup_rows(method: Method, marked: MarkedNotebook) -> int:
+    """The real data give the exact size, which `agree` can only estimate."""
+    sizes = [bound.table.n_rows for bound in marked.tables.values()]
     for evaluated in marked.evaluated:
-        result = evaluated.result
-        assert result.plan
-        try:
-            sizes += result.sizes | evaluated.lowering.table_sizes()
-        except StatementError:  # Its tables may be too large only together with those of other outputs.
-            sizes += evaluate_plan(result.plan, marked.tables, runs_deferred=True).sizes
-    witness_rows = max({*sizes} - source_sizes, default=0)
-    return max(MAX_SMALL_ROWS, *source_sizes, min(_HEADROOM * witness_rows, MAX_ROWS))
+        sizes += proof_sizes(method, evaluated, marked.tables)
+    return max(MAX_SMALL_ROWS, *sizes)
