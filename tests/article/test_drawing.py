@@ -227,3 +227,8 @@ def test_results_that_are_left_out_alike_share_a_line():
     joined, withheld = shown_content.ContentView().start_cell([*passages, Passage(["d"], "text", "withheld")])
     assert (joined.names, joined.reason, withheld.names) == ([*"abc"], "X Y", ["d"])
     assert remark_of(joined).startswith("3 results are not proven")
+
+
+def test_bars_stay_visible_beside_a_far_outlier():
+    bars = picture_of("bar", [(1, 3), (2, 5), (8400, 1)], is_continuous=True).bars()
+    assert [float(bar.get("width")) for bar in bars] == [1, 1, 1]

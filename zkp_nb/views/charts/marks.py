@@ -76,6 +76,8 @@ def bar_shapes(chart: ShownChart, placed: Sequence[Placed], frame: Frame) -> Ite
     labels = []
     for bar in filter(lambda bar: bar.levels, placed):
         box = frame.box(bar.start, bar.end, bar.base, bar.levels[0])
+        thickness = "height" if frame.is_horizontal else "width"
+        box[thickness] = max(box[thickness], 1)  # One far outlier would make all bars invisible.
         # An outline would hide a thin bar.
         outline = "gap" if min(box["width"], box["height"]) > 4 else ""
         paint = {"fill": colour_of(bar.point.series), "fill_opacity": ".55" if is_layered else "1"}
