@@ -175,13 +175,12 @@ def _is_forgery_refused() -> bool:
     receipt_name = min(name for name in members if name.endswith(".zkp"))
     table_name = receipt_name.removesuffix(".zkp")
     receipt = ReceiptFile.parse(members[receipt_name])
-    # The results share one receipt, since they come from the same table.
-    sentence, *others = receipt.published_outputs
-    count, fraction = sentence.rows[0]
+    assert receipt.published
+    count, fraction = receipt.published.rows[0]
     forged = "0.051"
     members[table_name] = members[table_name].replace(str(fraction).encode(), forged.encode())
-    values = sentence.model_copy(update={"rows": ((count, forged),)})
-    members[receipt_name] = receipt.with_output_values([values, *others]).to_bytes()
+    values = receipt.published.model_copy(update={"rows": ((count, forged),)})
+    members[receipt_name] = receipt.with_values(values).to_bytes()
     write_bundle(Path("forged.result"), "result", members)
     say(f"  The analyst edits the result and its receipt, to say that only {float(forged):.1%} left late.")
     with _acting_as("regulator"):
