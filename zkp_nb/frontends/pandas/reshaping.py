@@ -424,7 +424,7 @@ def stack(
 ) -> Any:
     state, original = vars(self).get("transpose_of", (None, None))
     if by_row and state and state == _state_of(self):  # This needs no list of the original's row labels.
-        cells = _unstacked(original)
+        cells = _unstacked(original, -1)
         return cells if future_stack or dropna is False else cells.dropna()
     columns = self.columns
     alone = columns.nlevels == 1
