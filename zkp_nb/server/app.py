@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from fastapi import Depends, FastAPI
 from fastapi.openapi.utils import get_openapi
+from pydantic import BaseModel
 from pydantic.json_schema import models_json_schema
 
 from zkp_nb.server import problems
@@ -87,8 +88,9 @@ def _openapi(app: FastAPI) -> dict[str, Any]:
         document = get_openapi(
             title=app.title, version=app.version, description=app.description, routes=app.routes
         )
+        described: list[type[BaseModel]] = [*BODY_MODELS, problems.ProblemDocument]
         _, models = models_json_schema(
-            [(model, "validation") for model in (*BODY_MODELS, problems.ProblemDocument)],
+            [(model, "validation") for model in described],
             ref_template="#/components/schemas/{model}",
         )
         components = document.setdefault("components", {}).setdefault("schemas", {})
