@@ -84,7 +84,9 @@ def test_new_secrets_need_consent_at_a_terminal(server):
             b"./deploy.sh export-secrets > ledger-secrets.json\n"
         )  # the next line of the quick start
         assert server.deploy(streams={"stdin": device, "stderr": device}, **NEW_SECRETS) == 1
-        assert b"Every token signed with the deployed one will be refused" in screen.read(4096)
+        device.write(b"\nEND\n")  # One read of a terminal may return only a part of its output.
+        shown = b"".join(iter(screen.readline, b"END\r\n"))
+        assert b"Every token signed with the deployed one will be refused" in shown
         assert server.called("^(build|up) ") == []
         screen.write(b"y\n")
         assert server.deploy(streams={"stdin": device, "stderr": device}, **NEW_SECRETS) == 0
