@@ -1,5 +1,6 @@
 """No phase of a tracked step can jam the session."""
 
+import sys
 import threading
 
 import pytest
@@ -101,3 +102,32 @@ def test_a_swallowed_exception_is_raised_again():
 
     with pytest.raises(OutOfTime), Watchdog(threading.Event(), 0.01).watching():
         swallow()
+
+
+def test_a_cancellation_that_lands_in_a_finaliser_is_not_printed(monkeypatch):
+    reported = []
+
+    def report(unraisable):
+        reported.append(unraisable.exc_type)
+
+    monkeypatch.setattr(sys, "unraisablehook", report)
+    cancelled = threading.Event()
+
+    class Faulty:
+        def __del__(self):
+            raise ValueError
+
+    class Endless:
+        def __del__(self):
+            cancelled.set()
+            spin()
+
+    @interruptible
+    def drop_both():
+        Faulty()
+        Endless()
+
+    with pytest.raises(Cancelled), Watchdog(cancelled, 60).watching():
+        drop_both()
+    assert reported == [ValueError]
+    assert sys.unraisablehook is report

@@ -54,7 +54,8 @@ class Watchdog:
         poller.start()
         _local.watchdog = self
         try:
-            yield
+            with _hiding_lost_interruptions():
+                yield
         finally:
             _local.watchdog = None
             finished.set()
@@ -118,6 +119,23 @@ def is_importing(thread: int) -> bool:
     top = sys._current_frames().get(thread)
     stack = () if top is None else walk_stack(top)
     return any(frame.f_code.co_filename == "<frozen importlib._bootstrap>" for frame, _ in stack)
+
+
+@contextmanager
+def _hiding_lost_interruptions() -> Iterator[None]:
+    """Python prints and drops an exception that arrives in a finaliser. The watchdog raises its own again anyway."""
+    outer_hook = sys.unraisablehook
+
+    def report(unraisable: sys.UnraisableHookArgs) -> None:
+        if not issubclass(unraisable.exc_type, Cancelled | OutOfTime):
+            outer_hook(unraisable)
+
+    sys.unraisablehook = report
+    try:
+        yield
+    finally:
+        if sys.unraisablehook is report:  # A cell may have set a hook of its own meanwhile.
+            sys.unraisablehook = outer_hook
 
 
 def _thread_clocks() -> list[Callable[[], float]]:
