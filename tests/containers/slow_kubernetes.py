@@ -5,7 +5,6 @@ import contextlib
 import json
 import os
 import secrets
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -13,7 +12,6 @@ import pytest
 import trustme
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from tests.containers.kubelet import kubelet
 from tests.containers.stack import run, until
 from zkp_nb.server.deploy import credentials
 from zkp_nb.server.deploy.containers import provisioning
@@ -106,19 +104,17 @@ def stored_secrets(folder):
     return {each["metadata"]["name"]: each["data"] for each in items(folder, "secrets")}
 
 
-def kind(pod):
-    return pod["metadata"]["labels"]["app.kubernetes.io/name"]
-
-
-def deploy_sh(folder, *arguments, root=ROOT, fails=lambda _: False, code=0, **variables):
-    """Returns what the script printed, and the pods that started meanwhile."""
-    command = [root / "deploy.sh", "kubernetes", *arguments]
-    with kubelet(folder, PORT, fails) as reporter:
-        done = subprocess.run(
-            command, env=environment(folder) | variables, capture_output=True, text=True, timeout=400
-        )
-    assert done.returncode == code, done.stdout + done.stderr
-    return done.stdout + done.stderr, [pod for pod, _ in reporter.seen]
+def deploy_sh(folder, *arguments, **variables):
+    """Returns what an update printed. It omits the steps that wait for pods, which real_pods/ covers."""
+    functions = (ROOT / "deploy.sh").read_text().partition("\ncommand=")[0]
+    script = f"""{functions}
+    preflight_cluster() {{ :; }}
+    wait_for_setup() {{ :; }}
+    report_cluster() {{ :; }}
+    update_workload() {{ "$2" "$1"; }}
+    kubernetes "$@" 2>&1
+    """
+    return run("bash", "-c", script, ROOT / "deploy.sh", *arguments, env=environment(folder) | variables)
 
 
 def test_an_update_can_follow_a_rollback_to_another_kind_of_probe(folder):
@@ -183,22 +179,18 @@ def test_the_setup_job_may_create_every_secret_that_a_pod_needs(folder, monkeypa
             assert source is None or source.get("optional") or source["key"] in stored[source["name"]]
 
 
-def test_deploy_sh_applies_the_operators_secrets_and_registry(folder, tmp_path):
-    shutil.copy(ROOT / "deploy.sh", tmp_path)
-    for name in ("k8s", "config", "scripts"):
-        shutil.copytree(ROOT / name, tmp_path / name)
+def test_deploy_sh_applies_the_operators_secrets_and_registry(folder):
     given = {"DB_PASSWORD": PASSWORD, "JWT_SECRET": "j" * 40, "GRAFANA_ADMIN_PASSWORD": "grafana"}
     given |= {
         "ZKP_REGISTRY": "registry.example.org/team",
         "ZKP_TAG": "1",
         "ZKP_PUBLIC_NAME": "ledger.example.org",
     }
-    printed, _ = deploy_sh(folder, root=tmp_path, **given)
+    printed = deploy_sh(folder, **given)
     assert "JWT_SECRET differs from the deployed one" in printed
     stored = stored_secrets(folder)
-    printed, started = deploy_sh(folder, root=tmp_path, **given)
+    printed = deploy_sh(folder, **given)
     assert "differs" not in printed
-    assert [*map(kind, started)] == ["preflight", "setup"]
     assert stored_secrets(folder) == stored
     url = base64.b64decode(stored["zkp-ledger-secrets"]["database-url"]).decode()
     assert Container({"DATABASE_URL": url}).database_password() == PASSWORD
@@ -243,12 +235,9 @@ def options(folder):
 
 
 def test_deploy_sh_keeps_settings_until_they_are_unset(folder):
-    def deploy(*arguments, **variables):
-        return deploy_sh(folder, *arguments, **variables)[0]
-
     given = S3 | {"BACKUP_PASSPHRASE": PASSWORD, "SLACK_WEBHOOK_URL": "https://127.0.0.1:1/hook"}
-    assert "Added: S3_ENDPOINT" in deploy(**given)
-    printed = deploy("--unset", "SLACK_WEBHOOK_URL", S3_BUCKET="c")
+    assert "Added: S3_ENDPOINT" in deploy_sh(folder, **given)
+    printed = deploy_sh(folder, "--unset", "SLACK_WEBHOOK_URL", S3_BUCKET="c")
     assert "Changed: S3_BUCKET\nRemoved: SLACK_WEBHOOK_URL\nKept: ZKP_PUBLIC_NAME" in printed
     del given["SLACK_WEBHOOK_URL"]
     assert options(folder) == given | {"S3_BUCKET": "c", "ZKP_PUBLIC_NAME": "ledger.example.org"}
@@ -258,79 +247,7 @@ def test_deploy_sh_keeps_settings_until_they_are_unset(folder):
     assert image == "registry.example.org/team/zkp-dataset-ledger-services:2"
 
 
-def deployed_state(folder):
-    stored = stored_secrets(folder)
-    templates = [workload["spec"]["template"] for workload in items(folder, "statefulset,deployment")]
-    return templates, stored["zkp-ledger-options"], stored["zkp-ledger-secrets"]
-
-
-def test_refused_settings_change_nothing(folder):
-    before = deployed_state(folder)
-    printed, (job,) = deploy_sh(folder, fails=lambda _: True, code=1, ZKP_TAG="3", S3_BUCKET="other")
-    assert "Nothing was changed" in printed
-    assert job["spec"]["containers"][0]["image"].endswith(":3")
-    assert deployed_state(folder) == before
-    assert "zkp-ledger-candidate" not in stored_secrets(folder)
-
-
-def test_an_update_starts_with_the_pod_that_is_down_stops_there_and_is_undone(folder):
-    before = deployed_state(folder)
-    with kubelet(folder, PORT) as reporter:
-        reporter.set_status(json.loads(kubectl(folder, "get", "pod/postgres-0", "-o", "json")), fails=True)
-    mistake = {"ZKP_TAG": "3", "S3_BUCKET": "other", "ZKP_ROLLOUT_SECONDS": "15"}
-    printed, started = deploy_sh(folder, fails=lambda pod: kind(pod) == "postgres", code=1, **mistake)
-    assert [pod["metadata"]["name"] for pod in started[2:]] == ["postgres-0"]  # after the two jobs
-    assert "./deploy.sh kubernetes rollback" in printed
-    _, started = deploy_sh(folder, "rollback", ZKP_TAG="3")
-    assert [pod["metadata"]["name"] for pod in started] == ["postgres-0"]
-    assert deployed_state(folder) == before
-
-
-def recover(folder, *arguments, failing="", **variables):
-    """Runs the script, and reports in a kubelet's place that its pods end or are ready.
-
-    Returns:
-        Its exit code, and for each job its pod and the number of database pods that existed beside it.
-    """
-    command = [ROOT / "scripts/disaster-recovery.sh", "--kubernetes", *arguments]
-    with kubelet(folder, PORT, lambda pod: pod["metadata"]["labels"].get("job-name") == failing) as reporter:
-        code = subprocess.run(command, env=environment(folder) | variables, timeout=400).returncode
-    return code, [(pod["spec"], servers) for pod, servers in reporter.seen if kind(pod) == "restore"]
-
-
-def claims(pod):
-    volumes = (volume for volume in pod["volumes"] if "persistentVolumeClaim" in volume)
-    return sorted(volume["persistentVolumeClaim"]["claimName"] for volume in volumes)
-
-
-def replicas(folder):
-    names = ("statefulset/postgres", "deployment/zkp-ledger-primary", "deployment/zkp-ledger-secondary")
-    return [workload["spec"]["replicas"] for workload in items(folder, *names)]
-
-
 def test_the_jobs_of_a_restore_and_a_rollback_are_valid(folder):
     strict = ("--validate=strict", "--warnings-as-errors", "--dry-run=server")
     for path in ("k8s/restore", "k8s/update/check-data.yaml"):
         kubectl(folder, "apply", *strict, "--server-side", "--force-conflicts", "-f", ROOT / path)
-
-
-def test_a_new_cluster_starts_no_database_before_it_is_restored(folder):
-    deploy, source = (ROOT / "deploy.sh", "kubernetes"), "--restore-from=s3://c"
-    exported, before = run(*deploy, "export-secrets", env=environment(folder)), stored_secrets(folder)
-    kubectl(folder, "delete", "statefulset,deployment,job,secret", "--all", "--cascade=foreground")
-    for claim in items(folder, "pvc"):  # no controller here lifts their protection
-        kubectl(
-            folder, "patch", "pvc", claim["metadata"]["name"], "--patch", '{"metadata": {"finalizers": null}}'
-        )
-    kubectl(folder, "delete", "pvc", "--all")
-    assert recover(folder, source) == (1, [])
-    run(*deploy, "import-secrets", env=environment(folder), input=exported)
-    for name in ("zkp-ledger-authority", "zkp-ledger-options"):
-        assert stored_secrets(folder)[name] == before[name]
-    code, _ = recover(folder, source, failing="restore")
-    assert (code, replicas(folder)) == (1, [0, 0, 0])
-    code, jobs = recover(folder, source)
-    assert (code, replicas(folder)) == (0, [3, 1, 2])
-    assert [(pod["containers"][0]["args"], claims(pod), servers) for pod, servers in jobs] == [
-        (["restore", source], ["data-postgres-0"], 0)
-    ]

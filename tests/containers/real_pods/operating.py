@@ -15,6 +15,7 @@ from contextlib import closing, contextmanager
 
 from tests.containers.stack import run, until
 from tests.server.conftest import make_record, token
+from tests.server.services import listens, wait_for
 from zkp_nb.ledger import DatasetEntry
 from zkp_nb.ledger.remote import RemoteLedger
 
@@ -52,6 +53,13 @@ def restarts():
     }
 
 
+def deployed_state():
+    """The settings and the pods' templates."""
+    settings = ("configmap/zkp-ledger-config", "secret/zkp-ledger-secrets", "secret/zkp-ledger-options")
+    templates = [workload["spec"]["template"] for workload in items("statefulsets,deployments")]
+    return templates, [stored["data"] for stored in items(*settings)]
+
+
 def image_tags():
     return {pod["spec"]["containers"][0]["image"].rpartition(":")[2] for pod in service_pods()}
 
@@ -78,6 +86,39 @@ def settled_primary():
     servers = until(lambda: len(roles := database_servers()) == 3 and roles, "a standby is missing")
     until(lambda: "backup verified" in kubectl("logs", servers["Leader"]), "the primary has no backup")
     return servers["Leader"]
+
+
+@contextmanager
+def private_registry(folder, user, password):
+    """Serves this checkout's images on loopback, where containerd needs no TLS. Yields its address."""
+    port = 5000
+    address = f"127.0.0.1:{port}"
+    run("htpasswd", "-cbB", folder / "users", user, password)
+    settings = {
+        "version": "0.1",
+        "http": {"addr": address},
+        "storage": {"filesystem": {"rootdirectory": str(folder / "images")}},
+        "auth": {"htpasswd": {"realm": "tests", "path": str(folder / "users")}},
+    }
+    (folder / "registry.json").write_text(json.dumps(settings))
+    command = ["docker-registry", "serve", folder / "registry.json"]
+    with (folder / "log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as server:
+        try:
+            wait_for(lambda: listens(port), server, folder / "log")
+            push = (
+                "ctr",
+                "--namespace=k8s.io",
+                "images",
+                "push",
+                "--plain-http",
+                f"--user={user}:{password}",
+            )
+            for image in ("zkp-dataset-ledger", "zkp-dataset-ledger-services"):
+                run(*push, f"{address}/{image}:latest", f"docker.io/library/{image}:latest")
+            yield address
+        finally:
+            server.kill()
+            shutil.rmtree(folder / "images", ignore_errors=True)
 
 
 class Checkout:
@@ -122,6 +163,10 @@ class Client:
         self.certificate = secret("tls", "tls.crt")
         self.tls = ssl.create_default_context(cadata=self.certificate)
         self.token = token(secret("secrets", "jwt-secret"), exp=2**32 - 1)
+
+    def size(self):
+        with closing(RemoteLedger(self.url, self.token, tls=self.tls)) as ledger:
+            return ledger.size
 
     @contextmanager
     def writing(self, patience=60):

@@ -13,10 +13,13 @@ from tests.containers.real_pods.operating import (
     PUBLIC_ADDRESS,
     Checkout,
     Client,
+    deployed_state,
     image_tags,
     items,
     kubectl,
+    private_registry,
     restarts,
+    secret,
     service_pods,
     settled_primary,
     wait_until_ready,
@@ -42,8 +45,14 @@ def checkout(tmp_path):
     return Checkout(ROOT, tmp_path / "checkout")
 
 
+@pytest.fixture
+def low_requests(checkout):
+    """The standard size needs more than two cores."""
+    checkout.edit("k8s/30-*.yaml", r"(requests:\n.*\n +cpu:) \d+m", r"\1 100m")
+
+
+@pytest.mark.usefixtures("low_requests")
 def test_a_short_secret_is_refused_once_and_the_printed_fix_starts_the_ledger(checkout):
-    checkout.edit("k8s/30-*.yaml", r"(requests:\n.*\n +cpu:) \d+m", r"\1 100m")  # for two cores
     checkout.shell(NAMESPACE_AND_CERTIFICATE)
     checkout.shell(
         "kubectl -n zkp-ledger create secret generic zkp-ledger-secrets --from-literal=jwt-secret=your-jwt-secret"
@@ -97,6 +106,17 @@ def test_after_two_failovers_a_stale_volume_is_refused(checkout):
     assert restarts() == before
 
 
+@pytest.mark.usefixtures("low_requests")
+def test_an_update_replaces_every_pod_and_its_repetition_none(checkout):
+    before = restarts()
+    with Client().writing():
+        checkout.shell("ZKP_LEDGER_MAX_PROVING_THREADS=1 ./deploy.sh kubernetes")
+    assert restarts().keys().isdisjoint(before)
+    updated = restarts(), secret("previous", "snapshot")
+    checkout.shell("./deploy.sh kubernetes")
+    assert (restarts(), secret("previous", "snapshot")) == updated
+
+
 def test_a_restore_that_names_no_volume_returns_every_acknowledged_entry(checkout):
     """By now, the volumes hold different parts of the history."""
     with Client().writing(patience=900):  # The ledger is down for a part of the restore.
@@ -104,6 +124,26 @@ def test_a_restore_that_names_no_volume_returns_every_acknowledged_entry(checkou
         printed = checkout.shell(RESTORE)
     assert f"Restoring from pvc://backups-{primary}." in printed
     assert "The ledger runs at" in printed
+
+
+@pytest.mark.usefixtures("low_requests")
+def test_a_failing_update_starts_with_the_pod_that_is_down_stops_there_and_is_undone(checkout):
+    before = deployed_state()
+    standby = min({"postgres-0", "postgres-1"} - {settled_primary()})  # Kubernetes would start with the last.
+    others = restarts()
+    del others[kubectl("get", "pod", standby, "--output=jsonpath={.metadata.uid}")]
+    checkout.edit("k8s/30-postgres.yaml", r"(args:\n +-) postgres", r"\1 mistake")
+    with Client().writing():
+        kubectl("set", "image", f"pod/{standby}", "postgres=pause:latest")
+        kubectl("wait", f"pod/{standby}", "--for=condition=Ready=false", "--timeout=120s")
+        printed = checkout.shell(
+            "ZKP_LEDGER_MAX_PROVING_THREADS=2 ZKP_ROLLOUT_SECONDS=45 ./deploy.sh kubernetes", code=1
+        )
+        assert "The image cannot run 'mistake'" in printed
+        assert "./deploy.sh kubernetes rollback" in printed
+        checkout.shell("./deploy.sh kubernetes rollback")
+    assert deployed_state() == before
+    assert others.items() < restarts().items()
 
 
 def test_the_previous_release_starts_in_the_small_size(tmp_path):
@@ -171,3 +211,43 @@ def test_after_a_job_in_the_register_a_rollback_works_or_replaces_nothing(checko
     else:
         assert image_tags() == {"previous"}
     assert zkp.check_result(result, agreement.id, online=True)
+
+
+def test_the_small_size_starts_from_a_registry_with_a_password(checkout, tmp_path):
+    kubectl("delete", "namespace", "zkp-ledger", "--ignore-not-found")
+    checkout.shell(NAMESPACE_AND_CERTIFICATE)
+    with private_registry(tmp_path, "operator", "secret") as address:
+        deploy = f"ZKP_SIZE=small ZKP_REGISTRY={address} ZKP_LEDGER_CLUSTER_ID=small ./deploy.sh kubernetes"
+        printed = checkout.shell(deploy, code=1)
+        assert "no basic auth credentials" in printed
+        assert "Nothing was changed" in printed
+        checkout.shell(
+            "kubectl -n zkp-ledger create secret docker-registry zkp-ledger-registry"
+            f" --docker-server={address} --docker-username=operator --docker-password=secret"
+        )
+        assert "The ledger runs at" in checkout.shell(deploy)
+    with Client().writing():
+        assert all(pod["spec"]["containers"][0]["image"].startswith(address) for pod in service_pods())
+
+
+def test_a_new_cluster_starts_no_database_before_it_is_restored(checkout):
+    """All is lost but the exported secrets, the operator's certificate and one backup volume."""
+    volume = f"backups-{settled_primary()}"
+    restore = f"ZKP_SIZE=small {RESTORE} --restore-from=pvc://{volume}"
+    size = Client().size()
+    listing = checkout.shell(f"{restore} --list")
+    assert re.search(f"{volume}: {size} entries .*; has every signed entry", listing)
+    checkout.shell("./deploy.sh kubernetes export-secrets > secrets.yaml")
+    kubectl("delete", "statefulsets,deployments,jobs", "--all", "--cascade=foreground")
+    kubectl(
+        "delete", "secrets,pvc", f"--field-selector=metadata.name!={volume},metadata.name!=zkp-ledger-tls"
+    )
+
+    assert "import-secrets" in checkout.shell(restore, code=1)
+    checkout.shell("./deploy.sh kubernetes import-secrets < secrets.yaml")
+    assert secret("options", "ZKP_LEDGER_CLUSTER_ID") == "small"
+    assert "There is no backup absent" in checkout.shell(f"{restore} --backup absent", code=1)
+    assert not [pod for pod in service_pods() if pod["metadata"]["name"].startswith(("postgres", "zkp"))]
+    assert "ACCEPTS NO ENTRY yet" in checkout.shell(restore)
+    wait_until_ready()
+    assert Client().size() == size
