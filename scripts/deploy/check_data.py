@@ -128,6 +128,20 @@ def parse_file(content: bytes) -> None:
                 ReceiptFile.parse(bundle.read(name, MAX_READ_BYTES))
 
 
+def check_unpublished(session: Session) -> None:
+    query = (
+        "SELECT name FROM register_flags WHERE starts_with(name, 'unpublished ')"
+        " AND EXISTS (SELECT FROM register_flags WHERE name = 'public') LIMIT 1"
+    )
+    for namespace, _ in rows_of(session, "register_flags", query):
+        from zkp_nb.server.register.tables import RegisterTables
+
+        if not hasattr(RegisterTables, "is_unpublished"):
+            raise UnreadableError(
+                f"which results of {namespace} are unpublished, so its public register would serve them again."
+            )
+
+
 def check(session: Session) -> int:
     """Prints the outcome, and returns the exit code."""
     session.read_only = True
@@ -135,6 +149,7 @@ def check(session: Session) -> int:
         check_tables(session)
         check_entries(session)
         check_files(session)
+        check_unpublished(session)
     except UnreadableError as error:
         print(f"The earlier release cannot read {error}", file=sys.stderr)
         return EXIT_UNREADABLE

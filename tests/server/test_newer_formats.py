@@ -125,6 +125,26 @@ async def test_the_check_before_a_rollback_names_what_is_newer(join, capsys, wri
     assert message in capsys.readouterr().err
 
 
+async def test_a_rollback_does_not_publish_an_unpublished_result(join, capsys, monkeypatch):
+    check = runpy.run_path(ROOT / "scripts/deploy/check_data.py")["check"]
+    app = join("node-0")
+    storage = app.state.node.storage
+
+    def exit_code(*, is_public):
+        with storage.written.writing() as writer:
+            RegisterTables(writer).unpublish("reference", 2)
+            RegisterTables(writer).set_public(is_public)
+        with psycopg.connect(storage.release.__self__.conninfo) as session:
+            return check(session)
+
+    async with client_of(app):
+        assert exit_code(is_public=True) == 0
+        monkeypatch.delattr(RegisterTables, "is_unpublished")  # as in a release that cannot unpublish
+        assert exit_code(is_public=False) == 0
+        assert exit_code(is_public=True) == 3
+    assert "would serve them again" in capsys.readouterr().err
+
+
 def test_the_check_accepts_a_result_of_its_own_release(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path))
