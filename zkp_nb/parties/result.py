@@ -196,6 +196,7 @@ def _adopt_sources(
     if odd := [fence(name) for name in method.sources if len(adopted.named(name)) != 1]:
         raise MethodError(
             f"The handovers do not hold exactly one table for {listed(odd)}.",
-            todo="Give the latest handover of each custodian, all in one command.",
+            todo="Give the latest handover of each custodian, all in one command. If a table is not to be handed over, "
+            "agree again, with --without NAME for each result that uses it.",
         )
     return [statement for own in statements.values() for statement in own]

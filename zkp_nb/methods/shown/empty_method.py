@@ -6,7 +6,7 @@ out. A method needs an output for each source, so it gets one that says nothing 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -18,14 +18,15 @@ NOTHING_CONFIRMED: Final = "No result can be confirmed, so readers will get no f
 
 
 def placeholder_outputs(
-    results: Iterable[CompiledResult], outputs: Sequence[CompiledOutput]
+    results: Iterable[CompiledResult], outputs: Sequence[CompiledOutput], with_rows: Container[str]
 ) -> list[CompiledOutput]:
     """One for each source that an unconfirmed chart draws, and none of the outputs reads."""
     read = {source for output in outputs if output.template for source in output.template.sources}
     locations = {
         source: compiled.site.location
         for compiled in results
-        if compiled.result.status == "unconfirmed" and (compiled.draws_aggregates or not outputs)
+        if compiled.result.status == "unconfirmed"
+        if compiled.draws_aggregates or compiled.result.name in with_rows or not outputs
         for source in compiled.drawn_sources
         if source not in read
     }

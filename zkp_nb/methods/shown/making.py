@@ -68,7 +68,7 @@ class ShownMaker:
         outputs = selection.outputs
         if keeps_sources or not outputs:
             failed = (compiled for compiled in selection.results if compiled.result.name in selection.details)
-            outputs += placeholder_outputs(failed, outputs)
+            outputs += placeholder_outputs(failed, outputs, self.script.shown.with_rows)
         if not outputs or selection.refused_files:
             raise ScriptRefused(
                 f"{self.script.path} has no method.",

@@ -243,7 +243,7 @@ def _draw(
         axes.has_other_artists = True
         axes.change("chart", "omitted", "annotations")
         return
-    is_summary = summarizes(function, arguments)
+    is_summary = summarizes(function, arguments, owner)
     plots: list[Plot] = []
 
     def compute() -> list[Piece]:
