@@ -60,11 +60,54 @@ def _polars() -> pl.DataFrame:
     ],
 )
 @pytest.mark.filterwarnings("ignore::FutureWarning")
-def test_pandas_edits_are_noticed(edit: str) -> None:
+@pytest.mark.parametrize("by_address", [True, False])
+def test_pandas_edits_are_noticed(edit: str, by_address: bool) -> None:
     frame = _pandas()
-    held = Held(frame, b"", "")
+    held = Held(frame, b"", "", by_address=by_address)
+    assert held.same(frame)
     exec(edit, {"d": frame, "pd": pd})  # noqa: S102
     assert not held.same(frame)
+
+
+@pytest.mark.parametrize(
+    ("make", "edit"),
+    [
+        ("base", "d['a'].array[0] = 9"),
+        ("base", "d['i'].array[0] = None"),
+        ("base", "d['c'].array[0] = 'v'"),
+        ("base", "d['c'] = d['c'].cat.rename_categories(['p', 'q'])"),
+        ("base", "d['t'] = d['t'].dt.tz_convert('Europe/Paris')"),
+        ("base.iloc[::2]", "d['b'].array[1] = 9"),
+        ("base.rename_axis('n')", "d.index._values[0] = 9"),
+        ("base.set_index(['s', 'a'])", "d.index.names = ['a', 's']"),
+        ("base.assign(band=pd.cut(base.a, [0, 2, 4]))", "d['band'].array[0] = d['band'][2]"),
+        ("base.groupby('s').a.sum()", "d.iloc[0] = 9"),
+        ("base.groupby('s').a.sum()", "d.name = 'other'"),
+        ("pd.DataFrame({'a': [1, 2]}, dtype=object)", "d.iloc[0, 0] = True"),
+        ("pd.DataFrame({'a': [{'k': [1]}]})", "d.iloc[0, 0]['k'].append(2)"),
+        ("pd.DataFrame(np.zeros((9000, 3)), copy=False)", "d[2].array[-1] = 1"),
+    ],
+)
+def test_a_snapshot_shows_any_write(make: str, edit: str) -> None:
+    frame = eval(make, {"base": _pandas(), "pd": pd, "np": np})  # noqa: S307
+    held = Held(frame, b"", "", by_address=False)
+    assert held.same(frame)
+    exec(edit, {"d": frame})  # noqa: S102
+    assert not held.same(frame)
+
+
+def test_large_frames_and_unknown_objects_get_no_snapshot() -> None:
+    calls = []
+
+    class Forgetful:
+        def __reduce__(self) -> tuple[type, tuple[()]]:
+            calls.append(self)
+            return int, ()
+
+    for values in ([Forgetful()], ["x" * 20_000_000], np.zeros(2_000_000, np.int8)):
+        frame = pd.DataFrame({"a": values})
+        assert not Held(frame, b"", "", by_address=False).same(frame)
+    assert not calls
 
 
 @pytest.mark.parametrize(
@@ -170,6 +213,19 @@ def test_code_that_writes_to_memory_is_looked_for(notebook: Notebook) -> None:
     notebook.run("spoil(d)")
     tracker.wait()
     assert [each.name for each in tracker.versions()] == ["d", "d"]
+
+
+def test_the_first_write_to_memory_is_seen_and_later_cells_hash_nothing(
+    notebook: Notebook, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    notebook.set(d=pd.DataFrame({"a": range(9)}))
+    notebook.run("%zkp_track on")
+    notebook.run("d['a'].array[0] = 77")
+    assert len(current().versions()) == 2
+    hashed: list[object] = []
+    monkeypatch.setattr(tracking, "from_frame", hashed.append)
+    notebook.run("total = d.a.sum()")
+    assert not hashed
 
 
 def test_frames_that_nobody_wrote_to_are_not_read_again(

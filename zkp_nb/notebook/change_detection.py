@@ -1,9 +1,11 @@
-"""Detects whether a frame has changed since it was last hashed, without reading its data.
+"""Detects whether a frame has changed since it was last hashed, if possible without reading its data.
 
 pandas 3 copies shared data before writing (Copy-on-Write), as polars always has. So while a shallow copy is
 held, a frame has not been modified if its labels are the same and its columns and index are at the same
 addresses. Writes that bypass this (`series.array[0] = 1`, or a numpy array that backs a frame without a copy)
 are detected by their traces; when in doubt, the frame is hashed again.
+
+Where addresses tell nothing, as under pandas 2 or for a Series, a small frame is compared with a snapshot instead.
 
 This only saves time between cells. Before a receipt is handed out for a frame, the frame is always hashed.
 """
@@ -19,6 +21,7 @@ from typing import Any, Final
 import numpy as np
 from numpy.lib.array_utils import byte_bounds
 
+from zkp_nb.notebook._snapshots import snapshot_of
 from zkp_nb.table.exports import is_of
 from zkp_nb.util.modules import imported
 
@@ -45,19 +48,24 @@ def writes_past(code: str) -> bool:
 
 
 class Held:
-    """A frame at the time it was hashed, with the resulting `digest`, or the `trouble` that prevented one."""
+    """A frame at the time it was hashed, with the resulting `digest`, or the `trouble` that prevented one.
 
-    def __init__(self, frame: Any, digest: bytes | None, trouble: str) -> None:
+    Args:
+        by_address: false if some code may bypass Copy-on-Write.
+    """
+
+    def __init__(self, frame: Any, digest: bytes | None, trouble: str, *, by_address: bool = True) -> None:
         self.digest = digest
         self.trouble = trouble
         self._frame = weakref.ref(frame)
-        self._memory = _memory(frame)
+        self._memory = _memory(frame) if by_address else None
         if isinstance(self._memory, _Same):
             arrays = (each for each in self._memory.objects if isinstance(each, np.ndarray))
             if any(map(_has_mutable_cells, arrays)):
                 self._memory = None
         # While this shallow copy is alive, Copy-on-Write moves any modified column to new memory.
         self._copy = None if self._memory is None else _shallow(frame)
+        self._snapshot = snapshot_of(frame) if self._memory is None else None
 
     def same(self, frame: object, exposed: Collection[Span] = ()) -> bool:
         """Whether this is the same frame object, and its content is certainly unchanged.
@@ -65,8 +73,10 @@ class Held:
         Args:
             exposed: memory that other variables can write to.
         """
-        if self._memory is None or self._frame() is not frame:
+        if self._frame() is not frame:
             return False
+        if self._memory is None:
+            return self._snapshot is not None and self._snapshot == snapshot_of(frame)
         if self._memory != _memory(frame):
             return False
         spans = _spans(frame, self._memory) if exposed else ()

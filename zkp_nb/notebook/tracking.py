@@ -114,7 +114,7 @@ class Tracker:
         self._tables: dict[bytes, Table] = {}
         self._empty: dict[int, tuple[weakref.ref[Any], bytes]] = {}
         self._exposed: set[Span] = set()
-        self._bare = False  # some code writes to memory directly, so every frame must be hashed again
+        self._bare = False  # some code writes to memory directly, so addresses do not show every change
         self._troubles: dict[str, str] = {}
         self._worker = Worker(self._versions, self._tell)
         self._watcher = reads.Watcher()
@@ -309,7 +309,9 @@ class Tracker:
         self._worker.catch_up()
         info = getattr(result, "info", None)
         code = getattr(info, "transformed_cell", None) or getattr(info, "raw_cell", None) or ""
-        self._bare = self._bare or writes_past(code)
+        if not self._bare and writes_past(code):
+            self._bare = True
+            self._held.clear()
         digests, shown = self._digests(), None
         files = {f"read {number}": each for number, each in enumerate(reads.end(), 1)}
         try:
@@ -547,8 +549,8 @@ class Tracker:
         found = {}
         for name, frame in self._frames().items():
             look = held.get(id(frame)) or self._held.get(id(frame))
-            if look is None or self._bare or not look.same(frame, exposed):
-                look = Held(frame, *self._digest(frame))
+            if look is None or not look.same(frame, exposed):
+                look = Held(frame, *self._digest(frame), by_address=not self._bare)
             held[id(frame)] = look
             found[name] = look.digest
             self._troubles.pop(name, None)
