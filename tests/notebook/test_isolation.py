@@ -134,3 +134,17 @@ def test_only_the_outermost_cell_lets_the_thread_import(notebook):
         assert not current()._worker.isolation._user_runs
     finally:
         notebook.run("%zkp_track off")
+
+
+def test_threads_switch_sooner_only_between_cells(notebook):
+    original = sys.getswitchinterval()
+    notebook.run("%zkp_track on")
+    try:
+        assert sys.getswitchinterval() < original
+        assert notebook.run("import sys\nsys.getswitchinterval()") == original
+        chosen = notebook.run("sys.setswitchinterval(0.007)\nsys.getswitchinterval()")
+        assert notebook.run("sys.getswitchinterval()") == chosen
+        notebook.run("%zkp_track off")
+        assert sys.getswitchinterval() == chosen
+    finally:
+        sys.setswitchinterval(original)

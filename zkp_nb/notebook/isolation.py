@@ -6,9 +6,9 @@ functions, with `warnings.catch_warnings`, which is not thread-safe. numpy's err
 to a thread already.
 
 So the thread imports only between cells, and with Run All its proofs may begin several cells late. To silence only its
-own warnings, the class of the `warnings` module is replaced with a subclass. The garbage collector runs less often
-between cells, and with the user's settings during one. Random number generators, library options, the working directory
-and signal handlers are not touched.
+own warnings, the class of the `warnings` module is replaced with a subclass. Between cells, the garbage collector
+runs less often and threads switch sooner; a cell runs with the user's settings. Random number generators, library
+options, the working directory and signal handlers are not touched.
 """
 
 from __future__ import annotations
@@ -35,6 +35,10 @@ _LEAST_PAUSE: Final = 0.02
 _ALLOCATIONS: Final = 100_000
 """Between two runs of the garbage collector, while it is relaxed."""
 
+_SWITCH_INTERVAL: Final = 0.0002
+"""Seconds for which a thread waits for the GIL between cells. A kernel's threads take it dozens of times to receive a
+cell and answer it, and by default each would wait 5 ms for the busy background thread."""
+
 
 class _ImportDeferred(BaseException):
     """Unwinds the thread's work. It is not an `Exception`, which code around an import often catches."""
@@ -55,6 +59,7 @@ class Isolation:
         self._is_searching = False
         self._paused_at = math.inf
         self._thresholds: tuple[int, int, int] | None = None
+        self._user_interval: float | None = None
 
     def prepare(self) -> None:
         """Imports what aborted work needs. Call it in the user's thread, before handing over work."""
@@ -112,8 +117,20 @@ class Isolation:
                 gc.set_threshold(*self._thresholds)
             self._thresholds = None
 
+    def _shorten_switch_interval(self) -> None:
+        if self._user_interval is None and sys.getswitchinterval() > _SWITCH_INTERVAL:
+            self._user_interval = sys.getswitchinterval()
+            sys.setswitchinterval(_SWITCH_INTERVAL)
+
+    def _restore_switch_interval(self) -> None:
+        # A callback of the user's may have set another one meanwhile.
+        if self._user_interval and math.isclose(sys.getswitchinterval(), _SWITCH_INTERVAL):
+            sys.setswitchinterval(self._user_interval + 0.5e-6)  # Python rounds down to microseconds.
+        self._user_interval = None
+
     def close(self) -> None:
-        """Removes the import hook, after the thread has ended."""
+        """Removes the import hook and restores the switch interval, after the thread has ended."""
+        self._restore_switch_interval()
         with suppress(ValueError):
             sys.meta_path.remove(self)
 
@@ -134,6 +151,7 @@ class Isolation:
         """Notes that the user's code does not run, so the thread may import."""
         with self._changed:
             self._user_runs, self._paused_at = False, time.monotonic()
+            self._shorten_switch_interval()
             self._changed.notify_all()
 
     def resume(self) -> None:
@@ -144,6 +162,7 @@ class Isolation:
                 if self._user_runs or not is_importing(self._thread or 0):
                     self._user_runs = True
                     self._restore_collector()
+                    self._restore_switch_interval()
                     return
             time.sleep(0.005)
 
