@@ -98,6 +98,7 @@ def test_a_cell_with_other_headings_or_a_further_row_is_different(tmp_path, edit
         "sums.pay.rename('bonus')": "sums.pay",
         "sums": "sums.head(2)",
         "print(sums.pay)": "print(sums.pay.tail(2))",
+        "sums.age.head(2)": "sums.age",
     }
     by_year = "print(pd.crosstab(staff.sex, pd.to_datetime(staff.hired).dt.year))"
     unchanged = f"{by_year}\n{by_year}\nprint(sums.pay)\nprint('Table  3')"
@@ -105,9 +106,10 @@ def test_a_cell_with_other_headings_or_a_further_row_is_different(tmp_path, edit
     path = run_notebook(tmp_path, [f"{READ}\n{sums}", *edits, unchanged])
     edit_cells(path, dict(enumerate(edits.values(), 2)))
     marks = mark_notebook(path, editing=editing).marks
-    assert [mark.state for mark in marks] == ["different"] * 5 + ["confirmable"] * 3, marks
+    assert [mark.state for mark in marks] == ["different"] * 6 + ["confirmable"] * 3, marks
     assert "headings `bonus age desk`, but the method gives `pay age`" in marks[0].detail
     assert "The cell shows `sport" in marks[3].detail
+    assert marks[5].detail.startswith("The method gives `sport")
 
 
 def test_a_further_column_or_line_of_the_cell_is_named(tmp_path, editing):

@@ -127,7 +127,8 @@ class SavedOutputs:
             return ""
         wanted = {*_tokenize(missing[0])}
         scores = {number: len(wanted & {*tokens}) for number, tokens in enumerate(self._unmatched) if tokens}
-        if len(scores) != 1 and not any(scores.values()):
+        has_one_candidate = len(scores) == 1 and not _LAYOUT_LINE.search(self._lines[min(scores)])
+        if not has_one_candidate and not any(scores.values()):
             return f"The method gives {_quote(missing[0])}, which the cell does not show."
         nearest = self._lines[max(scores, key=scores.__getitem__)]
         return f"The cell shows {_quote(nearest)}, but the method gives {_quote(missing[0])}."
