@@ -190,6 +190,15 @@ def _check_same_coverage(handover: HandoverStatement, traced: Trace) -> None:
         )
 
 
+def _sources_of_partial_results(traced: Trace) -> set[str]:
+    """Such a result carries every source's statement, even if all outputs that read the source are left out."""
+    files = (receipt.file for receipt in traced.receipts if receipt.file)
+    statements = [signed for file in files for signed in file.handovers]
+    methods = {signed.method for signed in statements if signed.left_out}
+    signed_tables = {signed.dataset for signed in statements if signed.method in methods}
+    return signed_tables - traced.order.origins.keys()
+
+
 def _checked_result_names(record: DatasetRecord, traced: Trace) -> tuple[str, ...]:
     """The names of the final and published tables. Each must descend from the record, or one could be a decoy."""
     for receipt in traced.receipts:
@@ -204,6 +213,7 @@ def _checked_result_names(record: DatasetRecord, traced: Trace) -> tuple[str, ..
         table for fact in traced.order.facts if reached.isdisjoint(fact.inputs) for table in fact.inputs
     }
     final = names.keys() - {table for edge in traced.order.origins.values() for table in edge.inputs}
+    final -= _sources_of_partial_results(traced) - reached
     final |= traced.published.keys()
     strangers |= final - reached
     if strangers or record.id not in names:
