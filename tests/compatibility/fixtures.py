@@ -189,10 +189,11 @@ def compiled_pin(pin: dict[str, Any]) -> dict[str, Any]:
         for uses in (usage.relied, usage.proven)
     ]
     digests = {"programs": [*map(program_digest, statement.programs(by_id, layouts))], "types": digest(types)}
-    if statement.binds_programs:
+    if statement.kind == "plan" and statement.binds_programs:
         # A method file whose steps would be worded otherwise is refused as edited.
         template = Template.model_construct(plan=statement.plan)
         digests["steps"] = digest([step_sentences(template), condition_sentences(template)])
+    if any(part.binds_programs for part in statement.parts):
         digests["transcript"] = digest(statement.transcript_bytes(layouts, by_id).hex())
     return digests
 

@@ -8,7 +8,7 @@ Run it once, with the released build.
 import json
 import sys
 import tempfile
-from contextlib import chdir
+from contextlib import chdir, contextmanager
 from datetime import date
 from pathlib import Path
 
@@ -86,26 +86,35 @@ UNTIDY_ROWS = [
 
 
 def main(target):
+    with archiving_methods(target) as folder:
+        methods = save_methods([*standard_methods(), *script_methods(folder)])
+        pins = {
+            "methods": {name: pin_of(method) for name, method in methods.items()},
+            "shown": shown_pin(methods["notebook"]),
+            "untidy": {
+                file: {"method": name, "table": table_read_by(methods[name], folder / file)}
+                for file, name in write_untidy_files()
+            },
+        }
+        Path("pins.json").write_text(json.dumps(pins))
+
+
+@contextmanager
+def archiving_methods(target):
+    """Yields a new working directory, and then archives it."""
     if target.exists():
         sys.exit(f"{target} exists. Released fixtures are never regenerated.")
     with tempfile.TemporaryDirectory() as temporary:
         folder = Path(temporary)
         (folder / "methods").mkdir()
         with chdir(folder):
-            methods = {
-                name: Method.read(method.save(folder / "methods" / name))
-                for name, method in (*standard_methods(), *script_methods(folder))
-            }
-            pins = {
-                "methods": {name: pin_of(method) for name, method in methods.items()},
-                "shown": shown_pin(methods["notebook"]),
-                "untidy": {
-                    file: {"method": name, "table": table_read_by(methods[name], folder / file)}
-                    for file, name in write_untidy_files()
-                },
-            }
-        (folder / "pins.json").write_text(json.dumps(pins))
+            yield folder
         fixtures.write_archive(folder, target)
+
+
+def save_methods(named_methods):
+    """Returns them as they are read from their files."""
+    return {name: Method.read(method.save(Path("methods", name))) for name, method in named_methods}
 
 
 def standard_methods():
@@ -152,7 +161,10 @@ def script_methods(folder):
 def shown_pin(method):
     """The published values for a table with more ages than pandas displays, and the texts that they give."""
     staff = dated_staff(211, seed=2).replace({"sport": "Zürich's | 東京"})
-    published = notebooks.published_for(method, staff.assign(age=staff.index % 71))
+    return published_pin(method, notebooks.published_for(method, staff.assign(age=staff.index % 71)))
+
+
+def published_pin(method, published):
     tables = {output: [record.model_dump_json(), rows] for output, (record, rows) in published.items()}
     return {"tables": tables, "texts": shown_texts(method, published)}
 

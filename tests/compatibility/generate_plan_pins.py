@@ -177,12 +177,16 @@ def pin(case: Case) -> dict[str, Any]:
         statement = prover.state_plan(case.plan, inputs, replace(commit(table, "result"), commit=commit))
     with plan_features.recording(statement) as features:
         statement.circuit(Builder(records))
+    return statement_pin(statement, records) | {"features": sorted(features)}
+
+
+def statement_pin(statement: Any, records: dict[str, DatasetRecord]) -> dict[str, Any]:
     found = {
         "statement": statement.document(),
         "records": [record.model_dump(mode="json") for record in records.values()],
         "layouts": [layout.model_dump(mode="json") for layout in statement.layouts(records)],
     }
-    return found | fixtures.compiled_pin(found) | {"features": sorted(features)}
+    return found | fixtures.compiled_pin(found)
 
 
 def main(folder: Path) -> None:

@@ -9,7 +9,7 @@ import json
 import os
 import sys
 import tempfile
-from contextlib import chdir
+from contextlib import chdir, contextmanager
 from pathlib import Path
 from unittest.mock import patch
 
@@ -49,6 +49,21 @@ sales.groupby("shop")[[*"abcdefg"]].sum().to_csv("revenue.csv")
 
 
 def main(target):
+    with archiving_jobs(target) as terms:
+        expected = {
+            "custodian": terms["custodians"],
+            "notebook": write_notebook_job(terms),
+            "wide": write_wide_job(terms),
+            "total": write_filed_job(terms),
+        }
+        Path("expected.json").write_text(json.dumps(expected))
+        for job in ("notebook", "wide", "second"):
+            extract_receipt(job)
+
+
+@contextmanager
+def archiving_jobs(target):
+    """Yields the terms of new parties, and then archives the working directory."""
     if target.exists():
         sys.exit(f"{target} exists. Released fixtures are never regenerated.")
     with tempfile.TemporaryDirectory() as temporary:
@@ -58,16 +73,7 @@ def main(target):
         os.environ.pop("ZKP_NB_SETUP", None)
         os.environ["ZKP_NB_CACHE"] = str(fixtures.unpack_setup(work))
         with chdir(files):
-            terms = create_parties(work / "small.bases")
-            expected = {
-                "custodian": terms["custodians"],
-                "notebook": write_notebook_job(terms),
-                "wide": write_wide_job(terms),
-                "total": write_filed_job(terms),
-            }
-            Path("expected.json").write_text(json.dumps(expected))
-            for job in ("notebook", "wide", "second"):
-                extract_receipt(job)
+            yield create_parties(work / "small.bases")
         target.mkdir()
         generate_v5.write_receipts(files, target)
 

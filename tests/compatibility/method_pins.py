@@ -4,6 +4,7 @@ from tests.compatibility.fixtures import digest
 from zkp_nb.formats.methods.output_rules import guarded_output, method_overlaps
 from zkp_nb.formats.output_rules.rewriting import Rewrite
 from zkp_nb.formats.plan.sharing import to_shared
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.methods.published import published_rows
 from zkp_nb.table import from_frame
 from zkp_nb.table.recorded.libraries import read_source
@@ -49,6 +50,29 @@ def shown_texts(method, published):
         "files": {file.path: file_bytes(file, published).decode() for file in text_files},
         "figures": [*figure_texts(ShownNotebook([*_fill_cells(method, published)], ()))],
     }
+
+
+def published_in(pin):
+    """The record and the rows of each output."""
+    return {
+        output: (DatasetRecord.model_validate_json(record), (*map(tuple, rows),))
+        for output, (record, rows) in pin["tables"].items()
+    }
+
+
+def drawn_charts(method, published):
+    """The labels and points of each chart, by result. Its picture may change."""
+    charts = {}
+    for showing in showings_of([*method.notebook.results()], method.files, published):
+        chart = showing.blocks[-1].chart
+        charts[showing.result.name] = {
+            **{field: [*getattr(chart, field)] for field in ("categories", "series", "panels")},
+            "points": [
+                [point.panel, point.series, point.position, point.end, *point.values]
+                for point in chart.points
+            ],
+        }
+    return charts
 
 
 def table_read_by(method, path):

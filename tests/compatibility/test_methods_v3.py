@@ -7,10 +7,9 @@ from typing import get_args
 import pytest
 
 from tests.compatibility import fixtures
-from tests.compatibility.method_pins import pin_of, shown_texts, table_read_by
+from tests.compatibility.method_pins import pin_of, published_in, shown_texts, table_read_by
 from zkp_nb import Method
 from zkp_nb.formats.methods.notebook import Kind, Status, TablePart, TableStyle, ValuePart
-from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.proving.project.source_fit import schema_difference
 from zkp_nb.table.recorded.libraries import read_source
 from zkp_nb.verification.standard.catalogue import ALL_EDITIONS
@@ -48,10 +47,7 @@ def roles_of(settings):
 
 
 def test_published_values_give_the_same_texts():
-    published = {
-        output: (DatasetRecord.model_validate_json(record), (*map(tuple, rows),))
-        for output, (record, rows) in PINS["shown"]["tables"].items()
-    }
+    published = published_in(PINS["shown"])
     assert shown_texts(stored_method("notebook"), published) == PINS["shown"]["texts"], (
         "Issued text files and HTML reports would fail like forgeries: see docs/compatibility.md."
     )

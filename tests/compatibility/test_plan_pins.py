@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+import json
+import lzma
+from pathlib import Path
+
 import pytest
 
 from tests.compatibility import fixtures, plan_features
 from zkp_nb.circuits.plans.circuit import LATEST
 
 PINS = {f"v{version}": fixtures.plan_pins(version) for version in range(1, LATEST + 1)}
+SHARED = Path(__file__).with_name("plan_pins") / "shared.json.xz"
+PINS["shared"] = json.loads(lzma.decompress(SHARED.read_bytes()))
 DIGESTS = ("programs", "types", "steps", "transcript")
 
 

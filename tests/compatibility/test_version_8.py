@@ -1,56 +1,24 @@
 """Each party, and the register, can upgrade between any two steps of a job that began in format version 8."""
 
 import json
-from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 
 import zkp_nb as zkp
 from tests.compatibility import fixtures
+from tests.compatibility.stored_jobs import files as files
+from tests.compatibility.stored_jobs import later_clock as later_clock
+from tests.compatibility.stored_jobs import server as server
 from tests.parties.conftest import PAYROLL, members_of, party, repack
-from tests.register.conftest import member_of, running_node
+from tests.register.conftest import member_of
 from zkp_nb.cli import run
 from zkp_nb.verdict import read_receipt
-from zkp_nb.verification.register import fetching
 
 FOLDER = Path(__file__).with_name("v8")
 FILES = fixtures.archived(FOLDER / "receipts.tar.xz")
 PINNED = json.loads((FOLDER / "manifest.json").read_text())
 EXPECTED = json.loads(FILES["expected.json"])
-AFTER_WRITING = datetime(2026, 12, 31, tzinfo=UTC)
-
-
-@pytest.fixture(autouse=True)
-def later_clock(monkeypatch):
-    """A history from the future is refused, so these tests would fail on a machine whose clock is behind."""
-    lag = max(AFTER_WRITING - datetime.now(UTC), timedelta(0))
-
-    class Clock(datetime):
-        @classmethod
-        def now(cls, tz=None):
-            return datetime.now(tz) + lag
-
-    monkeypatch.setattr("zkp_nb.formats.documents.datetime", Clock)
-
-
-@pytest.fixture
-def files(released_setup, tmp_path, monkeypatch):
-    """The working directory has the parties' files, and the user is none of them."""
-    monkeypatch.setenv("ZKP_NB_CACHE", str(released_setup))
-    monkeypatch.chdir(fixtures.unpack(FILES, tmp_path))
-    with party("stranger"):
-        yield tmp_path
-
-
-@pytest.fixture
-def server(files, monkeypatch):
-    """A node on the stored folder. The agreed port may be taken by now, so requests go to the node's new one."""
-    fetch_history = fetching.fetch_history
-    with running_node(files / "server") as node:
-        monkeypatch.setattr("zkp_nb.ledger.register.safe_url", lambda _: node.url)
-        monkeypatch.setattr(fetching, "fetch_history", lambda _, *query: fetch_history(node.url, *query))
-        yield node
 
 
 def state_of(result):
