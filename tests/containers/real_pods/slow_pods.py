@@ -219,7 +219,7 @@ def test_the_small_size_starts_from_a_registry_with_a_password(checkout, tmp_pat
     with private_registry(tmp_path, "operator", "secret") as address:
         deploy = f"ZKP_SIZE=small ZKP_REGISTRY={address} ZKP_LEDGER_CLUSTER_ID=small ./deploy.sh kubernetes"
         printed = checkout.shell(deploy, code=1)
-        assert "no basic auth credentials" in printed
+        assert re.search("401 Unauthorized|no basic auth credentials", printed)  # by containerd's version
         assert "Nothing was changed" in printed
         checkout.shell(
             "kubectl -n zkp-ledger create secret docker-registry zkp-ledger-registry"
