@@ -7,7 +7,7 @@ import nbformat
 from playwright.sync_api import expect
 
 from tests.extension.conftest import TOKEN
-from tests.extension.test_graph_panel import at_work, opened, run_all, written  # noqa: F401
+from tests.extension.test_graph_panel import at_work, opened, written  # noqa: F401
 
 CELLS = (
     "import os, zkp_nb as zkp\n%load_ext zkp_nb\n"
@@ -44,7 +44,11 @@ def test_a_job_from_cells_to_checked_files(page, jupyter, at_work, shot, dark): 
     page.set_viewport_size({"width": 1280, "height": 2600})
     opened(page, jupyter, written(at_work / "job.ipynb", CELLS))
     page.evaluate(WATCH)
-    run_all(page)
+    # The command's promise waits for the answer to the privacy review.
+    page.evaluate("void jupyterapp.commands.execute('notebook:run-all-cells')")
+    answer = page.locator(".jp-Stdin", has_text="[p] publish").locator("input")
+    answer.fill("p")
+    answer.press("Enter")
     errors = page.locator(".jp-OutputArea-output", has_text=re.compile(r"\wError\b|Traceback"))
     page.get_by_text("This row is in the signed table").or_(errors).first.wait_for()
     assert not errors.count(), errors.first.inner_text()
