@@ -85,7 +85,7 @@ def assemble_method(
     plans = [plan for output in outputs if output.template for plan in output.template.plans]
     sources = {}
     for source, own in read.items():
-        keys = tuple(key for signed, key in signers if signed in ("", names[source]))
+        keys = tuple(dict.fromkeys(key for signed, key in signers if signed in ("", names[source])))
         required = required_source(source, compilation, own, plans)
         sources[names[source]] = required.model_copy(update={"signed_by": keys})
     if unknown := (renames.keys() - read.keys()) | (

@@ -100,8 +100,6 @@ class CompiledResult:
         omitted: the problems of the lines of its text that are left out. The other lines are confirmed.
         changed_at: the last later statement that changes its chart.
         is_new_chart: a method of version 3 may have no result for it.
-        drawn_sources: those whose data its chart is given, unless that is a new one.
-        draws_aggregates: its chart seems to show no rows, even if it does not compile.
     """
 
     result: ShownResult
@@ -114,8 +112,6 @@ class CompiledResult:
     omitted: tuple[Problem, ...] = ()
     changed_at: Location | None = None
     is_new_chart: bool = False
-    drawn_sources: tuple[str, ...] = ()
-    draws_aggregates: bool = False
 
 
 @dataclass(frozen=True)
@@ -135,6 +131,7 @@ class Compilation:
         exactly_typed_columns: those for which it also tells integers from floats.
         answers: what the user typed when the script asked.
         variables: the global ones that may depend on the data.
+        table_count: how many tables it reads, including those that no output uses.
     """
 
     sources: Mapping[str, SourceFile] = field(default_factory=dict)
@@ -148,5 +145,6 @@ class Compilation:
     variables: tuple[str, ...] = ()
     typed_columns: frozenset[str] = frozenset()
     exactly_typed_columns: frozenset[str] = frozenset()
+    table_count: int = 0
     opened_files: frozenset[Path] = frozenset()
     shown: tuple[CompiledResult, ...] = ()

@@ -37,6 +37,7 @@ class ShownOptions(NamedTuple):
         without: the names of results to leave out.
         has_rule: an output rule guards every row, and cannot follow the shortening of a long table.
         is_reviewed: a handover will review them on the real data, so only rows by construction are withheld.
+        is_version_3: they are compiled as for a method of that version; see `shown.stable_sources`.
     """
 
     is_on: bool = False
@@ -45,6 +46,7 @@ class ShownOptions(NamedTuple):
     without: tuple[str, ...] = ()
     has_rule: bool = False
     is_reviewed: bool = False
+    is_version_3: bool = False
 
     @staticmethod
     def of(shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str]) -> ShownOptions:

@@ -112,42 +112,6 @@ def test_a_calculated_value_on_an_edge_is_found(tmp_path):
     assert all("calculated value" in error.what for error in errors.values())
 
 
-@pytest.mark.slow("methods")
-def test_a_source_stays_if_its_only_chart_is_left_out(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / "keys"))
-    for name in ("other", "rows"):
-        staff().to_csv(f"{name}.csv", index=False)
-    of_rows = "pd.read_csv('rows.csv').pay.plot(table=True);"
-    write_notebook(Path(), [UNKNOWN_CHART, "pd.read_csv('other.csv').pay.sum()", of_rows])
-    key = zkp.create_key("custodian@example.org")
-    files = {"staff": "staff.csv", "other": "other.csv"}
-    agreement = zkp.agree("job.ipynb", by="Reader", custodians=[f"{name}={key}" for name in files], rows=200)
-    result = zkp.prove_result(zkp.make_handover(files, agreement), script="job.ipynb")
-    assert zkp.check_result(result, agreement.id).summary.startswith("Confirmed")
-
-
-def test_left_out_charts_keep_the_sources_of_version_3(tmp_path):
-    has_source = {
-        "sns.countplot(ROWS, y='desk', log_scale=True)": True,
-        "sns.barplot(ROWS, x='desk', y='pay', units='sex')": False,
-        "sns.displot(ROWS, x='pay', hue='sex', multiple='fill')": False,
-        "px.bar(ROWS, 'desk', color='sex').update_layout(barnorm='percent')": True,
-        "px.histogram(ROWS, x='pay')": False,
-        "ROWS[['age', 'pay']].plot.hist(table=True)": False,
-        "ROWS[['sex', 'pay']].plot.hist(table=True)": True,
-    }
-    cells = ["import plotly.express as px, seaborn as sns\nlen(df)"]
-    for number, call in enumerate(has_source):
-        staff().to_csv(tmp_path / f"s{number}.csv", index=False)
-        cells.append(call.replace("ROWS", f"pd.read_csv('s{number}.csv')") + ";")
-    sources = make(tmp_path, *cells).method.sources
-    assert {call: f"s{number}" in sources for number, call in enumerate(has_source)} == has_source
-    assert [*make(tmp_path, *cells[:2], without=("cell_3",)).method.sources] == ["staff"]
-    of_rows = "pd.read_csv('s0.csv').pay.plot(table=True);"
-    assert "s0" in make(tmp_path, "len(df)", of_rows, with_rows=("cell_3",)).method.sources
-
-
 def test_a_histogram_that_cannot_be_left_out_is_warned_of(tmp_path):
     trial = Trial(make(tmp_path, "df.pay.hist()").method)
     trial.run({"staff": TENTHS})

@@ -8,6 +8,8 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal
 
+NOTHING_CONFIRMED: Final = "No result can be confirmed, so readers will get no figure."
+
 _ZERO: Final = op.Named(name="confirmed results", expr=Literal(type="number", value="0"))
 
 

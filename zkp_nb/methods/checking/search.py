@@ -16,7 +16,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.placeholders import is_empty_method, without_placeholders
+from zkp_nb.formats.methods.placeholders import NOTHING_CONFIRMED, is_empty_method, without_placeholders
 from zkp_nb.formats.plan.expressions import distinct_nodes
 from zkp_nb.methods.blanking.templates import without_blanks
 from zkp_nb.methods.checking.admission import Admission, Admitted
@@ -31,7 +31,6 @@ from zkp_nb.methods.checking.variants import Variant
 from zkp_nb.methods.compilation import Compilation
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.methods.script import Script, read_source
-from zkp_nb.methods.shown.empty_method import NOTHING_CONFIRMED
 from zkp_nb.progress import Progress
 from zkp_nb.util.shared_work import sharing_work
 

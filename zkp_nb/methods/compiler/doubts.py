@@ -38,7 +38,7 @@ CHANGED_GROUPS: Final = Doubt(
 def unknown_unless_assumed(doubt: Doubt, *origins: Unknown) -> Foreign | None:
     """What the doubtful value becomes. None if this run only notes the doubt."""
     session = current()
-    if doubt.cause in session.doubts.assumed:
+    if doubt.cause in session.doubts.assumed or session.script.shown.is_version_3:
         session.notes.assumptions.append(f"{session.location()}: {' '.join(doubt)}")
         return None
     session.doubts.causes.add(doubt.cause)

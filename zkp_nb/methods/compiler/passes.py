@@ -177,6 +177,8 @@ class _Passes:
 
     def _past_stops(self, best: _Run) -> _Run:
         """The run that skips the statements at which the compiler gave up, where that is safe."""
+        if self._script.shown.is_version_3:
+            return best
         for _ in range(_MAX_SKIPPED):
             line = best.session.skipping.unfinished_line
             problems = best.session.problems

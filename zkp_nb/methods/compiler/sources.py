@@ -215,7 +215,7 @@ def compile_with_sources(
         )
         for listing, location in files.listings.items()
     )
-    compilation = replace(compilation, opened_files=frozenset(files.opened))
+    compilation = replace(compilation, opened_files=frozenset(files.opened), table_count=len(files.files))
     return _with_final_names(
         replace(compilation, assumptions=(*compilation.assumptions, *dict.fromkeys(notes)))
     )
@@ -230,7 +230,6 @@ def _plans_of(compilation: Compilation) -> list[object]:
 
 def _with_final_names(compilation: Compilation) -> Compilation:
     read = {name for output in compilation.outputs if output.template for name in output.template.sources}
-    read.update(*(result.drawn_sources for result in compilation.shown if result.problems))
     files = {name: file for name, file in compilation.sources.items() if name in read}
     tables = [(file.path, file.reading.part if file.reading else "") for file in files.values()]
     names, sources = dict(zip(files, source_names(tables), strict=True)), {}
@@ -239,11 +238,14 @@ def _with_final_names(compilation: Compilation) -> Compilation:
         sources[names[name]] = replace(
             file, reading=file.reading and file.reading.model_copy(update={"file": tail})
         )
+    return with_source_names(compilation, sources, names)
+
+
+def with_source_names(
+    compilation: Compilation, sources: Mapping[str, SourceFile], names: Mapping[str, str]
+) -> Compilation:
+    """The compilation with these sources, given the new name of each one that its outputs read."""
     outputs = (
         replace(it, template=it.template and it.template.with_sources(names)) for it in compilation.outputs
     )
-    shown = (
-        replace(result, drawn_sources=tuple(names[name] for name in result.drawn_sources if name in names))
-        for result in compilation.shown
-    )
-    return replace(compilation, sources=sources, outputs=tuple(outputs), shown=tuple(shown))
+    return replace(compilation, sources=sources, outputs=tuple(outputs))

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.methods.document import Method, least_version
+from zkp_nb.formats.methods.placeholders import NOTHING_CONFIRMED
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.methods.assembling import MadeMethod, ScriptRefused, assemble_method, method_notes
 from zkp_nb.methods.checking import check_method
@@ -18,8 +19,8 @@ from zkp_nb.methods.output_rules import with_rule
 from zkp_nb.methods.public_files import public_file_advice
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.shown.cells import notebook_of
-from zkp_nb.methods.shown.empty_method import NOTHING_CONFIRMED, placeholder_outputs
 from zkp_nb.methods.shown.selection import FAILS_ON_DUMMY, ShownSelection
+from zkp_nb.methods.shown.stable_sources import StableSources
 from zkp_nb.methods.sizing.setup import oversized_outputs
 from zkp_nb.progress import Progress
 
@@ -35,10 +36,11 @@ class ShownMaker:
     renames: Mapping[str, str]
     signers: Sequence[tuple[str, str]]
     rule: OutputRule | None
+    sources: StableSources | None = None
 
     def make(self, *, check: bool, progress: Progress | None, rows: int | None) -> MadeMethod:
-        """Raises `ScriptRefused` if no result is left, and no chart of the data was left out."""
-        method = self.assemble(keeps_sources=True)
+        """Raises `ScriptRefused` if no output is left."""
+        method = self.assemble()
         if rows and check:
             oversized = oversized_outputs(method, dummy_tables(method, self.compilation, self.renames), rows)
             method = self._without(method, CheckReport(tuple(oversized)), "Its proof would be too large.")
@@ -58,17 +60,10 @@ class ShownMaker:
         lines = [*(f"Note: {note}" for note in notes), *self._left_out_lines(), *self._summary(report)]
         return MadeMethod(method, lines, dummy_tables(method, self.compilation, self.renames))
 
-    def assemble(self, *, keeps_sources: bool = False) -> Method:
-        """The method of the results that are selected now. Raises as `make`.
-
-        Args:
-            keeps_sources: also those that only unconfirmed charts draw, which their custodians expect to hand over.
-        """
+    def assemble(self) -> Method:
+        """The method of the results that are selected now. Raises as `make`."""
         selection = self.selection
-        outputs = selection.outputs
-        if keeps_sources or not outputs:
-            failed = (compiled for compiled in selection.results if compiled.result.name in selection.details)
-            outputs += placeholder_outputs(failed, outputs, self.script.shown.with_rows)
+        outputs = self.sources.settle_outputs(selection) if self.sources else selection.outputs
         if not outputs or selection.refused_files:
             raise ScriptRefused(
                 f"{self.script.path} has no method.",
@@ -96,7 +91,7 @@ class ShownMaker:
                 todo="Change the script, or leave out a result with --without NAME.",
             )
         self.selection.drop(causes, reason)
-        return self.assemble(keeps_sources=True) if causes else method
+        return self.assemble() if causes else method
 
     def _left_out_lines(self) -> Iterator[str]:
         by_cause: dict[str, list[str]] = {}

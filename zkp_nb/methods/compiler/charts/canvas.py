@@ -65,7 +65,7 @@ class Layer:
     """A plot, with the settings that its axes got before they were shown.
 
     Attributes:
-        is_new, sources, draws_aggregates: as in `CompiledResult`.
+        is_new: as `CompiledResult.is_new_chart`.
     """
 
     plot: Plot | Unknown
@@ -75,8 +75,6 @@ class Layer:
     is_in_loop: bool = field(default_factory=lambda: loop_depth() > 0)
     is_changed: bool = False
     is_new: bool = False
-    sources: tuple[str, ...] = ()
-    draws_aggregates: bool = False
 
 
 @dataclass(eq=False)

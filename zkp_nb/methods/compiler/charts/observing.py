@@ -19,7 +19,6 @@ from zkp_nb.methods.compiler.charts.altair_plots import Chain, Step, altair_plot
 from zkp_nb.methods.compiler.charts.arguments import COMPUTE_FIRST, Arguments
 from zkp_nb.methods.compiler.charts.axes_settings import change_axes
 from zkp_nb.methods.compiler.charts.canvas import Axes, Figure, Plot, Setting, path_condition
-from zkp_nb.methods.compiler.charts.drawn_data import drawn_data, summarizes
 from zkp_nb.methods.compiler.charts.matplotlib_plots import PLACES
 from zkp_nb.methods.compiler.charts.pandas_plots import pandas_plot
 from zkp_nb.methods.compiler.charts.units import TickFormat, comprehension_format, ticker_format
@@ -243,7 +242,6 @@ def _draw(
         axes.has_other_artists = True
         axes.change("chart", "omitted", "annotations")
         return
-    is_summary = summarizes(function, arguments, owner)
     plots: list[Plot] = []
 
     def compute() -> list[Piece]:
@@ -256,8 +254,6 @@ def _draw(
     unknowns = [piece for piece in attempt(compute) if isinstance(piece, Unknown)]
     layer = axes.add(unknowns[0] if unknowns else plots[0])
     layer.is_new = isinstance(owner, Chain) or (owner is None and function in NEW_CHART_FUNCTIONS)
-    if not layer.is_new:
-        layer.sources, layer.draws_aggregates = drawn_data([owner, given], is_summary=is_summary)
     LOG.get().show("chart", unknowns, layer=layer)
 
 

@@ -23,6 +23,7 @@ from zkp_nb.methods.compiler.shown.pieces import attempt, field_pieces, format_p
 from zkp_nb.methods.compiler.shown.styles import Styled, table_text
 from zkp_nb.methods.compiler.shown.tables import DEFAULTS, WHOLE, tabulate
 from zkp_nb.methods.compiler.values import Choice, Foreign, is_open
+from zkp_nb.methods.compiler.version_3.observing import observe_plot_call
 from zkp_nb.methods.shown.containers import joined
 from zkp_nb.methods.shown.summaries import summary_table
 
@@ -61,7 +62,10 @@ def observe_call(
             METHODS[member.name](call)
         return
     name = _function_name(function)
-    observe_chart_call(function, args, options, result)
+    if current().script.shown.is_version_3:
+        observe_plot_call(function, args, options)
+    else:
+        observe_chart_call(function, args, options, result)
     if handle := _FUNCTIONS.get(name):
         handle(Call(name, None, args, options, result))
 

@@ -151,13 +151,8 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
     result = ShownResult(name=name, kind=shown.site.kind, status="unconfirmed", file=file)
     compiled = CompiledResult(result, shown.site, is_once, file=shown.file)
     if shown.layer:
-        compiled = replace(
-            compiled,
-            is_new_chart=shown.layer.is_new,
-            drawn_sources=shown.layer.sources,
-            draws_aggregates=shown.layer.draws_aggregates,
-        )
-    if shown.site.kind in ("text", "value"):
+        compiled = replace(compiled, is_new_chart=shown.layer.is_new)
+    if shown.site.kind in ("text", "value") and not session.script.shown.is_version_3:
         pieces, omitted = without_unknown_lines(shown.pieces, partial(_problems_of, call))
         shown = replace(shown, pieces=pieces)
         call = call._replace(shown=shown)

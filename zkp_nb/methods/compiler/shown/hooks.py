@@ -34,6 +34,7 @@ from zkp_nb.methods.compiler.shown.skipping import run_or_skip
 from zkp_nb.methods.compiler.shown.styles import Styled
 from zkp_nb.methods.compiler.shown.tables import DEFAULTS
 from zkp_nb.methods.compiler.values import HOOKS, Foreign, Items, is_instance
+from zkp_nb.methods.compiler.version_3.observing import observe_plot_attribute
 from zkp_nb.methods.shown.containers import joined
 from zkp_nb.methods.shown.marks import MARKS
 
@@ -162,7 +163,10 @@ def _attribute(owner: object, name: str) -> object:
     log = LOG.get()
     value = hooks.attribute(owner, name)
     meaning = log.meaning_of(owner)
-    observe_attribute(owner, name, value)
+    if current().script.shown.is_version_3:
+        observe_plot_attribute(owner, name, value)
+    else:
+        observe_attribute(owner, name, value)
     if isinstance(meaning, Styled):
         log.remember(value, Member(meaning, name))
     elif isinstance(meaning, list) and name == "tables":

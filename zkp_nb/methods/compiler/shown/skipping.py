@@ -71,6 +71,8 @@ def _skip_magics(text: SourceText, line: int) -> None:
     end = max(statement.end_lineno or line for statement in _module_of(text).body if statement.lineno == line)
     for magic in (magic for magic in text.unknown_magics if line <= magic <= end):
         problem = magic_problem(text, magic)
+        if session.script.shown.is_version_3:
+            session.stop(session.reason_for(problem))
         cell = text.cells[problem.location.cell - 1]
         is_whole_cell = cell.lstrip().startswith("%%")
         command = cell if is_whole_cell else re.split(r"\r\n?|\n", cell)[problem.location.line - 1]
