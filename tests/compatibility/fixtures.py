@@ -22,7 +22,7 @@ from zkp_nb.formats.methods.steps import condition_sentences, step_sentences
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.records import DatasetRecord, Layout
 from zkp_nb.server import Settings, create_app
-from zkp_nb.verdict import read_receipt
+from zkp_nb.verdict import read_receipt, verify
 
 SERVER_ANSWERS = ("entries", "keys", "audit", "jobs")
 """Listings of the API that are recorded beside a server folder."""
@@ -208,3 +208,11 @@ def pinned(receipt: bytes) -> dict[str, Any]:
     file, claims = read_receipt(receipt), claims_of(receipt)
     kinds = [entry.statement["kind"] for entry in proof_entries(file)] + [each["kind"] for each in claims]
     return {"kinds": sorted(set(kinds)), "claims": digest(claims), "programs": program_digests(receipt)}
+
+
+def assert_verifies_as_pinned(receipt: bytes, pin: Mapping[str, Any]) -> None:
+    """Checks that a stored receipt keeps its meaning, and that both verifiers accept it."""
+    assert pinned(receipt) == pin, "A released statement or program has changed: see docs/compatibility.md."
+    verdict = verify(receipt, verifier="both")
+    assert not verdict.failure, verdict.failure
+    assert verdict.status == ("proven" if pin["kinds"] else "committed")

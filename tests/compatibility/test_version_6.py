@@ -31,11 +31,7 @@ def audit_failures(receipts, policy, **options):
 
 @pytest.mark.parametrize("name", PINNED)
 def test_a_released_receipt_verifies(name):
-    assert fixtures.pinned(FILES[name]) == PINNED[name], (
-        "A released statement or program has changed: see docs/compatibility.md."
-    )
-    verdict = zkp.verify(FILES[name], verifier="both")
-    assert (verdict.failure, verdict.status) == ("", "proven" if PINNED[name]["kinds"] else "committed")
+    fixtures.assert_verifies_as_pinned(FILES[name], PINNED[name])
 
 
 def test_every_kind_with_a_plan_has_a_receipt():

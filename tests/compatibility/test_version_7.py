@@ -34,11 +34,7 @@ def files(released_setup, tmp_path, monkeypatch):
 @pytest.mark.parametrize("name", PINNED)
 def test_a_released_receipt_verifies(name):
     assert read_receipt(FILES[name]).version == 7
-    assert fixtures.pinned(FILES[name]) == PINNED[name], (
-        "A released statement or program has changed: see docs/compatibility.md."
-    )
-    verdict = zkp.verify(FILES[name], verifier="both")
-    assert (verdict.failure, verdict.status) == ("", "proven" if PINNED[name]["kinds"] else "committed")
+    fixtures.assert_verifies_as_pinned(FILES[name], PINNED[name])
 
 
 @pytest.mark.quick

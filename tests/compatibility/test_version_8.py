@@ -27,11 +27,7 @@ def state_of(result):
 
 @pytest.mark.parametrize("name", PINNED)
 def test_a_released_receipt_verifies(name):
-    assert fixtures.pinned(FILES[name]) == PINNED[name], (
-        "A released statement or program has changed: see docs/compatibility.md."
-    )
-    verdict = zkp.verify(FILES[name], verifier="both")
-    assert (verdict.failure, verdict.status) == ("", "proven" if PINNED[name]["kinds"] else "committed")
+    fixtures.assert_verifies_as_pinned(FILES[name], PINNED[name])
 
 
 def test_the_receipts_have_all_that_the_version_adds():
