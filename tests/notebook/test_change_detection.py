@@ -143,9 +143,10 @@ def test_what_a_numpy_array_writes_is_looked_for() -> None:
     array = np.arange(6).reshape(3, 2)
     frame = pd.DataFrame(array, columns=["a", "b"], copy=False)
     held = Held(frame, b"", "")
+    assert held.same(frame, exposed_arrays({"other": np.arange(3)}))
+    array[2, 0] = 9
     assert not held.same(frame, exposed_arrays({"array": array}))
     assert not held.same(frame, exposed_arrays({"part": array[1:]}))
-    assert held.same(frame, exposed_arrays({"other": np.arange(3)}))
 
 
 @pytest.mark.parametrize(
