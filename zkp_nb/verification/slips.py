@@ -191,7 +191,10 @@ def _check_same_coverage(handover: HandoverStatement, traced: Trace) -> None:
 
 
 def _sources_of_partial_results(traced: Trace) -> set[str]:
-    """Such a result carries every source's statement, even if all outputs that read the source are left out."""
+    """The ids of the sources of each result from which a custodian left outputs out.
+
+    The result carries every source's statement, even if no remaining output reads that source.
+    """
     files = (receipt.file for receipt in traced.receipts if receipt.file)
     statements = [signed for file in files for signed in file.handovers]
     methods = {signed.method for signed in statements if signed.left_out}
