@@ -29,10 +29,14 @@ def count_charts(path: Path, *, check: bool) -> Counter[str]:
     for compiled in selection.all_results:
         if compiled.result.kind != "chart":
             selection.leave_out(compiled.result.name, "withheld")
-    if selection.outputs:
-        ShownMaker(script, compilation, selection, "charts", {}, (), None).make(
-            check=check, progress=None, rows=None
-        )
+    maker = ShownMaker(script, compilation, selection, "charts", {}, (), None)
+    try:
+        maker.make(check=check, progress=None, rows=None)
+    except ScriptRefused as error:
+        for compiled in selection.results:
+            if compiled.outputs:
+                selection.leave_out(compiled.result.name, "unconfirmed")
+        print(f"  No chart is drawn. {error}")
     for problem in compilation.problems:
         print(f"  Later charts are not counted: {problem}")
     charts = [compiled.result for compiled in selection.results if compiled.result.kind == "chart"]
@@ -52,11 +56,7 @@ def main() -> None:
     options = parser.parse_args()
     total: Counter[str] = Counter()
     for path in options.notebooks:
-        try:
-            counts = count_charts(path, check=not options.no_check)
-        except ScriptRefused as error:
-            print(f"{path}: no chart is drawn. {error}")
-            continue
+        counts = count_charts(path, check=not options.no_check)
         print(f"{path}: {dict(counts)}", flush=True)
         total += counts
     print(f"In all: {dict(total)}")
