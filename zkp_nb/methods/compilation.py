@@ -132,6 +132,7 @@ class Compilation:
         answers: what the user typed when the script asked.
         variables: the global ones that may depend on the data.
         table_count: how many tables it reads, including those that no output uses.
+        splits_patterns: each listed file is a source of its own, as some output depends on their number.
     """
 
     sources: Mapping[str, SourceFile] = field(default_factory=dict)
@@ -146,5 +147,6 @@ class Compilation:
     typed_columns: frozenset[str] = frozenset()
     exactly_typed_columns: frozenset[str] = frozenset()
     table_count: int = 0
+    splits_patterns: bool = False
     opened_files: frozenset[Path] = frozenset()
     shown: tuple[CompiledResult, ...] = ()

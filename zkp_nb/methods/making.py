@@ -29,6 +29,7 @@ from zkp_nb.methods.script import Script, read_source
 from zkp_nb.methods.shown.making import ShownMaker
 from zkp_nb.methods.shown.selection import ShownSelection
 from zkp_nb.methods.shown.stable_sources import StableSources
+from zkp_nb.methods.shown.version_3_method import MakingOptions
 from zkp_nb.methods.sizing.setup import oversized_outputs
 from zkp_nb.progress import Progress
 from zkp_nb.util.shared_work import sharing_work
@@ -77,8 +78,8 @@ def make_method(
     _require_dummy_files(script, compilation)
     compilation = with_matching_keys(compilation)
     if script.shown.is_on:
-        named = {*(renames or ()), *dict(signers), *(output_rule.lookups if output_rule else ())}
-        sources = StableSources(script, compilation, publish, named)
+        options = MakingOptions(publish, renames or {}, signers, output_rule, check, rows)
+        sources = StableSources(script, compilation, options)
         compilation = sources.compilation
         results = ShownSelection(script, compilation, publish)
         maker = ShownMaker(script, compilation, results, title, renames or {}, signers, output_rule, sources)

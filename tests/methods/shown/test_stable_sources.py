@@ -7,7 +7,9 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.shown.notebooks import make, staff, statuses, write_notebook
 
-IMPORTS = "import altair as alt, plotly.express as px, seaborn as sns\nlen(df)"
+IMPORTS = """import calendar, html, scipy.constants, scipy.stats
+import altair as alt, matplotlib.pyplot as plt, plotly.express as px, seaborn as sns
+len(df)"""
 
 HAS_SOURCE = {
     "sns.countplot(ROWS, y='desk', log_scale=True);": True,
@@ -23,6 +25,26 @@ HAS_SOURCE = {
     "rows = ROWS\nprint(f'{len(rows)}\\n{np.fft.fft(df.pay)[0]}')": False,
     "ROWS.groupby('name').pay.sum()": False,
     "rows = ROWS\npd.DataFrame({'a': rows.pay, 'b': np.fft.fft(rows.pay)}).a.sum()": True,
+    "np.outer(ROWS.groupby('desk').pay.sum(), [1, 2]).sum()": False,
+    "len(ROWS) + np.outer([1, 2], [3, 4]).sum()": True,
+    "ROWS.iloc[:-1, ].pay.sum()": False,
+    "ROWS.groupby('desk').pay.sum().loc['city', ]": True,
+    "(ROWS.age % 12).apply(lambda month: calendar.month_name[month]).nunique()": False,
+    "ROWS.groupby('desk', sort=False)[['age', 'pay']].sum().T.stack()": False,
+    "len(ROWS) * scipy.stats.chi2.ppf(0.99, 1)": False,
+    "len(ROWS) * scipy.stats.norm.ppf(0.99)": True,
+    "len(ROWS) * scipy.constants.mile": False,
+    "ROWS.desk.apply(lambda desk: html.escape(desk)).count()": False,
+    "ROWS.desk.str.replace(r'(a|c)+\\b', r'\\1x', regex=True).count()": False,
+    "ROWS.merge(df, on='name', how='left', indicator=True)._merge.value_counts()": False,
+    "out = pd.DataFrame()\nout['b'] = np.fft.fft(df.pay)\nout['a'] = ROWS.pay\nout.a.sum()": True,
+    "rows = ROWS\ngroups = rows.groupby('desk')\nrows['twice'] = rows.pay * 2\ngroups.twice.sum()": False,
+    "rows = ROWS\ngroups = rows.groupby('desk')\nrows['pay'] = np.fft.fft(rows.pay)\ngroups.pay.count()": True,
+    "len(ROWS) + isinstance(df.index, pd.RangeIndex)": True,
+    "len(ROWS) + isinstance(df.groupby('desk'), pd.DataFrame)": False,
+    "rows = ROWS\nitems = df.pay.tolist()\nitems[0] = rows\nlen(rows)": True,
+    "fig, axes = plt.subplots(1, 1, squeeze=False)\nlen(ROWS) + len(axes)": False,
+    "pd.Period(ROWS.assign(day='2024-03-05').day.max(), 'Q').quarter": False,
     "%timeit 1 + 1\nlen(ROWS)": False,
 }
 
@@ -67,6 +89,55 @@ def test_a_further_source_is_added_by_naming_it(tmp_path, key):
 def test_a_notebook_without_a_method_in_version_3_has_all_its_sources(tmp_path):
     cells = cells_with_own_files(tmp_path, ["ROWS.pay.hist(density=True);"] * 2)
     assert [*make(tmp_path, *cells).method.sources] == ["s0", "s1"]
+
+
+def test_a_chart_that_breaks_the_rule_gives_no_source(tmp_path):
+    cells = cells_with_own_files(tmp_path, ["ROWS.groupby('desk').pay.max().plot.bar();"])
+    assert [*make(tmp_path, "len(df)", *cells, rule="threshold=10").method.sources] == ["staff"]
+
+
+def test_edited_dummy_keys_add_no_source(tmp_path):
+    staff(seed=6).to_csv(tmp_path / "other.csv", index=False)
+    joined = "pd.read_csv('other.csv').merge(df, on='name', how='left').pay_y.astype(int).sum()"
+    assert [*make(tmp_path, "len(df)", joined).method.sources] == ["staff"]
+
+
+def test_a_new_name_does_not_name_a_further_source(tmp_path, key):
+    write_notebook(tmp_path, ["len(df)", *cells_with_own_files(tmp_path, ["ROWS.pay.hist(density=True);"])])
+    method = zkp.make_method("job.ipynb", custodians=f"s0={key}", renames={"staff": "s0"}, check=False)
+    assert method.sources["s0"].reading.file == "staff.csv"
+
+
+@pytest.mark.parametrize(
+    ("chart", "sources"), [("hist(density=True)", {"files"}), ("plot.hist(table=True)", {"a", "b"})]
+)
+def test_a_chart_of_each_file_does_not_cost_the_total_of_a_pattern(tmp_path, chart, sources):
+    (tmp_path / "parts").mkdir()
+    for seed, name in enumerate("ab"):
+        staff(seed=seed).to_csv(tmp_path / f"parts/{name}.csv", index=False)
+    total = "import glob\npd.concat([pd.read_csv(file) for file in glob.glob('parts/*.csv')]).pay.sum()"
+    charts = f"for file in glob.glob('parts/*.csv'):\n    pd.read_csv(file).pay.{chart}"
+    method = make(tmp_path, total, charts).method
+    assert {*method.sources} == sources
+    assert [name for name, status in statuses(method).items() if status == "confirmed"] == ["cell_2"]
+
+
+@pytest.mark.slow("methods")
+def test_a_result_that_version_3_gets_wrong_gives_no_source(tmp_path):
+    late = "rows = ROWS\ngroups = rows.groupby('desk')\nrows['pay'] = rows.pay * 2\ngroups.pay.sum()"
+    cells = cells_with_own_files(tmp_path, [late])
+    assert [*make(tmp_path, "len(df)", *cells, check=True).method.sources] == ["staff"]
+
+
+@pytest.mark.slow("methods")
+def test_a_source_that_is_read_after_the_last_result_takes_no_other_file(tmp_path, key):
+    write_notebook(
+        tmp_path, ["len(df)", *cells_with_own_files(tmp_path, ["ROWS.pay.plot.hist(table=True);"])]
+    )
+    agreement = zkp.agree("job.ipynb", by="Reader", custodians=key, rows=200)
+    staff(rows=40).to_csv("real.csv", index=False)
+    handover = zkp.make_handover({"staff": "staff.csv", "s0": "real.csv"}, agreement)
+    assert "60" in str(zkp.prove_result(handover, script="job.ipynb").tables["cell_2"].values)
 
 
 @pytest.mark.slow("methods")

@@ -24,7 +24,7 @@ from zkp_nb.frontends.pandas.merging import concat, table_of
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import elementwise
-from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.frontends.symbolic import Symbolic, is_version_3
 
 
 def or_real(real: Any, function: Callable[..., Any]) -> Callable[..., Any]:
@@ -138,6 +138,8 @@ def _correlations(x: Any, y: Any) -> Any:
 
 
 def _outer(left: Any, right: Any) -> Any:
+    if is_version_3():
+        raise Unsupported("`outer` is not supported for tables.")
     if isinstance(right, Table):
         if isinstance(left, Table):
             raise Unsupported(

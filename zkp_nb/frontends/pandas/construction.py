@@ -30,7 +30,7 @@ from zkp_nb.frontends.pandas.times import as_read, require_known_offset
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.signatures.binding import Binding, bound_attribute
-from zkp_nb.frontends.symbolic import Result, Source, Symbolic, Unknown
+from zkp_nb.frontends.symbolic import Result, Source, Symbolic, Unknown, is_version_3
 
 _LISTS: Final = (list, tuple, range, np.ndarray, pd.Index)
 _NUMBERS: Final[dict[type, c.Kind]] = {int: "int", float: "float", Decimal: "float"}
@@ -142,7 +142,7 @@ class Blank(Symbolic):
         self.__class__ = DataFrame  # type: ignore[assignment]
 
     def __setattr__(self, name: str, value: object) -> None:
-        if name in vars(self).get("pending", ()) and name != "pending":
+        if name in vars(self).get("pending", ()) and name != "pending" and not is_version_3():
             self[name] = value
         else:
             super().__setattr__(name, value)

@@ -36,7 +36,7 @@ from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows, shared
 from zkp_nb.frontends.signatures.binding import bound_method
-from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Symbolic, Unknown, ignore
+from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Symbolic, Unknown, ignore, is_version_3
 
 _TRANSFORMS: Final = (*SEQUENTIAL, "fillna", "cumprod")
 _RANKS: Final = ("row_number", "rank", "dense_rank", "lag")
@@ -420,7 +420,7 @@ class GroupBy(Symbolic):
             return result
 
         found = attempted(result_for_group)
-        if c.is_general() and len({*map(_is_labelled_table, branch_results)}) > 1:
+        if c.is_general() and len({*map(_is_labelled_table, branch_results)}) > 1 and not is_version_3():
             found = _in_assumed_shape(found, branch_results)
         if isinstance(found, Table) and found.by_position:
             found = Scalar(c.opaque("The function gives a list for each group."))

@@ -16,7 +16,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed
 from zkp_nb.frontends.pandas.values import labels_index, method
-from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Symbolic
+from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Symbolic, is_version_3
 
 _ABSENT: Final[Any] = object()
 _TIME_CLASSES: Final[dict[str, type]] = {
@@ -54,7 +54,7 @@ class Index(Array):
         return None
 
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
-        if builtin != "isinstance" or self.container:
+        if builtin != "isinstance" or self.container or is_version_3():
             return super().as_argument_of(builtin, *args, **options)
         real_class = self._real_class()
         is_instance = issubclass(real_class, *args)

@@ -89,6 +89,7 @@ def check_method(
             return CheckReport(
                 (Difference("", DUMMY, f"{run.failure}, and {error}" if run.failure else str(error)),)
             )
+        method = trials.method
         constants = Constants(run.code, method.outputs.values(), [*compilation.constants, *script.arguments])
         generator = Generator(dummies, method.sources, constants, run.code)
         return _Search(method, trials, generator).report(progress)

@@ -31,6 +31,7 @@ from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Script
 from zkp_nb.table.files import read_file
 from zkp_nb.table.index import index_columns
+from zkp_nb.table.recorded.names import is_file_of
 from zkp_nb.util.lazy_polars import pl
 
 DUMMY_TIME_LIMIT: Final = 600
@@ -120,15 +121,27 @@ class Trials:
             MethodError: it did not read a source.
         """
         read = self.dummy_run.frames.read
-        calls = {source: self._call_for(source) for source in self._method.sources}
+        used = {source for template in self._method.outputs.values() for source in template.sources}
+        calls = {source: self._call_for(source) for source in self._method.sources if source in used}
+        for source in self._method.sources:
+            if source not in used and (own := self._call_for_unused(source, calls.values())):
+                calls[source] = own
         for call in read:
             if not any(self._is_same_table(call, other) for other in calls.values()):
                 calls[f"{call.path.name} ({len(calls) + 1})"] = call
         return {source: (call, read[call]) for source, call in calls.items()}
 
+    @cached_property
+    def method(self) -> Method:
+        """The method with only the sources that the run has read. Raises as `dummies`."""
+        sources = {name: source for name, source in self._method.sources.items() if name in self.dummies}
+        if len(sources) == len(self._method.sources):
+            return self._method
+        return self._method.model_copy(update={"sources": sources})
+
     def dummy_problems(self) -> dict[str, str]:
         """Why outputs differ on the dummy data."""
-        method_run = MethodRun(self._method, {source: frame for source, (_, frame) in self.dummies.items()})
+        method_run = MethodRun(self.method, {source: frame for source, (_, frame) in self.dummies.items()})
         problems = {output: self._dummy_problem(output, method_run) for output in self._method.outputs}
         return {output: problem for output, problem in problems.items() if problem}
 
@@ -173,15 +186,30 @@ class Trials:
         is_alike = first.path == second.path and type(frames[0]) is type(frames[1])
         return first == second or (is_alike and frames[0].equals(frames[1]))  # type: ignore[arg-type]
 
+    def _call_for_unused(self, source: str, taken: Collection[ReadCall]) -> ReadCall | None:
+        """That of a placeholder. The run may end before it, and without columns it would fit any other file."""
+        reading = self._method.sources[source].reading
+        options = {*reading.options.items()} if reading else set()
+        calls = [call for call in self.dummy_run.frames.read if is_file_of(reading, call.path)]
+        free = [call for call in calls if not any(self._is_same_table(call, other) for other in taken)]
+        return min(free, key=lambda call: len(options ^ {*call.options}), default=None)
+
     def _call_for(self, source: str) -> ReadCall:
         name, wanted = self._old_names.get(source, source), self._method.sources[source].columns.keys()
         read = self.dummy_run.frames.read
         calls = [call for call in read if wanted <= {*column_names(read[call]), *index_columns(read[call])}]
+        # With `stable_sources`, the method and the compilation can give one name to different namesakes.
+        reading = self._method.sources[source].reading
+        if self._method.notebook:
+            calls = [call for call in calls if is_file_of(reading, call.path)] or calls
         if (file := self._compilation.sources.get(name)) and file.reading:
             path = os.path.realpath(self._script.folder / file.path)
             options = {*file.reading.options.items()}
             own = [call for call in calls if os.path.realpath(call.path) == path]
             calls = sorted(own, key=lambda call: len(options ^ {*call.options}))[:1] or calls
+        elif reading and reading.is_pattern and self._compilation.splits_patterns:
+            paths = [file.path for file in self._compilation.sources.values()]
+            calls = [call for call in calls if any(path.match(str(call.path)) for path in paths)] or calls
         names = {call: own for own, call in calls_by_source(read, self._method).items()}
         named = [call for call in calls if names[call] in (name, source)]
         calls = named or [call for call in calls if names[call] not in self._method.sources] or calls

@@ -20,6 +20,7 @@ import numpy as np
 
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.scalars import Scalar
+from zkp_nb.frontends.symbolic import is_version_3
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.merging import is_scalar
 from zkp_nb.methods.compiler.session import current
@@ -48,7 +49,7 @@ class Computable(Foreign):
 
 def library_member(unknown: Foreign, path: str) -> Foreign:
     """What stands for a dotted name that has no stand-in."""
-    if _COMPUTING.fullmatch(path) and not _IMPURE.search(path):
+    if _COMPUTING.fullmatch(path) and not _IMPURE.search(path) and not is_version_3():
         return Computable(unknown, path, lambda: resolve_name(path))
     return unknown
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Final
 
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.frontends.symbolic import Doubt, Unknown
+from zkp_nb.frontends.symbolic import Doubt, Unknown, is_version_3
 from zkp_nb.methods.compiler.session import current
 from zkp_nb.methods.compiler.values import Foreign
 
@@ -38,7 +38,7 @@ CHANGED_GROUPS: Final = Doubt(
 def unknown_unless_assumed(doubt: Doubt, *origins: Unknown) -> Foreign | None:
     """What the doubtful value becomes. None if this run only notes the doubt."""
     session = current()
-    if doubt.cause in session.doubts.assumed or session.script.shown.is_version_3:
+    if doubt.cause in session.doubts.assumed or is_version_3():
         session.notes.assumptions.append(f"{session.location()}: {' '.join(doubt)}")
         return None
     session.doubts.causes.add(doubt.cause)

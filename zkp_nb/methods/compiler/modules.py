@@ -16,7 +16,7 @@ import numpy as np
 from zkp_nb.formats.methods.table_calls import READERS
 from zkp_nb.frontends.equivalents.registry import has_equivalents
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
-from zkp_nb.frontends.symbolic import CONTEXT, NO_FITTING, Unknown
+from zkp_nb.frontends.symbolic import CONTEXT, NO_FITTING, Unknown, is_version_3
 from zkp_nb.methods.compiler import documents, files, readers
 from zkp_nb.methods.compiler.constant_calls import library_member
 from zkp_nb.methods.compiler.environment import Environment, from_environment, get_variable
@@ -111,7 +111,8 @@ class Module(Library):
             if isinstance(member, Library):
                 return Module(path if member.name == self.name else member.name)
             return member
-        if _PURE.fullmatch(path) and not _IMPURE.fullmatch(path):
+        is_unavailable = path.startswith("scipy.constants") and is_version_3()
+        if _PURE.fullmatch(path) and not _IMPURE.fullmatch(path) and not is_unavailable:
             return Module(path) if isinstance(member := self._real(name), ModuleType) else member
         unknown = Module(path).as_function()
         session.environment.may_have_others |= self.name == "dotenv" and _has_env_file()

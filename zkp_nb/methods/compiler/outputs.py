@@ -10,7 +10,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Expr, Literal, Opaque, Unsupported, call, columns_of, walk
 from zkp_nb.formats.plan.guards import with_guards
-from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.frontends.symbolic import Unknown, is_version_3
 from zkp_nb.methods.compilation import Problem
 from zkp_nb.methods.compiler.guards import Guard, column_of, negate, simplify, without_failures
 from zkp_nb.methods.compiler.records import one_row
@@ -68,7 +68,8 @@ def draft_table(
         )
         needed = pruned(plan, [column.name for column in plan.columns], session.files.schemas)
         assert isinstance(needed, op.Project)
-        needed = without_unread_strings(needed, session.files.schemas)
+        if not is_version_3():
+            needed = without_unread_strings(needed, session.files.schemas)
         problems = tuple(sorted(dict.fromkeys(_problems_in(needed, location)), key=_position))
     except ZkpError as error:
         return Draft(

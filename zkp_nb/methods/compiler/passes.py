@@ -55,7 +55,7 @@ _MAX_PROBED_PIVOTS: Final = 1_000
 """The most pivots in all probing runs together. A pivot takes much longer than most other operations."""
 
 
-def compile_script(script: Script) -> Compilation:
+def compile_script(script: Script, *, splits_patterns: bool | None = None) -> Compilation:
     """The templates of a Python script or a notebook. No file is written.
 
     Raises:
@@ -63,7 +63,7 @@ def compile_script(script: Script) -> Compilation:
     """
     if not script.is_module:
         read_source(script.folder / script.path, script.folder)
-    return compile_with_sources(script, compile_on)
+    return compile_with_sources(script, compile_on, splits_patterns=splits_patterns)
 
 
 def compile_on(script: Script, files: DummyFiles) -> Compilation:

@@ -16,7 +16,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.table_calls import READERS
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python.libraries import front_end, stand_in
-from zkp_nb.frontends.symbolic import Source
+from zkp_nb.frontends.symbolic import Source, is_version_3
 from zkp_nb.methods.compilation import ADD_DUMMY_DATA
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.files import OpenFile, path_of, unknown_path
@@ -196,7 +196,7 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
         )
     if isinstance(file, OpenFile) and file.encoding:
         options = {"encoding": file.encoding, **options}
-    infers_gzip = path.suffix == ".gz" and reader != "pandas.read_fwf"
+    infers_gzip = path.suffix == ".gz" and (reader != "pandas.read_fwf" or is_version_3())
     if isinstance(file, OpenFile) and file.is_gzip and not infers_gzip:
         options = {**options, "compression": "gzip"}
     if path in session.disk.written:

@@ -22,6 +22,7 @@ from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
 from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.resampling import Resampler
 from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.symbolic import is_version_3
 from zkp_nb.methods.compiler.doubts import CHANGED_GROUPS, raise_unless_assumed
 from zkp_nb.methods.compiler.session import current
 
@@ -41,6 +42,8 @@ def regrouped(groups: GroupBy | Resampler, member: str) -> GroupBy | Resampler:
 
 def current_groups(groups: GroupBy, member: str) -> GroupBy:
     """The groups as one of their members sees them now. Raises `Unsupported` if that is in doubt."""
+    if is_version_3():
+        return groups
     table = groups.origin
     grouping = groups.grouping
     if _holds_overwritten_column(groups):

@@ -19,7 +19,7 @@ from zkp_nb.formats.plan.expressions import Literal, Unsupported
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.methods.checking.cells import Cell
-from zkp_nb.methods.compilation import Compilation, SourceFile
+from zkp_nb.methods.compilation import Compilation, Problem, SourceFile
 from zkp_nb.methods.compiler.values import Value, parts_of
 from zkp_nb.methods.evaluation import Tables, bind_frames, evaluate_plan
 from zkp_nb.methods.running.written import Frame
@@ -197,14 +197,25 @@ class DummyFiles:
 
 
 def compile_with_sources(
-    script: Script, compile_on: Callable[[Script, DummyFiles], Compilation]
+    script: Script,
+    compile_on: Callable[[Script, DummyFiles], Compilation],
+    *,
+    splits_patterns: bool | None = None,
 ) -> Compilation:
-    """Compiles a script, and names its sources once all are known."""
-    compilation = compile_on(script, files := DummyFiles())
-    if files.listings and any(is_pattern(file.path) for file in files.files.values()):
+    """Compiles a script, and names its sources once all are known.
+
+    Args:
+        splits_patterns: see `Compilation`. By default the outputs decide. If false, those that need it are refused.
+    """
+    compilation = compile_on(script, files := DummyFiles(has_patterns=not splits_patterns))
+    if not splits_patterns and files.listings and any(is_pattern(file.path) for file in files.files.values()):
         # A pattern stands for any number of files, so no output may depend on their number.
         script = replace(script, answers=compilation.answers)
-        if _plans_of(compile_on(script, DummyFiles(copies=2))) != _plans_of(compilation):
+        doubled = compile_on(script, DummyFiles(copies=2))
+        if splits_patterns is False and doubled.problems == compilation.problems:
+            compilation = _without_differing_outputs(compilation, doubled)
+        elif _plans_of(doubled) != _plans_of(compilation):
+            splits_patterns = True
             compilation = compile_on(script, files := DummyFiles(has_patterns=False))
     patterns = [file.path for file in files.files.values() if is_pattern(file.path)]
     notes = (
@@ -215,7 +226,12 @@ def compile_with_sources(
         )
         for listing, location in files.listings.items()
     )
-    compilation = replace(compilation, opened_files=frozenset(files.opened), table_count=len(files.files))
+    compilation = replace(
+        compilation,
+        opened_files=frozenset(files.opened),
+        table_count=len(files.files),
+        splits_patterns=bool(splits_patterns),
+    )
     return _with_final_names(
         replace(compilation, assumptions=(*compilation.assumptions, *dict.fromkeys(notes)))
     )
@@ -226,6 +242,21 @@ def _plans_of(compilation: Compilation) -> list[object]:
         compilation.problems,
         *(output.template and output.template.plans for output in compilation.outputs),
     ]
+
+
+def _without_differing_outputs(compilation: Compilation, doubled: Compilation) -> Compilation:
+    """Refuses all outputs of a line that gives other plans for twice the files."""
+
+    def plans_at(location: Location, run: Compilation) -> list[object]:
+        return [it.template and it.template.plans for it in run.outputs if it.location == location]
+
+    outputs = [*compilation.outputs]
+    for place, output in enumerate(outputs):
+        if output.template and plans_at(output.location, compilation) != plans_at(output.location, doubled):
+            cause = "It depends on the number of files that match a pattern."
+            problem = Problem(output.location, cause, "List the files by name.")
+            outputs[place] = replace(output, template=None, problems=(problem,))
+    return replace(compilation, outputs=tuple(outputs))
 
 
 def _with_final_names(compilation: Compilation) -> Compilation:

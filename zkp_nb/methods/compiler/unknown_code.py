@@ -12,7 +12,7 @@ from typing import Final
 from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE, opaque
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.scalars import Scalar
-from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.frontends.symbolic import Unknown, is_version_3
 from zkp_nb.methods.compiler import flow, heap
 from zkp_nb.methods.compiler.constant_tables import is_constant_table
 from zkp_nb.methods.compiler.doubts import HELD_TABLE, unknown_unless_assumed
@@ -118,7 +118,7 @@ def spoil_all(
             spoil(part, Foreign(current().reason(unknown.reason)))
             if isinstance(before, heap.StandInState):
                 note_change(part, before)
-                if with_frames:
+                if with_frames and not is_version_3():
                     _spoil_column(before.fields.get("taken_from"), unknown)
 
 

@@ -44,6 +44,8 @@ def compare_script(method: Method, path: str, tables: Mapping[str, object]) -> l
     with confidential_folder() as scratch, closing(Worker(scratch)) as worker:
         trials = Trials(method, script, compilation, {}, worker)
         try:
+            method = trials.method
+            frames = {name: frame for name, frame in frames.items() if name in method.sources}
             run = trials.run_on(frames, is_real=True)
         except MethodError as error:
             raise MethodError(

@@ -9,90 +9,86 @@ results are confirmed must not change that list. So the script is compiled once 
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
-from functools import cached_property
 from pathlib import Path
 from shlex import quote
-from typing import NamedTuple
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.placeholders import placeholder_plan
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.formats.published import output_name
-from zkp_nb.methods.assembling import assemble_method
 from zkp_nb.methods.checking.dummy_keys import with_matching_keys
-from zkp_nb.methods.checking.rehearsal import dummy_tables, rehearse
-from zkp_nb.methods.checking.report import CheckReport
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, ShownSite, SourceFile
 from zkp_nb.methods.compiler import compile_script
 from zkp_nb.methods.compiler.sources import with_source_names
 from zkp_nb.methods.script import Script
-from zkp_nb.methods.shown.selection import FAILS_ON_DUMMY, ShownSelection
-
-
-class _Use(NamedTuple):
-    """A source of a confirmed result."""
-
-    site: ShownSite
-    source: str
+from zkp_nb.methods.shown.selection import ShownSelection
+from zkp_nb.methods.shown.version_3_method import MakingOptions, Use, Version3Method, uses_in
+from zkp_nb.table.recorded.names import distinct_tail
+from zkp_nb.table.sources.patterns import is_pattern
 
 
 class StableSources:
     """The sources of one script.
 
-    Args:
-        patterns: as in `ShownSelection`.
-        named: the sources that the user's options name.
-
     Attributes:
         compilation: the given one, which also has the sources of version 3, under their names.
     """
 
-    def __init__(
-        self, script: Script, compilation: Compilation, patterns: Sequence[str], named: Collection[str]
-    ) -> None:
-        options = script.shown._replace(is_version_3=True, is_reviewed=False)
-        self._script = replace(script, shown=options, answers=compilation.answers)
-        self._patterns = patterns
-        self._named = named
-        self._selected_uses: set[_Use] = set()
+    def __init__(self, script: Script, compilation: Compilation, options: MakingOptions) -> None:
+        script = replace(script, answers=compilation.answers)
+        self._earlier = Version3Method(script, options)
+        self._named = options.named_sources
+        self._rule = options.rule
+        self._checked_uses: set[Use] = set()
         self._has_one_table = compilation.table_count == len(compilation.sources) == 1
-        self.compilation = compilation if self._has_one_table else self._with_earlier_sources(compilation)
+        self._has_one_table &= not compilation.splits_patterns
+        if not self._has_one_table:
+            compilation = self._with_earlier_patterns(script, compilation)
+            compilation = self._with_earlier_sources(compilation)
+        self.compilation = compilation
 
     def settle_outputs(self, selection: ShownSelection) -> list[CompiledOutput]:
         """Leaves out the results of further sources, and returns the other outputs with the placeholders."""
-        uses = {*_uses_in(selection)}
-        self._selected_uses |= uses
+        uses = {*uses_in(selection)}
+        self._checked_uses.update(filter(self._is_checked_alike, uses))
         if self._has_one_table and uses:
             return selection.outputs
-        # What fails the self-check fails it in version 3 too. Only charts are checked in another way.
-        failed = {use for use in self._selected_uses - uses if use.site.kind != "chart"}
-        expected = {use.source: use.site for use in self._earlier_uses if use not in failed}
+        expected = self._expected_sources(uses)
         if expected:
             _leave_out_other_sources(selection, {*expected, *self._named})
-        read = {use.source for use in _uses_in(selection)}
+        elif self._rule and not uses:  # A notebook of left-out charts has a method under any rule.
+            expected = {use.source: use.site for use in self._earlier.uses if use.site.kind == "chart"}
+        read = {use.source for use in uses_in(selection)}
         placeholders = [_placeholder(source, site) for source, site in expected.items() if source not in read]
         return [*selection.outputs, *placeholders]
 
-    @cached_property
-    def _earlier(self) -> Compilation:
-        return with_matching_keys(compile_script(self._script))
+    def _is_checked_alike(self, use: Use) -> bool:
+        """Version 3 compares no chart with its picture, and never edits the dummy data."""
+        files = (self.compilation.sources[table] for plan in use.plans for table in tables_of(plan))
+        return use.site.kind != "chart" and not any(file.is_edited for file in files)
 
-    @cached_property
-    def _earlier_uses(self) -> list[_Use]:
-        """Empty if version 3 has no method for the script with these options."""
-        try:
-            selection = ShownSelection(self._script, self._earlier, self._patterns)
-            _rehearse_charts(selection, self._earlier)
-        except MethodError:
-            return []
-        return [] if selection.refused_files else [*_uses_in(selection)]
+    def _expected_sources(self, selected: set[Use]) -> dict[str, ShownSite]:
+        """An unchanged result passes in both versions or in neither. Others are tried if a source needs them."""
+        if self._rule and self._rule.blank:  # Version 3 lacks this setting.
+            return {}
+        earlier = self._earlier.uses
+        certain = {use.source: use.site for use in earlier if use in self._checked_uses and use in selected}
+        doubtful = [use for use in earlier if use not in self._checked_uses and use.source not in certain]
+        return certain | {use.source: use.site for use in self._earlier.passing_uses(doubtful)}
+
+    def _with_earlier_patterns(self, script: Script, compilation: Compilation) -> Compilation:
+        """The files of a pattern must be one source in both versions or in neither, or their results are lost."""
+        earlier = self._earlier.compilation
+        has_listing = earlier.splits_patterns or any(is_pattern(it.path) for it in earlier.sources.values())
+        if has_listing and earlier.splits_patterns != compilation.splits_patterns and self._earlier.uses:
+            return with_matching_keys(compile_script(script, splits_patterns=earlier.splits_patterns))
+        return compilation
 
     def _with_earlier_sources(self, compilation: Compilation) -> Compilation:
         """A source's name depends on which of its namesakes are sources too."""
-        earlier = self._earlier.sources
+        earlier = self._earlier.compilation.sources
         earlier_names = {_identity_of(file): name for name, file in earlier.items()}
         names = {}
         sources = {**earlier}
@@ -101,33 +97,22 @@ class StableSources:
             names[name] = earlier_names.get(identity, name)
             while identity not in earlier_names and names[name] in sources:
                 names[name] += " 2"
-            # The longer end of its path tells the file from the namesakes in both compilations.
-            readings = filter(None, (file.reading, sources.get(names[name], file).reading))
-            sources[names[name]] = replace(file, reading=max(readings, key=lambda it: len(it.file)))
+            sources[names[name]] = file
+        paths = [file.path for file in sources.values()]
+        sources = {name: _with_distinct_tail(file, paths) for name, file in sources.items()}
         return with_source_names(compilation, sources, names)
+
+
+def _with_distinct_tail(file: SourceFile, paths: list[Path]) -> SourceFile:
+    """The end of its path must tell the file from its namesakes in both compilations."""
+    assert file.reading
+    tail = distinct_tail(file.path, paths).as_posix()
+    return replace(file, reading=file.reading.model_copy(update={"file": tail}))
 
 
 def _identity_of(file: SourceFile) -> tuple[Path, str]:
     assert file.reading
     return file.path, file.reading.model_dump_json(exclude={"file"})
-
-
-def _uses_in(selection: ShownSelection) -> Iterator[_Use]:
-    sources = {output.path: output.template.sources for output in selection.outputs if output.template}
-    for compiled in selection.all_results:
-        for path in compiled.outputs:
-            yield from (_Use(compiled.site, source) for source in sources[path])
-
-
-def _rehearse_charts(selection: ShownSelection, compilation: Compilation) -> None:
-    """Drops those that fail on the dummy data. To save time, it tries only those on which a source depends."""
-    certain = {use.source for use in _uses_in(selection) if use.site.kind != "chart"}
-    outputs = [it for it in selection.outputs if it.template and not certain.issuperset(it.template.sources)]
-    if not outputs:
-        return
-    method = assemble_method("charts", compilation, outputs)
-    report = rehearse(method, dummy_tables(method, compilation, {}), CheckReport())
-    selection.drop({difference.output: FAILS_ON_DUMMY for difference in report.differences}, FAILS_ON_DUMMY)
 
 
 def _leave_out_other_sources(selection: ShownSelection, sources: set[str]) -> None:

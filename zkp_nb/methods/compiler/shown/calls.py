@@ -11,7 +11,7 @@ from pathlib import PurePath
 from typing import Final, NamedTuple
 
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.frontends.symbolic import Symbolic, ignore
+from zkp_nb.frontends.symbolic import Symbolic, ignore, is_version_3
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.charts.observing import observe_chart_call, observe_display
 from zkp_nb.methods.compiler.containers import entries_of
@@ -62,7 +62,7 @@ def observe_call(
             METHODS[member.name](call)
         return
     name = _function_name(function)
-    if current().script.shown.is_version_3:
+    if is_version_3():
         observe_plot_call(function, args, options)
     else:
         observe_chart_call(function, args, options, result)

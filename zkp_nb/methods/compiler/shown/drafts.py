@@ -19,7 +19,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.table import Level
-from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.frontends.symbolic import Unknown, is_version_3
 from zkp_nb.methods.compilation import CompiledResult, Problem, ShownSite
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.charts.description import chart_pieces
@@ -152,7 +152,7 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
     compiled = CompiledResult(result, shown.site, is_once, file=shown.file)
     if shown.layer:
         compiled = replace(compiled, is_new_chart=shown.layer.is_new)
-    if shown.site.kind in ("text", "value") and not session.script.shown.is_version_3:
+    if shown.site.kind in ("text", "value") and not is_version_3():
         pieces, omitted = without_unknown_lines(shown.pieces, partial(_problems_of, call))
         shown = replace(shown, pieces=pieces)
         call = call._replace(shown=shown)

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.scalars import Scalar
+from zkp_nb.frontends.symbolic import is_version_3
 from zkp_nb.methods.compiler import flow, hooks
 from zkp_nb.methods.compiler.charts.observing import (
     observe_assignment,
@@ -163,7 +164,7 @@ def _attribute(owner: object, name: str) -> object:
     log = LOG.get()
     value = hooks.attribute(owner, name)
     meaning = log.meaning_of(owner)
-    if current().script.shown.is_version_3:
+    if is_version_3():
         observe_plot_attribute(owner, name, value)
     else:
         observe_attribute(owner, name, value)

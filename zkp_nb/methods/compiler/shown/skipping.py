@@ -16,6 +16,7 @@ import numpy as np
 from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
 from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.symbolic import is_version_3
 from zkp_nb.methods.compilation import Problem
 from zkp_nb.methods.compiler import flow
 from zkp_nb.methods.compiler.imports import magic_problem
@@ -71,7 +72,7 @@ def _skip_magics(text: SourceText, line: int) -> None:
     end = max(statement.end_lineno or line for statement in _module_of(text).body if statement.lineno == line)
     for magic in (magic for magic in text.unknown_magics if line <= magic <= end):
         problem = magic_problem(text, magic)
-        if session.script.shown.is_version_3:
+        if is_version_3():
             session.stop(session.reason_for(problem))
         cell = text.cells[problem.location.cell - 1]
         is_whole_cell = cell.lstrip().startswith("%%")
