@@ -31,6 +31,7 @@ from zkp_nb.methods.shown.selection import ShownSelection
 from zkp_nb.methods.shown.stable_sources import StableSources
 from zkp_nb.methods.shown.version_3_method import MakingOptions
 from zkp_nb.methods.sizing.setup import oversized_outputs
+from zkp_nb.methods.stable_reports import reports_of_further_sources
 from zkp_nb.progress import Progress
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.standard.binding import bind_method
@@ -77,8 +78,8 @@ def make_method(
             compilation = trial
     _require_dummy_files(script, compilation)
     compilation = with_matching_keys(compilation)
+    options = MakingOptions(publish, renames or {}, signers, output_rule, check, rows)
     if script.shown.is_on:
-        options = MakingOptions(publish, renames or {}, signers, output_rule, check, rows)
         sources = StableSources(script, compilation, options)
         compilation = sources.compilation
         results = ShownSelection(script, compilation, publish)
@@ -89,6 +90,7 @@ def make_method(
             return made._replace(method=made.method.with_public_files(public_files))
         return made
     selection = Selection(script, compilation, publish)
+    selection.drop_reports(reports_of_further_sources(script, compilation, options))
     problems, report = [*problem_lines(script, compilation, selection.outputs)], CheckReport()
     # The options may name a source that only a refused output reads.
     renames, signers = (None, ()) if problems else (renames, signers)

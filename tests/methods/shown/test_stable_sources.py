@@ -161,3 +161,20 @@ def test_a_released_job_goes_on_with_its_files_and_their_names(key, chart, files
     result = zkp.prove_result(handover, script="job.ipynb")
     assert zkp.check_result(result, agreement.id).summary.startswith("Confirmed")
     assert str(staff(seed=2025).pay.sum()) in str(result.tables["cell_2"].values)
+
+
+def test_a_source_stays_if_its_dummy_data_fail_a_new_condition(tmp_path):
+    staff().assign(day=[" 5/03/2024", "15/03/2024"] * 30).to_csv(tmp_path / "days.csv", index=False)
+    cell = "pd.to_datetime(pd.read_csv('days.csv').day, format='%d/%m/%Y', errors='coerce').max()"
+    assert [*make(tmp_path, "len(df)", cell).method.sources] == ["staff", "days"]
+
+
+def test_a_report_adds_no_source_to_a_script(tmp_path):
+    calls = [
+        "ROWS.groupby('desk')[['pay']].sum().to_json('kept.json')",
+        "ROWS.groupby('desk')[['pay']].sum().iloc[:-1, ].to_json('new.json')",
+    ]
+    cells = ["df.groupby('sex').pay.sum().to_csv('total.csv')", *cells_with_own_files(tmp_path, calls)]
+    made = make(tmp_path, *cells)
+    assert {*made.method.sources} == {"staff", "s0"}
+    assert "new.json is not part of the method" in " ".join(made.report)

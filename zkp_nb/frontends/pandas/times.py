@@ -18,7 +18,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
-from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.frontends.symbolic import CONTEXT, is_version_3
 from zkp_nb.frontends.time_formats import Parser, has_adjacent_numbers, is_read_alike
 
 _DAY: Final = 86_400
@@ -310,7 +310,8 @@ def parse_times(
     parsed = computed("strptime", "time", strings, format, nullable=errors != "raise")
     if not is_inferred:
         goes_on = errors == "coerce" or CONTEXT.get().catches(ValueError)
-        if goes_on or (parser == "polars" and has_adjacent_numbers(format)):
+        may_differ = goes_on or (parser == "polars" and has_adjacent_numbers(format))
+        if may_differ and not is_version_3():
             parsed = c.require(Col(is_read_alike(strings.expr, format, parser), "bool", False), parsed)
         return parsed if errors == "coerce" else c.require_parsed(strings, parsed)
     if c.is_general() and re.match("%m.%d|%Y.?%[md]" if dayfirst else "%d.%m|%Y.?%d", format):
@@ -372,7 +373,7 @@ def _converted(col: Col, tz: Any) -> Col:
 
 def require_known_offset(col: Col, tz: str | tzinfo | None) -> Col:
     """Times in a zone. pandas 2 takes zones from pytz, which stops changing the clocks after 2037."""
-    if not c.is_general() or tz is None:
+    if not c.is_general() or tz is None or is_version_3():
         return col
     before, after = (
         {pd.Timestamp(year, month, 15).tz_localize(tz).utcoffset() for month in (1, 7)}

@@ -18,6 +18,7 @@ from zkp_nb.frontends.pandas.characters import for_pattern, require_none_of
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.overflow import with_type
 from zkp_nb.frontends.polars.dtypes import cast, resolved, typed
+from zkp_nb.frontends.symbolic import is_version_3
 from zkp_nb.util.lazy_polars import pl
 
 _SECONDS: Final = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800}
@@ -205,7 +206,8 @@ def _strptime(col: Col, dtype: Any, format: str | None = None, *, strict: bool =
         found = times.parse_times(
             col, "raise" if strict else "coerce", format=format and _expanded(format), parser="polars"
         )
-    if "%f" in (format or "") and dtype != pl.Date:  # polars counts these digits as nanoseconds.
+    if "%f" in (format or "") and dtype != pl.Date and not is_version_3():
+        # polars counts these digits as nanoseconds.
         plain = replace(found, masked=False)
         found = c.require(c.negated(a.compare(">", plain, times.floor(plain, "s"))), found)
     if not strict and c.is_general() and re.match("%[aA]", format or ""):  # polars checks the weekday.

@@ -9,6 +9,7 @@ results are confirmed must not change that list. So the script is compiled once 
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 from shlex import quote
@@ -89,11 +90,11 @@ class StableSources:
     def _with_earlier_sources(self, compilation: Compilation) -> Compilation:
         """A source's name depends on which of its namesakes are sources too."""
         earlier = self._earlier.compilation.sources
-        earlier_names = {_identity_of(file): name for name, file in earlier.items()}
+        earlier_names = {identity_of(file): name for name, file in earlier.items()}
         names = {}
         sources = {**earlier}
         for name, file in compilation.sources.items():
-            identity = _identity_of(file)
+            identity = identity_of(file)
             names[name] = earlier_names.get(identity, name)
             while identity not in earlier_names and names[name] in sources:
                 names[name] += " 2"
@@ -110,21 +111,28 @@ def _with_distinct_tail(file: SourceFile, paths: list[Path]) -> SourceFile:
     return replace(file, reading=file.reading.model_copy(update={"file": tail}))
 
 
-def _identity_of(file: SourceFile) -> tuple[Path, str]:
+def identity_of(file: SourceFile) -> tuple[Path, str]:
+    """What a table has in common in two compilations, whatever its name."""
     assert file.reading
     return file.path, file.reading.model_dump_json(exclude={"file"})
 
 
 def _leave_out_other_sources(selection: ShownSelection, sources: set[str]) -> None:
+    causes = further_source_causes(selection.outputs, sources)
+    by_name = {output_name(path): cause for path, cause in causes.items()}
+    selection.drop(by_name, "It reads a table that is no source of the method.")
+
+
+def further_source_causes(outputs: Iterable[CompiledOutput], sources: set[str]) -> dict[Path, str]:
+    """Why each output that reads another source than these is left out."""
     causes = {}
-    for output in selection.outputs:
-        assert output.template
-        if others := sorted({*output.template.sources} - sources):
-            causes[output_name(output.path)] = (
+    for output in outputs:
+        if output.template and (others := sorted({*output.template.sources} - sources)):
+            causes[output.path] = (
                 f"It needs the further source {fence(others[0])}, which a custodian would have to hand over too. "
                 f"To confirm it, add --custodian {quote(others[0] + '=KEY')}."
             )
-    selection.drop(causes, "It reads a table that is no source of the method.")
+    return causes
 
 
 def _placeholder(source: str, site: ShownSite) -> CompiledOutput:

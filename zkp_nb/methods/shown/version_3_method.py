@@ -1,4 +1,4 @@
-"""Which results a method of version 3 confirms for a script. Only `stable_sources` uses them."""
+"""Which results a method of version 3 confirms for a script. They only decide its sources."""
 
 from __future__ import annotations
 
