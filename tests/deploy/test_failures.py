@@ -5,11 +5,12 @@ from __future__ import annotations
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 import httpx
 import pandas as pd
+import psutil
 import psycopg
 import pytest
 
@@ -227,7 +228,11 @@ def test_the_mark_covers_only_what_a_standby_holds(cluster: LocalCluster, proofs
         )
     )  # fmt: skip
     standbys = [cluster.postgres(machine) for machine in cluster.machines if machine != primary]
-    receivers = [each for its in standbys for each in its if "walreceiver" in " ".join(each.cmdline())]
+    receivers = []
+    for process in (process for processes in standbys for process in processes):
+        with suppress(psutil.NoSuchProcess):  # A connection's backend can end at any time.
+            if "walreceiver" in " ".join(process.cmdline()):
+                receivers.append(process)
     assert len(receivers) == 2
     body, before = body_of(proofs.new()), etcd.get("checkpoint")
     cancel = (
