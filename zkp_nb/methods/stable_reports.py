@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.choosing import Selection
-from zkp_nb.methods.compilation import Compilation, CompiledOutput
+from zkp_nb.methods.compilation import Compilation
+from zkp_nb.methods.compiler.sources import sources_of
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.shown.stable_sources import further_source_causes, identity_of
 from zkp_nb.methods.shown.version_3_method import MakingOptions, Version3Method
@@ -19,7 +19,7 @@ def reports_of_further_sources(
 ) -> dict[Path, str]:
     """The outputs that need a source which version 3 lacks, each with the cause for leaving it out."""
     tables = [output for output in compilation.outputs if not output.report]
-    if script.is_query or len(compilation.sources) < 2 or _sources_of(tables) == compilation.sources.keys():
+    if script.is_query or len(compilation.sources) < 2 or sources_of(tables) == compilation.sources.keys():
         return {}
     earlier = Version3Method(replace(script, answers=compilation.answers), options).compilation
     try:
@@ -28,10 +28,6 @@ def reports_of_further_sources(
         return {}
     if earlier.problems or any(output.problems for output in outputs):
         return {}
-    identities = {identity_of(earlier.sources[name]) for name in _sources_of(outputs)}
+    identities = {identity_of(earlier.sources[name]) for name in sources_of(outputs)}
     expected = {name for name, file in compilation.sources.items() if identity_of(file) in identities}
     return further_source_causes(compilation.outputs, expected | options.named_sources)
-
-
-def _sources_of(outputs: Iterable[CompiledOutput]) -> set[str]:
-    return {source for output in outputs if output.template for source in output.template.sources}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -19,7 +19,7 @@ from zkp_nb.formats.plan.expressions import Literal, Unsupported
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.methods.checking.cells import Cell
-from zkp_nb.methods.compilation import Compilation, Problem, SourceFile
+from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem, SourceFile
 from zkp_nb.methods.compiler.values import Value, parts_of
 from zkp_nb.methods.evaluation import Tables, bind_frames, evaluate_plan
 from zkp_nb.methods.running.written import Frame
@@ -259,16 +259,17 @@ def _without_differing_outputs(compilation: Compilation, doubled: Compilation) -
     return replace(compilation, outputs=tuple(outputs))
 
 
+def sources_of(outputs: Iterable[CompiledOutput]) -> set[str]:
+    """Those that the compiled ones among the outputs read."""
+    return {source for output in outputs if output.template for source in output.template.sources}
+
+
 def _with_final_names(compilation: Compilation) -> Compilation:
-    read = {name for output in compilation.outputs if output.template for name in output.template.sources}
+    read = sources_of(compilation.outputs)
     files = {name: file for name, file in compilation.sources.items() if name in read}
     tables = [(file.path, file.reading.part if file.reading else "") for file in files.values()]
-    names, sources = dict(zip(files, source_names(tables), strict=True)), {}
-    for name, file in files.items():
-        tail = distinct_tail(file.path, [path for path, _ in tables]).as_posix()
-        sources[names[name]] = replace(
-            file, reading=file.reading and file.reading.model_copy(update={"file": tail})
-        )
+    names = dict(zip(files, source_names(tables), strict=True))
+    sources = {names[name]: file for name, file in files.items()}
     return with_source_names(compilation, sources, names)
 
 
@@ -279,4 +280,12 @@ def with_source_names(
     outputs = (
         replace(it, template=it.template and it.template.with_sources(names)) for it in compilation.outputs
     )
+    paths = [file.path for file in sources.values()]
+    sources = {name: _with_distinct_tail(file, paths) for name, file in sources.items()}
     return replace(compilation, sources=sources, outputs=tuple(outputs))
+
+
+def _with_distinct_tail(file: SourceFile, paths: list[Path]) -> SourceFile:
+    """The end of its path must tell the file from its namesakes."""
+    tail = distinct_tail(file.path, paths).as_posix()
+    return replace(file, reading=file.reading and file.reading.model_copy(update={"file": tail}))

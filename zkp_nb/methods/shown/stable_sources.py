@@ -26,7 +26,6 @@ from zkp_nb.methods.compiler.sources import with_source_names
 from zkp_nb.methods.script import Script
 from zkp_nb.methods.shown.selection import ShownSelection
 from zkp_nb.methods.shown.version_3_method import MakingOptions, Use, Version3Method, uses_in
-from zkp_nb.table.recorded.names import distinct_tail
 from zkp_nb.table.sources.patterns import is_pattern
 
 
@@ -99,16 +98,7 @@ class StableSources:
             while identity not in earlier_names and names[name] in sources:
                 names[name] += " 2"
             sources[names[name]] = file
-        paths = [file.path for file in sources.values()]
-        sources = {name: _with_distinct_tail(file, paths) for name, file in sources.items()}
         return with_source_names(compilation, sources, names)
-
-
-def _with_distinct_tail(file: SourceFile, paths: list[Path]) -> SourceFile:
-    """The end of its path must tell the file from its namesakes in both compilations."""
-    assert file.reading
-    tail = distinct_tail(file.path, paths).as_posix()
-    return replace(file, reading=file.reading.model_copy(update={"file": tail}))
 
 
 def identity_of(file: SourceFile) -> tuple[Path, str]:
