@@ -12,8 +12,9 @@ from tests.compatibility import fixtures, plan_features
 from zkp_nb.circuits.plans.circuit import LATEST
 
 PINS = {f"v{version}": fixtures.plan_pins(version) for version in range(1, LATEST + 1)}
-SHARED = Path(__file__).with_name("plan_pins") / "shared.json.xz"
-PINS["shared"] = json.loads(lzma.decompress(SHARED.read_bytes()))
+for group in "shared", "times":
+    stored = Path(__file__).with_name("plan_pins") / f"{group}.json.xz"
+    PINS[group] = json.loads(lzma.decompress(stored.read_bytes()))
 DIGESTS = ("programs", "types", "steps", "transcript")
 
 
@@ -27,7 +28,7 @@ def test_a_released_plan_compiles_to_the_same_programs(version: str, name: str) 
 
 
 def test_every_feature_has_a_pin() -> None:
-    newest = PINS[f"v{LATEST}"].values()
+    newest = [*PINS[f"v{LATEST}"].values(), *PINS["times"].values()]
     assert {pin["statement"]["parameters"]["version"] for pin in newest} == {LATEST}
     pinned = {feature for pin in newest for feature in pin["features"]}
     assert sorted(plan_features.required() - pinned) == [], (

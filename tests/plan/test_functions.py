@@ -58,6 +58,7 @@ def test_duckdb_and_numpy_have_the_declared_names():
     assert {f.sql for f in FUNCTIONS.values() if f.sql} - known == {
         "coalesce",
         "shuffled",
+        "read_time",
         *("normal_sf", "t_sf", "chi2_sf", "t_isf"),
     }  # syntax, and ours
     for function in FUNCTIONS.values():

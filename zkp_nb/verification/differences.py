@@ -250,7 +250,7 @@ class _Analysis:
                     return _POWER
             case "sqrt" | "ln" | "log2" | "log10" as name, (value,):
                 self.may_fail |= not known.signs_of(value) <= (_NONNEGATIVE if name == "sqrt" else _POSITIVE)
-            case "to_number" | "strptime", _:
+            case "to_number" | "strptime" | "read_time", _:
                 return _PARSING
         return None
 

@@ -60,7 +60,7 @@ def _reads_strings_or_times(name: str) -> bool:
         return name in ("year", "quarter", "month", "day")
     from zkp_nb.circuits.plans.strings.programs import REWRITES, TESTS
 
-    return name in (*TESTS, *REWRITES, "length", "strptime")
+    return name in (*TESTS, *REWRITES, "length", "strptime", "read_time")
 
 
 def _as_null_if_all_null(rows: Rows, value: Value) -> Value:

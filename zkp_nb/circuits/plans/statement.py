@@ -45,7 +45,7 @@ from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import MAX_SCALE
-from zkp_nb.formats.plan.expressions import Opaque
+from zkp_nb.formats.plan.expressions import Opaque, has_call
 from zkp_nb.formats.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
 from zkp_nb.formats.plan.positions import has_total_order, position_dependence, top_sort
 from zkp_nb.formats.plan.sharing import (
@@ -187,7 +187,7 @@ class PlanStatement(Lowered):
 
     @property
     def format_version(self) -> FormatVersion:
-        if self.tight_windows:
+        if self.tight_windows or has_call([self.plan], "read_time"):
             return 9
         if self.splits_balances:
             return 8

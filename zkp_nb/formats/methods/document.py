@@ -44,6 +44,7 @@ from zkp_nb.formats.note import Signer, VerifierKey, decode_base64
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.plan.conditions import conditions_of
+from zkp_nb.formats.plan.expressions import has_call
 from zkp_nb.formats.plan.sharing import check_extent, from_shared, from_tree, to_shared
 from zkp_nb.formats.published import output_name as output_name
 from zkp_nb.util.encoding import decode_text
@@ -80,6 +81,10 @@ def least_version(fields: Mapping[str, object]) -> int:
     if any(map(fields.get, _VERSION_4_FIELDS)) or (isinstance(notebook, Notebook) and notebook.has_charts):
         return 4
     if isinstance(notebook, Notebook) and any(result.needs_review for result in notebook.results()):
+        return 4
+    outputs = fields.get("outputs")
+    templates = outputs.values() if isinstance(outputs, Mapping) else ()
+    if has_call([plan for template in templates for plan in template.plans], "read_time"):
         return 4
     return 3 if any(map(fields.get, _VERSION_3_FIELDS)) else 2
 

@@ -219,6 +219,11 @@ def children_of(node: Node) -> Sequence[Node]:
     return [part for parts in fields for part in parts if Node in type(part).__mro__]
 
 
+def has_call(roots: Sequence[Node], function: str) -> bool:
+    """Whether any of these parts of plans calls the function."""
+    return any(isinstance(node, Call) and node.function == function for node in distinct_nodes(roots))
+
+
 def distinct_nodes(roots: Sequence[Node], known: Container[Node] = ()) -> Iterator[Node]:
     """Each distinct node in some parts of plans, after those that it contains. It does not enter `known` ones."""
     seen: set[Node] = set()

@@ -128,6 +128,7 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "format_float": Function(1, "text", template="CAST(CAST({} AS DOUBLE) AS VARCHAR)"),
     "format_number": Function(3, "text", template="format_number({}, {}, {})", settings=_AFTER_FIRST),
     "strptime": Function(2, "timestamp", sql="strptime", template="try_strptime({}, {})", settings=_AFTER_FIRST),
+    "read_time": Function(3, "timestamp", sql="read_time", in_queries=False, settings=_AFTER_FIRST),
     # Strings
     "like": Function(None, "bool", template="{:SUM} LIKE {:SUM}", level=Level.COMPARISON, settings=_AFTER_FIRST),
     "ilike": Function(None, "bool", template="{:SUM} ILIKE {:SUM}", level=Level.COMPARISON, settings=_AFTER_FIRST),

@@ -14,7 +14,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from zkp_nb.circuits.plans.strings import parsing, programs
+from zkp_nb.circuits.plans.strings import parsing, programs, time_dialects
 from zkp_nb.circuits.plans.strings.runs import register_totals, written_strings
 from zkp_nb.formats.plan.expressions import Unsupported
 
@@ -29,6 +29,7 @@ def compiled(name, *args):
         "length": programs.length,
         "number": parsing.number,
         "time": parsing.time,
+        "dialect": time_dialects.time_in_dialect,
         "integer": parsing.integer,
         "fixed_point": parsing.fixed_point,
         "shortest": parsing.float_repr_parser,

@@ -14,7 +14,7 @@ from zkp_nb.circuits.plans.arity import check_arity
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.leaks import size_leak
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.strings import letters, parsing, programs
+from zkp_nb.circuits.plans.strings import letters, parsing, programs, time_dialects
 from zkp_nb.circuits.plans.strings.acceptors import accept_bit
 from zkp_nb.circuits.plans.strings.ascii_case import map_ascii_case
 from zkp_nb.circuits.plans.strings.encodings import PackedMemory, memory_of
@@ -298,17 +298,42 @@ def _format_float(rows: Rows, value: Value) -> Value:
 
 def _strptime(rows: Rows, value: Value, form: Value) -> Value:
     transducer = _transducer(rows, "strptime", parsing.time, [str], [form])
-    bounds = [_BIT, (0, 9999), (0, 364), (-3, 30), _BIT, (0, 86_400 * 10**6 - 1)]
-    read, year, day, spare, late, micros = _final_registers(
-        rows, _as_string("strptime", value), transducer, bounds
+    return _parsed_time(rows, _as_string("strptime", value), transducer)
+
+
+def _read_time(rows: Rows, value: Value, form: Value, dialect: Value) -> Value:
+    if rows.circuit.version < 3:
+        raise Unsupported("The function 'read_time' is not supported.")
+    transducer = _transducer(rows, "read_time", time_dialects.time_in_dialect, [str, str], [form, dialect])
+    return _parsed_time(
+        rows,
+        _as_string("read_time", value),
+        transducer,
+        leap_seconds=2,
+        has_year_zero=_constant_arg("read_time", str, dialect) in time_dialects.WITH_YEAR_ZERO,
+        limit=time_dialects.LIMIT,
     )
+
+
+def _parsed_time(
+    rows: Rows,
+    value: Value,
+    transducer: Transducer,
+    *,
+    leap_seconds: int = 0,
+    has_year_zero: bool = False,
+    limit: str = "",
+) -> Value:
+    bounds = [_BIT, (0, 9999), (0, 364), (-3, 30), _BIT, (0, (86_400 + leap_seconds) * 10**6 - 1)]
+    read, year, day, spare, late, micros = _final_registers(rows, value, transducer, bounds, limit)
     leap_days, leap = ZERO, ZERO
     for sign, period in ((1, 4), (-1, 100), (1, 400)):
         quotient, remainder = rows.divide(year, lift(period))
         leap_days, leap = leap_days + sign * quotient, leap + sign * rows.is_zero(remainder)
     # This year's leap day is counted, but has not been yet before March. January has every day that can be read.
     early_leap = (leap.within(0, 1) * (1 - late)).flat()
-    exists = all_bits([read, rows.is_nonnegative(spare + early_leap), 1 - rows.is_zero(year)])
+    has_day = rows.is_nonnegative(spare + early_leap)
+    exists = all_bits([read, has_day, ONE if has_year_zero else 1 - rows.is_zero(year)])
     days = 365 * year + leap_days - early_leap + day - 719_527
     if not any(each.amounts[parsing.MICROSECONDS] for each in transducer.automaton.transitions):
         return Value("time", days, (1 - exists).flat(), DAY)
@@ -333,6 +358,7 @@ _FUNCTIONS: Final[dict[str, Callable[..., Value]]] = {
     "format_number": _format_number,
     "format_float": _format_float,
     "strptime": _strptime,
+    "read_time": _read_time,
 }
 FUNCTIONS: Final[dict[str, Callable[..., Value]]] = {
     name: partial(_check_and_call, name, function) for name, function in _FUNCTIONS.items()

@@ -17,7 +17,7 @@ MAX_CODE: Final = 0x10FFFF
 Ranges: TypeAlias = tuple[tuple[int, int], ...]
 """Inclusive ranges of bytes or of code points."""
 
-Condition: TypeAlias = Literal["start", "end", "boundary", "no boundary", "progress"]
+Condition: TypeAlias = Literal["start", "end", "boundary", "no boundary", "no digit", "progress"]
 
 
 class Read(NamedTuple):
@@ -44,7 +44,10 @@ class Add(NamedTuple):
 
 
 class Check(NamedTuple):
-    """Fails unless a condition holds. `progress` holds once between two reads."""
+    """Fails unless a condition holds. `progress` holds once between two reads.
+
+    `no digit` tests the next symbol, so the program's reads must tell digits from other symbols.
+    """
 
     condition: Condition
     then: int

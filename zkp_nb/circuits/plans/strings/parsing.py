@@ -36,7 +36,8 @@ _WEEKDAYS: Final = ("Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Sat
 _HOUR: Final = 3600 * 10**6
 
 
-def _read_digit(register: int, place: int, least: int = 0) -> m.Piece:
+def read_digit(register: int, place: int, least: int = 0) -> m.Piece:
+    """One digit, which adds its value times `place` to the register."""
     return m.either(*(m.sequence(m.add(register, it * place), m.literal(str(it))) for it in range(least, 10)))
 
 
@@ -46,8 +47,8 @@ def _read_integer_part(machine: m.Machine, then: int, digits: int = DIGITS, sepa
     for place in range(digits):
         if place and not place % 3:
             then = m.literal(separator)(machine, then)
-        options.append(_read_digit(WHOLE, 10**place, 1)(machine, then))
-        then = _read_digit(WHOLE, 10**place)(machine, then)
+        options.append(read_digit(WHOLE, 10**place, 1)(machine, then))
+        then = read_digit(WHOLE, 10**place)(machine, then)
     return machine.add(m.Choice(options))
 
 
@@ -55,9 +56,9 @@ def _read_fraction_digits(register: int, count: int) -> m.Piece:
     """Reads 1 to `count` digits after a decimal point, and adds that fraction times 10^count to the register."""
 
     def build(machine: m.Machine, then: int) -> int:
-        first = _read_digit(register, 1)(machine, then)
+        first = read_digit(register, 1)(machine, then)
         for place in range(1, count):
-            first = _read_digit(register, 10**place)(machine, machine.add(m.Choice([first, then])))
+            first = read_digit(register, 10**place)(machine, machine.add(m.Choice([first, then])))
         return first
 
     return build
@@ -78,7 +79,7 @@ def fixed_point(places: int, separator: str) -> Transducer:
             f"A number can be printed with 0 to {DIGITS} places, and with a comma, an underscore or nothing "
             "between its thousands."
         )
-    digits = (_read_digit(FRACTION, 10**place) for place in reversed(range(places)))
+    digits = (read_digit(FRACTION, 10**place) for place in reversed(range(places)))
     fraction = m.sequence(m.literal("."), *digits) if places else m.NOTHING
     return _canonical_number_parser(
         partial(_read_integer_part, separator=separator), fraction, r"-0(?:\.0*)?"
@@ -140,47 +141,61 @@ def _add_day_to_registers(day: int) -> m.Piece:
     return m.sequence(m.add(DAY_OF_YEAR, day - 1), m.add(SPARE_DAYS, -day))
 
 
-def _strptime_directives(letters: str) -> dict[str, m.Piece]:
-    def count(values: range, unit: int, modulus: int = 60) -> m.Piece:
-        return _read_number_in(values, lambda value: m.add(MICROSECONDS, value % modulus * unit))
+def _add_to_clock(unit: int, modulus: int, value: int) -> m.Piece:
+    return m.add(MICROSECONDS, value % modulus * unit)
 
+
+TWO_DIGIT_FIELDS: Final[dict[str, tuple[range, Callable[[int], m.Piece]]]] = {
+    "m": (range(1, 13), _add_month_to_registers),
+    "d": (range(1, 32), _add_day_to_registers),
+    "H": (range(24), partial(_add_to_clock, _HOUR, 24)),
+    "I": (range(1, 13), partial(_add_to_clock, _HOUR, 12)),
+    "M": (range(60), partial(_add_to_clock, 60 * 10**6, 60)),
+    "S": (range(60), partial(_add_to_clock, 10**6, 60)),
+}
+"""The values of each directive, and what a value adds to the registers."""
+
+
+def strptime_directives(letters: str) -> dict[str, m.Piece]:
+    """What reads each directive, in a format that has these."""
     return {
-        "Y": m.sequence(*(_read_digit(YEAR, 10**place) for place in (3, 2, 1, 0))),
+        "Y": m.sequence(*(read_digit(YEAR, 10**place) for place in (3, 2, 1, 0))),
         "y": _one_of((f"{it:02}", m.add(YEAR, it + (2000 if it < 69 else 1900))) for it in range(100)),
-        "m": _read_number_in(range(1, 13), _add_month_to_registers),
+        **{letter: _read_number_in(*field) for letter, field in TWO_DIGIT_FIELDS.items()},
         "b": _one_of((name[:3], _add_month_to_registers(at)) for at, name in enumerate(_MONTHS, 1)),
         "B": _one_of((name, _add_month_to_registers(at)) for at, name in enumerate(_MONTHS, 1)),
-        "d": _read_number_in(range(1, 32), _add_day_to_registers),
         "a": _one_of((name[:3], m.NOTHING) for name in _WEEKDAYS),
         "A": _one_of((name, m.NOTHING) for name in _WEEKDAYS),
-        "H": count(range(24), _HOUR),
-        "I": count(range(1, 13), _HOUR, 12),
         "p": _one_of([("AM", m.NOTHING), ("PM", m.add(MICROSECONDS, 12 * _HOUR * ("I" in letters)))]),
-        "M": count(range(60), 60 * 10**6),
-        "S": count(range(60), 10**6),
         "f": _read_fraction_digits(MICROSECONDS, 6),
         "%": m.literal("%"),
     }
 
 
-def time(form: str) -> Transducer:
-    """Reads a time in a format of `strptime`. The caller checks that the day exists in the month."""
-    tokens = re.findall(r"%.?|[ \t\n\r\f\v]+|.", form, re.DOTALL)
-    letters = "".join(each[1:] or "?" for each in tokens if each[0] == "%")
-    directives = _strptime_directives(letters)
+def default_fields(letters: str) -> list[m.Piece]:
+    """Sets the parts of the date that a format with these directives lacks. Refuses an invalid format."""
+    directives = strptime_directives(letters)
     fields = [sum(map(letters.count, same)) for same in ("Yy", "mbB", "d", "HI", "p", "M", "S", "f")]
     if not {*letters} <= {*directives} or max(fields) > 1:
         raise Unsupported(
             "A format of times has an unknown directive, or gives a field twice.",
             why=f"Known are {' '.join(f'%{each}' for each in directives)}.",
         )
-    pieces = [
+    return [
         default
         for default, given in zip(
             (m.add(YEAR, 1900), _add_month_to_registers(1), _add_day_to_registers(1)), fields, strict=False
         )
         if not given
     ]
+
+
+def time(form: str) -> Transducer:
+    """Reads a time in a format of `strptime`. The caller checks that the day exists in the month."""
+    tokens = re.findall(r"%.?|[ \t\n\r\f\v]+|.", form, re.DOTALL)
+    letters = "".join(each[1:] or "?" for each in tokens if each[0] == "%")
+    directives = strptime_directives(letters)
+    pieces = default_fields(letters)
     for token in tokens:
         if token[0] == "%":
             pieces.append(directives[token[1]])

@@ -25,6 +25,7 @@ _MAX_WORK: Final = 2_000_000
 """Bounds the steps of the compiler, which a verifier runs on untrusted patterns."""
 
 _WORD: Final = machines.symbol_mask(machines.WORD)
+_DIGITS: Final = machines.symbol_mask([(48, 57)])
 _AT_START, _AFTER_OTHER, _AFTER_WORD = range(3)
 
 _Thread: TypeAlias = tuple[int, int]
@@ -76,7 +77,7 @@ class Steps(NamedTuple):
     symbols: Places
 
 
-class _Move(NamedTuple):
+class Move(NamedTuple):
     """A path of the program up to its next read."""
 
     target: int = 0
@@ -84,6 +85,14 @@ class _Move(NamedTuple):
     written: tuple[int, ...] = ()
     amounts: tuple[tuple[int, int], ...] = ()
     refused: bool = False
+
+
+def symbols_of(texts: Sequence[bytes]) -> tuple[Places, Places]:
+    """How many symbols each string has, with its end, and all of them in order."""
+    lengths = np.array([len(each) + 1 for each in texts], np.int64)
+    symbols = np.frombuffer(b"".join(each + b"\0" for each in texts), np.uint8).astype(np.int64) + 1
+    symbols[np.cumsum(lengths) - 1] = END
+    return lengths, symbols
 
 
 class Transducer:
@@ -110,8 +119,6 @@ class Transducer:
         self._samples = [groups.index(each) for each in range(max(groups) + 1)]
         self._threads: dict[_Thread, int] = {(0, _AFTER_OTHER): 0, (first, _AT_START): 1}
         self._moves = self._all_moves()
-        self._sets, self._earlier = self._viable_sets()
-        self._choices: dict[tuple[int, int, int], tuple[int, int, int]] = {}
         self.automaton = Automaton(groups, self._transitions())
 
     def _spend(self, work: int) -> None:
@@ -129,9 +136,9 @@ class Transducer:
             numbers.setdefault(tuple(it >> at & 1 for it in sets), len(numbers)) for at in range(257)
         )
 
-    def _all_moves(self) -> list[list[list[_Move]]]:
+    def _all_moves(self) -> list[list[list[Move]]]:
         """For each thread and group, the paths to a read in the order in which they are tried."""
-        table: list[list[list[_Move]]] = []
+        table: list[list[list[Move]]] = []
         waiting = [*self._threads]
         for thread in waiting:
             table.append([[] for _ in self._samples])
@@ -144,11 +151,12 @@ class Transducer:
                     moves.append(move._replace(target=self._threads[move.target, after]))
         return table
 
-    def _moves_on_symbol(self, thread: _Thread, symbol: int) -> Iterator[_Move]:
+    def _moves_on_symbol(self, thread: _Thread, symbol: int) -> Iterator[Move]:
         boundary = (thread[1] == _AFTER_WORD) != bool(_WORD >> symbol & 1)
         holds = {"start": thread[1] == _AT_START, "end": symbol == END}
         holds |= {"boundary": boundary, "no boundary": not boundary}
-        stack, seen = [(thread[0], True, _Move())], set()
+        holds["no digit"] = not _DIGITS >> symbol & 1
+        stack, seen = [(thread[0], True, Move())], set()
         while stack:
             number, progress, move = stack.pop()
             self._spend(1)
@@ -200,6 +208,8 @@ class Transducer:
 
     def _transitions(self) -> tuple[Transition, ...]:
         """The transitions that are reachable from state 0, in breadth-first order."""
+        self._sets, self._earlier = self._viable_sets()
+        self._choices: dict[tuple[int, int, int], tuple[int, int, int]] = {}
         guesses: list[list[tuple[int, int]]] = [[] for _ in self._sets]
         for later, by_group in enumerate(self._earlier):
             for group, viable in enumerate(by_group):
@@ -228,7 +238,7 @@ class Transducer:
         return tuple(table)
 
     def _expand_move(
-        self, move: _Move, group: int, state: int, spare: int, following: int
+        self, move: Move, group: int, state: int, spare: int, following: int
     ) -> Iterator[Transition]:
         """A row writes one symbol at most, so a move that writes more goes through states of its own."""
         writes = [*((0, each) for each in move.written), *([] if move.shift is None else [(1, move.shift)])]
@@ -252,10 +262,8 @@ class Transducer:
 
     def run(self, texts: Sequence[bytes]) -> Steps | None:
         """The run of each string, for the prover; None if the function is not defined for one of them."""
-        lengths = np.array([len(each) + 1 for each in texts], np.int64)
+        lengths, symbols = symbols_of(texts)
         ends = np.cumsum(lengths) - 1
-        symbols = np.frombuffer(b"".join(each + b"\0" for each in texts), np.uint8).astype(np.int64) + 1
-        symbols[ends] = END
         groups, earlier = np.array(self.automaton.groups)[symbols], np.array(self._earlier)
         by_length = np.argsort(-lengths)
         longer = np.searchsorted(-lengths[by_length], -np.arange(lengths.max(initial=0)))

@@ -72,6 +72,7 @@ _TEMPLATES: Final = {
         "to_string": "{:ATOM} as text",
         "format_float": "{:ATOM} as text with a decimal point",
         "to_number": "{:ATOM} read as a number",
+        "read_time": "{:ATOM} read as a time of the form {:ATOM} by the rules of {:ATOM}",
         "strptime": "{:ATOM} read as a time of the form {:ATOM}",
         "lower": "{:ATOM} in lower case",
         "upper": "{:ATOM} in upper case",
