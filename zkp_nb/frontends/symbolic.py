@@ -288,7 +288,7 @@ class Context:
         """
         return call("checked", condition, value) if self.is_general and condition != TRUE else value
 
-    def raise_unless_assumed(self, doubt: Doubt) -> None:
+    def raise_unless_assumed(self, doubt: Doubt, *origins: Unknown) -> None:
         """A method raises `Unsupported`, or notes the assumption. Other translations are compared with real results."""
 
     def catches(self, error: type[Exception]) -> bool:

@@ -12,7 +12,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import first_error_text
-from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.formats.methods.document import Method, least_version, output_name
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import columns_of
@@ -94,9 +94,10 @@ def assemble_method(
         raise MethodError(
             f"There is no source {fence(min(unknown))}.", todo=f"Use {listed(map(fence, sources), 'or')}."
         )
+    version = 3 if any(source.has_schema for source in sources.values()) else 2
     with reporting_invalid_names():
         return Method(
-            version=3 if any(source.has_schema for source in sources.values()) else 2,
+            version=max(version, least_version({"outputs": templates})),
             name=name,
             sources=sources,
             outputs=templates,

@@ -27,7 +27,7 @@ from zkp_nb.frontends.sql.assumptions import (
     type_conditions,
     with_conditions,
     with_plain_spaces,
-    with_regular_times,
+    with_time_dialect,
 )
 from zkp_nb.frontends.sql.database import execute
 from zkp_nb.frontends.sql.statements import Statement, split_statements
@@ -256,7 +256,7 @@ def _template(
     translate = partial(plan_of, query, schemas)
     plan: op.Plan = with_plain_spaces(translate(kinds))
     if is_method:
-        plan = with_regular_times(plan, query)
+        plan = with_time_dialect(plan, query, "duckdb")
     if (empty := execute(query, headers)) is None:
         raise StatementError(
             "DuckDB cannot run the query on tables of these types.", todo="Run it there to see why."

@@ -10,7 +10,6 @@ from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare_table
 from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate
 
-IS_PANDAS_2 = pd.__version__.startswith("2.")
 CAUGHT = """
 from datetime import datetime
 def year(text):
@@ -34,29 +33,41 @@ def outcome(job, template, table):
 
 
 @pytest.mark.parametrize(
-    ("code", "refused"),
+    "code",
     [
-        ("out = pd.to_datetime(df.day, format='%d/%m/%Y', errors='coerce').dt.year.sum()", {" 5/03/2024"}),
-        (CAUGHT, {" 5/03/2024"}),
-        (
-            POLARS + "out = frame['day'].str.to_date('%d/%m/%Y', strict=False).dt.year().sum()",
-            {" 5/03/2024", "5/3/24"},
-        ),
+        "out = pd.to_datetime(df.day, format='%d/%m/%Y', errors='coerce').dt.year.sum()",
+        CAUGHT,
+        POLARS + "out = frame['day'].str.to_date('%d/%m/%Y', strict=False).dt.year().sum()",
     ],
     ids=["pandas", "python", "polars"],
 )
-def test_only_dates_that_the_library_reads_differently_are_refused(job, code, refused):
-    template = job.make(code, days("unknown")).method.outputs["out"]
-    texts = [" 5/03/2024", "5/3/24", "31/02/2024", "31/12/9999", "01/01/0001", "00/00/0000", "2024-03-05"]
-    outcomes = {text: outcome(job, template, days(text)) for text in texts}
-    assert outcomes == {text: "refused" if text in refused else "same" for text in texts}
+def test_untidy_dates_are_read_as_by_the_library(job, code):
+    method = job.make(code, days("unknown")).method
+    assert method.version == 4
+    untidy = [" 5/03/2024", " 15/03/2024", "5/3/24", "5/3/00", "2024-03-05"]
+    for text in [*untidy, "31/02/2024", "31/12/9999", "01/01/0001", "00/00/0000"]:
+        assert outcome(job, method.outputs["out"], days(text)) == "same", text
 
 
-def test_a_query_refuses_a_date_that_only_duckdb_reads(job):
-    query = "SELECT count(try_strptime(day, '%d/%m/%Y')) AS n FROM staff"
-    template = method_of(job, "job.sql", query, days("unknown")).outputs["job"]
+def test_a_query_reads_dates_as_duckdb_does(job):
+    query = "SELECT sum(year(try_strptime(day, '%Y-%m-%d'))) AS n FROM staff"
+    dummy = days("2024-3-5", "unknown")
+    template = method_of(job, "job.sql", query, dummy).outputs["job"]
+    assert [*evaluate(template, {"staff": days("24-3-5 ", "x")})["n"]] == [24]
+    cast = "(SELECT * FROM staff WHERE id > 2) WHERE year(TRY_CAST(day AS DATE)) > 0"
+    with_cast = method_of(job, "job.sql", query.replace("staff", cast), dummy)
     with pytest.raises(ConditionFailed):
-        evaluate(template, {"staff": days("5/3/24")})
+        evaluate(with_cast.outputs["job"], {"staff": days("1-3-5", "2024-03-05").assign(id=3)})
+
+
+@pytest.mark.filterwarnings("ignore:Detected the pattern")
+@pytest.mark.parametrize("unit", ["ms", "us", "ns"])
+def test_polars_counts_a_fraction_as_nanoseconds(job, unit):
+    code = f"times = frame['day'].str.to_datetime('%F %T.%f', time_unit='{unit}')\nout = times.n_unique()"
+    first = "2024-03-05 10:00:00.0"
+    template = job.make(POLARS + code, days(first, first)).method.outputs["out"]
+    assert outcome(job, template, days(first + "12000", first)) == "same"
+    assert outcome(job, template, days(first + "12", first)) == ("refused" if unit == "ns" else "same")
 
 
 @pytest.mark.slow("methods")
@@ -78,11 +89,24 @@ def test_a_date_is_null_where_the_library_has_none(job, code, usual, odd):
     assert outcome(job, template, days(odd, usual)) == "same"
 
 
-def test_summer_time_after_2037_is_that_of_pandas(job):
-    code = "out = pd.to_datetime(df.day, utc=True).dt.tz_convert('Europe/Berlin').dt.hour.sum()"
-    template = job.make(code, days("2024-01-30", "2024-06-30")).method.outputs["out"]
-    assert outcome(job, template, days("2045-01-30", "2037-06-30")) == "same"
-    assert outcome(job, template, days("2045-06-30", "2037-06-30")) == ("refused" if IS_PANDAS_2 else "same")
+@pytest.mark.parametrize(
+    "result",
+    [
+        "local.dt.hour.sum() + local.dt.month.sum() + local.max().day",
+        "local.dt.is_month_start.sum() + local.dt.days_in_month.sum()",
+        "(local - local.dt.normalize()).dt.total_seconds().sum()",
+        "(local - local.min()).dt.total_seconds().sum()",
+        "times.dt.tz_localize('Australia/Sydney').dt.tz_convert('UTC').dt.hour.sum()",
+    ],
+)
+def test_late_and_repeated_local_times_are_those_of_pandas(job, result):
+    code = (
+        "times = pd.to_datetime(df.day); local = times.dt.tz_localize('UTC').dt.tz_convert('Europe/Berlin')"
+    )
+    first = "2037-06-30 22:00"
+    template = job.make(f"{code}\nout = {result}", days(first, first)).method.outputs["out"]
+    for text in "2045-06-30 22:00", "2045-01-31 23:00", "2024-10-27 00:30":
+        assert outcome(job, template, days(text, first)) == "same", text
 
 
 @pytest.mark.parametrize(
@@ -98,6 +122,14 @@ def test_summer_time_after_2037_is_that_of_pandas(job):
 def test_an_empty_frame_takes_the_rows_of_an_unknown_column(job, code):
     with pytest.raises(MethodError, match=r"job\.py:2: .*sample"):
         job.make(f"drawn = df.pay.sample(5)\n{code}\nout = len(df) + len(new)")
+
+
+def test_a_written_table_notes_that_an_unknown_column_came_first(job):
+    made = job.make(
+        "new = pd.DataFrame(); new['wave'] = np.fft.fft(df.pay); new['pay'] = df.pay; out = new.pay.sum()"
+    )
+    assert any("the rows of the next column" in line for line in made.report)
+    assert outcome(job, made.method.outputs["out"], DUMMY.head(7)) == "same"
 
 
 def test_an_empty_frame_takes_the_rows_of_an_attribute(job):

@@ -164,8 +164,8 @@ def test_a_released_job_goes_on_with_its_files_and_their_names(key, chart, files
 
 
 def test_a_source_stays_if_its_dummy_data_fail_a_new_condition(tmp_path):
-    staff().assign(day=[" 5/03/2024", "15/03/2024"] * 30).to_csv(tmp_path / "days.csv", index=False)
-    cell = "pd.to_datetime(pd.read_csv('days.csv').day, format='%d/%m/%Y', errors='coerce').max()"
+    staff().assign(day=["today", "15/03/2024"] * 30).to_csv(tmp_path / "days.csv", index=False)
+    cell = "pd.to_datetime(pd.read_csv('days.csv').day, format='%d/%m/%Y', errors='coerce').min()"
     assert [*make(tmp_path, "len(df)", cell).method.sources] == ["staff", "days"]
 
 

@@ -147,7 +147,7 @@ def passed_to(self: Scalar | Row, function: Any, *args: Any, **options: Any) -> 
         )
         return Scalar(reduce(arithmetic.add, spans))
     if owner is datetime and name == "strptime":
-        return Scalar(times.parse_times(self.col, format=args[1]))
+        return Scalar(times.parse_times(self.col, format=args[1], parser="python"))
     if (
         function is pd.Period
         and args[0] is self

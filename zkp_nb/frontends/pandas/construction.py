@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from decimal import Decimal
 from functools import cache, partial
@@ -26,12 +26,18 @@ from zkp_nb.frontends.pandas.overflow import with_type
 from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, listed
-from zkp_nb.frontends.pandas.times import as_read, require_known_offset
+from zkp_nb.frontends.pandas.times import as_read
 from zkp_nb.frontends.pandas.values import labels_index
+from zkp_nb.frontends.pandas.zones import zone_of
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.signatures.binding import Binding, bound_attribute
-from zkp_nb.frontends.symbolic import Result, Source, Symbolic, Unknown, is_version_3
+from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Result, Source, Symbolic, Unknown, is_version_3
 
+_UNKNOWN_FIRST_COLUMN: Final = Doubt(
+    "An empty frame gets its rows from this column, which cannot be compiled.",
+    "The method takes the rows of the next column.",
+    "Assign another column first.",
+)
 _LISTS: Final = (list, tuple, range, np.ndarray, pd.Index)
 _NUMBERS: Final[dict[type, c.Kind]] = {int: "int", float: "float", Decimal: "float"}
 
@@ -73,10 +79,10 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
         exact=True,
         first=first,
         dtype=dtype,
-        unit=str(getattr(dtype, "tz", None) or ""),
+        unit=zone_of(getattr(dtype, "tz", None)),
         null_is_nan=source.null_is_nan,
     )
-    col = require_known_offset(with_type(col, dtype), getattr(dtype, "tz", None))
+    col = with_type(col, dtype)
     return as_read(for_any_data(col, Rows.scan(source)) if c.is_general() else col, source.kinds.get(name))
 
 
@@ -148,7 +154,10 @@ class Blank(Symbolic):
             super().__setattr__(name, value)
 
     def __setitem__(self, label: Any, value: Any) -> None:
-        if self.empty and not isinstance(value, (*_LISTS, Table, Row)):
+        is_first = not self._index_length()
+        if is_first and isinstance(value, Unknown):
+            CONTEXT.get().raise_unless_assumed(_UNKNOWN_FIRST_COLUMN, value)
+        elif is_first and not isinstance(value, (*_LISTS, Table, Row)):
             refuse_first_rows(value)
         self.pending[label] = value
         is_listed = isinstance(value, list) and any(isinstance(it, Symbolic) for it in value)
@@ -158,8 +167,22 @@ class Blank(Symbolic):
         if is_listed or isinstance(value, Table | Row):
             self._become(data_frame(self.pending))
 
-    def __len__(self) -> int:
+    def _index_length(self) -> int:
         return max((len(it) for it in self.pending.values() if isinstance(it, pd.Index)), default=0)
+
+    def require_known_length(self) -> None:
+        """Refuses a frame that has the rows of a column which cannot be compiled."""
+        unknowns = [value for value in self.pending.values() if isinstance(value, Unknown)]
+        if unknowns and not self._index_length():
+            refuse_first_rows(unknowns[0])
+
+    def __len__(self) -> int:
+        self.require_known_length()
+        return self._index_length()
+
+    def __iter__(self) -> Iterator[Any]:
+        self.require_known_length()
+        return super().__iter__()
 
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         return len(self) if builtin == "len" else super().as_argument_of(builtin)

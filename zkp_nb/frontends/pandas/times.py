@@ -6,7 +6,7 @@ import calendar
 import re
 from collections.abc import Callable
 from dataclasses import replace
-from datetime import date, datetime, time, tzinfo
+from datetime import date, datetime, time
 from functools import partial, reduce
 from typing import Any, Final
 
@@ -18,15 +18,15 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
+from zkp_nb.frontends.pandas.time_parsers import Parser, may_be_misread, read_time
+from zkp_nb.frontends.pandas.zones import has_frozen_clock, on_frozen_clock, same_instant, zone_of
 from zkp_nb.frontends.symbolic import CONTEXT, is_version_3
-from zkp_nb.frontends.time_formats import Parser, has_adjacent_numbers, is_read_alike
 
 _DAY: Final = 86_400
 _MONTHS: Final = {"month": 1, "quarter": 3, "year": 12}
 _HOUR: Final = 3600
 _EARLIEST: Final = datetime(1677, 9, 21, 0, 12, 43, 145225)
 _LATEST: Final = datetime(2262, 4, 11, 23, 47, 16, 854775)
-_END_OF_PYTZ: Final = datetime(2038, 1, 1)
 _PERIODS: Final = {"M": "month", "Q": "quarter", "Y": "year", "A": "year", "D": "day", "W": "week"}
 _RANGES: Final = {"month": range(1, 13), "quarter": range(1, 5), "weekday": range(7), "hour": range(24)}
 _floor_div, _floor_mod = a.BINARY["floordiv"], a.BINARY["mod"]
@@ -39,7 +39,7 @@ def _part(function: str, col: Col) -> Col:
             return _RANGES.get(function)
         return list(getattr(pd.DatetimeIndex(list(known)), function).dropna().unique().astype(int))
 
-    return replace(computed(function, "int", col), values=values)
+    return replace(computed(function, "int", _for_calendar(col)), values=values)
 
 
 def _plus(col: Col, amount: Any, unit: int = _DAY) -> Col:
@@ -47,7 +47,14 @@ def _plus(col: Col, amount: Any, unit: int = _DAY) -> Col:
     return computed("add_seconds", "time", col, seconds)
 
 
+def _for_calendar(col: Col) -> Col:
+    """Times of which a plan's calendar functions give the same fields as pandas."""
+    return local_time(col) if has_frozen_clock(col) else col
+
+
 def _start(unit: str, col: Col) -> Col:
+    if has_frozen_clock(col) and unit in ("day", "week", *_MONTHS):
+        return _localized(_start(unit, local_time(col)), col.unit)
     if unit == "week":
         return _plus(_start("day", col), _part("weekday", col), -_DAY)
     start = computed("date_trunc", "time", unit, col)
@@ -88,6 +95,7 @@ def in_resolution(col: Col, unit: str) -> Col:
 
 
 def _last_day(unit: str, col: Col) -> Col:
+    col = _for_calendar(col)
     if unit == "week":
         return _plus(_start(unit, col), 6)
     return computed("add_days", "time", computed("add_months", "time", _start(unit, col), _MONTHS[unit]), -1)
@@ -110,6 +118,7 @@ def _padded(function: str, count: int, col: Col) -> Col:
 
 
 def _is_edge(edge: Callable[[str, Col], Col], unit: str, col: Col) -> Col:
+    col = _for_calendar(col)
     return a.compare("=", _start("day", col), edge(unit, col))
 
 
@@ -310,9 +319,8 @@ def parse_times(
     parsed = computed("strptime", "time", strings, format, nullable=errors != "raise")
     if not is_inferred:
         goes_on = errors == "coerce" or CONTEXT.get().catches(ValueError)
-        may_differ = goes_on or (parser == "polars" and has_adjacent_numbers(format))
-        if may_differ and not is_version_3():
-            parsed = c.require(Col(is_read_alike(strings.expr, format, parser), "bool", False), parsed)
+        if c.is_general() and not is_version_3() and (goes_on or may_be_misread(format, parser)):
+            parsed = replace(parsed, expr=read_time(strings.expr, format, parser))
         return parsed if errors == "coerce" else c.require_parsed(strings, parsed)
     if c.is_general() and re.match("%m.%d|%Y.?%[md]" if dayfirst else "%d.%m|%Y.?%d", format):
         raise Unsupported(
@@ -350,7 +358,8 @@ def _localized(col: Col, tz: Any) -> Col:
     """A local time as one in a zone; without a zone, the reverse."""
     if tz is None and not col.unit:
         return col
-    return replace(computed("timezone", "time", str(tz or col.unit), col), unit=str(tz or ""))
+    converted = replace(computed("timezone", "time", str(tz or col.unit), col), unit=zone_of(tz))
+    return on_frozen_clock(converted, col)
 
 
 def _tz_localize(col: Col, tz: Any) -> Col:
@@ -363,32 +372,15 @@ def _tz_localize(col: Col, tz: Any) -> Col:
     )
     is_repeated = a.compare(">", moment, _plus(before, 1, _HOUR))
     is_skipped = a.compare("<", after, _plus(moment, 1, _HOUR))
-    return c.require(c.negated(c.logic("or", [is_repeated, is_skipped])), require_known_offset(moment, tz))
+    return c.require(c.negated(c.logic("or", [is_repeated, is_skipped])), moment)
 
 
 def _converted(col: Col, tz: Any) -> Col:
     local = computed("timezone", "time", str(tz or "UTC"), col)
-    return require_known_offset(_localized(local, tz), tz)
-
-
-def require_known_offset(col: Col, tz: str | tzinfo | None) -> Col:
-    """Times in a zone. pandas 2 takes zones from pytz, which stops changing the clocks after 2037."""
-    if not c.is_general() or tz is None or is_version_3():
-        return col
-    before, after = (
-        {pd.Timestamp(year, month, 15).tz_localize(tz).utcoffset() for month in (1, 7)}
-        for year in (2037, 2039)
-    )
-    if len(before) == len(after):
-        return col
-    col = c.once(col)
-    plain = replace(col, masked=False)
-    local = computed("timezone", "time", str(tz), plain)
-    in_pandas = a.add(computed("timezone", "time", "UTC", plain), constant(after.pop()))
-    differs = c.logic(
-        "and", [a.compare(">=", local, constant(_END_OF_PYTZ)), a.compare("!=", local, in_pandas)]
-    )
-    return c.require(c.negated(differs), col)
+    if not tz:
+        return local
+    zoned = replace(computed("timezone", "time", str(tz), local), unit=zone_of(tz))
+    return same_instant(zoned, col) if has_local_clock(zoned) and not is_version_3() else zoned
 
 
 def _as_kind(kind: c.Kind, col: Col) -> Col:

@@ -207,9 +207,11 @@ def _strptime(col: Col, dtype: Any, format: str | None = None, *, strict: bool =
             col, "raise" if strict else "coerce", format=format and _expanded(format), parser="polars"
         )
     if "%f" in (format or "") and dtype != pl.Date and not is_version_3():
-        # polars counts these digits as nanoseconds.
-        plain = replace(found, masked=False)
-        found = c.require(c.negated(a.compare(">", plain, times.floor(plain, "s"))), found)
+        unit = options.get("time_unit") or getattr(dtype, "time_unit", "us")
+        found = times.in_resolution(found, unit)
+        if unit == "ns":  # polars counts these digits as nanoseconds, and a plan keeps whole microseconds.
+            is_whole = computed("regexp_matches", "bool", col, r"(?:000|\D0+)\D*$")
+            found = c.require(c.logic("or", [c.is_null(found), is_whole]), found)
     if not strict and c.is_general() and re.match("%[aA]", format or ""):  # polars checks the weekday.
         weekday = computed("lower", "string", times.strftime(found, "%a"))
         given = computed("lower", "string", computed("substring", "string", col, 1, 3))

@@ -22,9 +22,10 @@ from zkp_nb.formats.plan.expressions import (
     call,
     rewrite,
 )
+from zkp_nb.formats.plan.iso_times import parse_time_expr
 from zkp_nb.frontends.building import string
 from zkp_nb.frontends.sql import Kinds
-from zkp_nb.frontends.time_formats import is_read_alike
+from zkp_nb.frontends.symbolic import is_version_3
 
 _WIDER: Final = {"int": "float64", "date": "timestamp"}
 _ZERO: Final = Literal(type="number", value="0")
@@ -84,16 +85,22 @@ def with_plain_spaces(plan: op.Plan) -> op.Plan:
     return rewrite(plan, add_check)
 
 
-def with_regular_times(plan: op.Plan, query: str) -> op.Plan:
-    """The plan, which proves that the query's `strptime` meets no string that only DuckDB can read."""
+def with_time_dialect(plan: op.Plan, query: str, dialect: str) -> op.Plan:
+    """The plan, in which the query's `strptime` is as lenient as the engine's. Casts have their own parser."""
+    if "strptime" not in query.lower() or is_version_3():
+        return plan
 
-    def add_check(node: Node) -> Node:
+    def in_dialect(node: Node) -> Node:
         match node:
-            case Call(function="strptime", args=(text, Literal(value=time_format))):
-                return call("checked", is_read_alike(text, time_format, "duckdb"), node)
+            case Call(function="strptime"):
+                return call("read_time", *node.args, string(dialect))
+            case Call(function="checked", args=(Call(args=(Call(function="is_null", args=(text,)), _)), _)):
+                cast = parse_time_expr(text)
+                if node.args[1] == rewrite(cast.args[1], in_dialect):
+                    return cast
         return node
 
-    return rewrite(plan, add_check) if "strptime" in query.lower() else plan
+    return rewrite(plan, in_dialect)
 
 
 def _has_kind(value: Expr, kind: str) -> Expr:
@@ -141,6 +148,6 @@ def _domain(expr: Call, *, parsers_raise: bool) -> Expr | None:
             return call("!=", divisor, _ZERO)
         case "sqrt" | "ln" | "log2" | "log10", (value,):
             return call(">=" if expr.function == "sqrt" else ">", value, _ZERO)
-        case "pow" | "to_number" | "strptime", args if parsers_raise or expr.function == "pow":
+        case "pow" | "to_number" | "strptime" | "read_time", args if parsers_raise or expr.function == "pow":
             return call("or", *(call("is_null", arg) for arg in args), call("not", call("is_null", expr)))
     return None

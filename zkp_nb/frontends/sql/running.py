@@ -33,7 +33,7 @@ from zkp_nb.frontends.sql.assumptions import (
     with_conditions,
     with_domains,
     with_plain_spaces,
-    with_regular_times,
+    with_time_dialect,
 )
 from zkp_nb.frontends.sql.categories import Orders, with_category_order
 from zkp_nb.frontends.sql.syntax import folded, table_names
@@ -104,7 +104,8 @@ def run(
             is_lenient = re.search(r"(?i)\btry_", query) and not re.search(
                 r"(?i)::|\b(cast|strptime)\b", query
             )
-            plan = with_regular_times(with_domains(plan, parsers_raise=not is_lenient), query)
+            plan = with_time_dialect(plan, query, "duckdb" if in_duckdb else "polars")
+            plan = with_domains(plan, parsers_raise=not is_lenient)
         plan = with_tie_breaks(with_plain_spaces(plan), schemas)
         for table, name in exactly_typed_columns(lambda other: translate(other)[0], kinds):
             note_type_use(frames[table].cols[name], is_exact=True)

@@ -13,7 +13,7 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.python.evaluator import Evaluator
 from zkp_nb.frontends.python.scopes import Scope
-from zkp_nb.frontends.symbolic import Context, Doubt, Symbolic, refuse_source
+from zkp_nb.frontends.symbolic import Context, Doubt, Symbolic, Unknown, refuse_source
 from zkp_nb.methods.compiler import doubts, flow, restrictions
 from zkp_nb.methods.compiler.guards import both, column_of, negate, without
 from zkp_nb.methods.compiler.iteration import fixed_items
@@ -46,9 +46,9 @@ class CompilerContext(Context):
     def generator(self, generator: Symbolic | None) -> None:
         self.state["generator"] = generator
 
-    def raise_unless_assumed(self, doubt: Doubt) -> None:
+    def raise_unless_assumed(self, doubt: Doubt, *origins: Unknown) -> None:
         """See `Context`."""
-        doubts.raise_unless_assumed(doubt)
+        doubts.raise_unless_assumed(doubt, *origins)
 
     def catches(self, error: type[Exception]) -> bool:
         """See `Context`."""

@@ -1,0 +1,122 @@
+"""`read_time` against the libraries themselves, and against a prover that reads another time."""
+
+import random
+from datetime import datetime, timedelta
+
+import duckdb
+import pandas as pd
+import polars as pl
+import pytest
+
+from tests.statements.plans.building import S, T, select, string
+from tests.statements.plans.forger import Forger, table
+from tests.statements.plans.strings.test_string_plans import circuit_of
+from tests.statements.plans.strings.test_transducers import all_runs, results
+from tests.statements.plans.test_forgeries import proven
+from zkp_nb.circuits.plans.constraints import Balance
+from zkp_nb.circuits.plans.strings.forward_transducers import ForwardTransducer
+from zkp_nb.circuits.plans.strings.time_dialects import time_in_dialect
+from zkp_nb.formats.plan.expressions import Unsupported, call
+from zkp_nb.frontends.pandas.time_parsers import read_time
+from zkp_nb.methods.evaluation import bind_frames, evaluate_plan
+from zkp_nb.verification.verifiers import verify_all
+
+EPOCH = datetime(1970, 1, 1)
+MICROSECOND = timedelta(microseconds=1)
+SLOW_FORMATS = ["%Y-%m-%d", "%Y%m%d", "%d%m%y", "%B %d, %Y", "%d-%b-%y %I:%M %p", "%Y-%m-%dT%H:%M:%S.%f"]
+EDITS = ["", "", "", " ", " ", "\t", "\xa0", "0", "1", "3", "6", "-", "+", "t", "\u0663"]
+
+
+def untidy_texts(form, count):
+    chance = random.Random(form)
+    for _ in range(count):
+        text = (EPOCH + timedelta(days=chance.uniform(-999, 30_000))).strftime(form)
+        text = text.replace("0", chance.choice(["0", "", " "]), chance.randrange(3))
+        for _ in range(chance.randrange(3)):
+            place = chance.randrange(len(text) + 1)
+            text = text[:place] + chance.choice(EDITS) + text[place + chance.randrange(3) :]
+        yield text
+
+
+def by_python(text, form):
+    try:
+        return (datetime.strptime(text, form) - EPOCH) // MICROSECOND
+    except ValueError:
+        return None
+
+
+def microseconds_by(library, texts, form):
+    if library == "python":
+        return [by_python(text, form) for text in texts]
+    if library == "duckdb":
+        rows = duckdb.execute(f"SELECT epoch_us(try_strptime(unnest(?), '{form}'))", [texts]).fetchall()
+        return [time for (time,) in rows]
+    if library == "polars":
+        return pl.Series(texts).str.to_datetime(form, strict=False).dt.epoch().to_list()
+    times = pd.to_datetime(pd.Series(texts), format=form, errors="coerce")
+    return pl.Series(times.to_numpy("M8[us]")).dt.epoch().to_list()
+
+
+@pytest.mark.filterwarnings("ignore:Detected the pattern")
+@pytest.mark.parametrize("library", ["python", "pandas", "polars", "duckdb"])
+@pytest.mark.parametrize(
+    "form", ["%d/%m/%Y", *(pytest.param(form, marks=pytest.mark.slow("circuits")) for form in SLOW_FORMATS)]
+)
+def test_untidy_times_are_those_of_the_library(library, form):
+    is_query = library == "duckdb"
+    time = call("read_time", S, string(form), string(library)) if is_query else read_time(S, form, library)
+    own_form, dialect = (constant.value for constant in time.args[1:])
+    transducer = time_in_dialect(own_form, dialect)
+    texts = [text for text in untidy_texts(form, 1000) if transducer.run([text.encode()])]
+    assert len(texts) > 900
+    results("dialect", (own_form, dialect), texts[:200])  # Each has exactly one accepting run.
+    result = evaluate_plan(select(T, S, time=time), bind_frames({"t": pd.DataFrame({"s": texts})})).table
+    found = dict(pl.DataFrame(result).with_columns(pl.col("time").dt.epoch()).rows())
+    if dialect == "pandas 2":  # The front end applies the range of nanoseconds.
+        found = {text: None if abs(time or 0) * 1000 >= 2**63 else time for text, time in found.items()}
+    assert found == dict(zip(texts, microseconds_by(library, texts, form), strict=True))
+
+
+def day_in(dialect):
+    return select(T, day=call("day", call("read_time", S, string("%d/%m/%Y"), string(dialect))))
+
+
+@pytest.mark.parametrize(
+    ("dialect", "text"),
+    [("pandas 3", "today"), ("python", "1\u0663/03/2024"), ("polars", "5/3/+2024"), ("duckdb", " Epoch")],
+)
+def test_a_time_that_only_the_library_reads_has_no_proof(dialect, text):
+    assert all_runs("dialect", ("%d/%m/%Y", dialect), text) == []
+    with pytest.raises(Unsupported, match="A time cannot be"):
+        circuit_of(day_in(dialect), {"t": table(s=[text])}, table(day=[5]))
+
+
+PLAN = day_in("pandas 3")
+ROWS = {"t": table(s=[" 5/03/2024", " 15/03/2024"])}
+
+
+def forger_of(days, choices):
+    return Forger(PLAN, ROWS, table(day=days), choices=choices, version=3)
+
+
+@pytest.fixture
+def choices():
+    return circuit_of(PLAN, ROWS, table(day=[5, None])).choices
+
+
+@pytest.mark.slow("circuits")
+def test_both_verifiers_accept_an_honest_witness(choices, monkeypatch):
+    verify_all(*proven(PLAN, forger_of([5, None], choices), monkeypatch), verifier="both")
+
+
+@pytest.mark.parametrize("keeps_symbols", [False, True])
+@pytest.mark.parametrize(("old", "new", "days"), [(b" 5", b" 6", [6, None]), (b" 5", b"x5", [None, None])])
+def test_the_run_of_another_time(old, new, days, keeps_symbols, choices, monkeypatch):
+    run = ForwardTransducer.run
+
+    def forged(self, texts):
+        steps = run(self, [text.replace(old, new) for text in texts])
+        return steps._replace(symbols=run(self, texts).symbols) if keeps_symbols else steps
+
+    monkeypatch.setattr(ForwardTransducer, "run", forged)
+    assert forger_of(pd.array(days, "Int64"), choices).violated() == [Balance]
