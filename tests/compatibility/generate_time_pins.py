@@ -12,7 +12,7 @@ from tests.compatibility.generate_plan_pins import pin
 from tests.compatibility.plan_cases import PACKED, Case, T, select
 
 DIALECTS = ("python", "pandas 2", "pandas 3", "polars", "duckdb")
-FORMATS = ("%Y%mT%H:%M:%S.%f", "%a %b-%y %I%p", "%A,%B%%%l", "%d.%k")
+FORMATS = ("%Y%m%dT%H:%M:%S.%f", "%a %d%b-%y %I%p", "%A,%d%B%Y%%%l", "%d.%k", "%B %y", "%Y")
 
 
 def case(dialect, forms, **options):

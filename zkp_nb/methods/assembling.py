@@ -94,10 +94,12 @@ def assemble_method(
         raise MethodError(
             f"There is no source {fence(min(unknown))}.", todo=f"Use {listed(map(fence, sources), 'or')}."
         )
-    version = 3 if any(source.has_schema for source in sources.values()) else 2
+    version = least_version({"outputs": templates})
+    if version < 3 and any(source.has_schema for source in sources.values()):
+        version = 3
     with reporting_invalid_names():
         return Method(
-            version=max(version, least_version({"outputs": templates})),
+            version=version,
             name=name,
             sources=sources,
             outputs=templates,

@@ -67,7 +67,7 @@ def test_polars_counts_a_fraction_as_nanoseconds(job, unit):
     first = "2024-03-05 10:00:00.0"
     template = job.make(POLARS + code, days(first, first)).method.outputs["out"]
     assert outcome(job, template, days(first + "12000", first)) == "same"
-    assert outcome(job, template, days(first + "12", first)) == ("refused" if unit == "ns" else "same")
+    assert outcome(job, template, days(first + "12", first)) == "same"
 
 
 @pytest.mark.slow("methods")
@@ -77,6 +77,12 @@ def test_polars_counts_a_fraction_as_nanoseconds(job, unit):
     [
         ("out = pd.to_datetime(df.day, errors='coerce').count()", "2024-03-05", "9999-12-31"),
         ("out = pd.to_datetime(df.day, format='%Y', errors='coerce').count()", 2024, 24),
+        (
+            POLARS + "out = frame['day'].str.to_date('%F %a', strict=False).count()",
+            "2024-03-05 Tue",
+            "2024-03-05 Mon",
+        ),
+        ("out = pd.to_datetime(df.day, format='%Y%m%d', errors='coerce').count()", 20240305, -9999),
         (
             POLARS + "out = frame['day'].str.to_date('%a %F', strict=False).count()",
             "Tue 2024-03-05",
@@ -95,6 +101,8 @@ def test_a_date_is_null_where_the_library_has_none(job, code, usual, odd):
         "local.dt.hour.sum() + local.dt.month.sum() + local.max().day",
         "local.dt.is_month_start.sum() + local.dt.days_in_month.sum()",
         "(local - local.dt.normalize()).dt.total_seconds().sum()",
+        "df.assign(at=local).iloc[1:].resample('ME', on='at').id.sum().index.day.max()",
+        "local.dt.tz_convert('Australia/Lord_Howe').dt.floor('h').dt.minute.sum()",
         "(local - local.min()).dt.total_seconds().sum()",
         "times.dt.tz_localize('Australia/Sydney').dt.tz_convert('UTC').dt.hour.sum()",
     ],
@@ -128,7 +136,7 @@ def test_a_written_table_notes_that_an_unknown_column_came_first(job):
     made = job.make(
         "new = pd.DataFrame(); new['wave'] = np.fft.fft(df.pay); new['pay'] = df.pay; out = new.pay.sum()"
     )
-    assert any("the rows of the next column" in line for line in made.report)
+    assert any("rows that later code adds" in line for line in made.report)
     assert outcome(job, made.method.outputs["out"], DUMMY.head(7)) == "same"
 
 

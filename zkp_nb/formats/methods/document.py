@@ -70,7 +70,7 @@ _VERSION_4_FIELDS: Final = ("author_vouches",)
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 
 
-def least_version(fields: Mapping[str, object]) -> int:
+def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4]:
     """The earliest version from 2 on that has these fields of a method."""
     if isinstance(rule := fields.get("rule"), OutputRule) and rule.blank:
         return 4

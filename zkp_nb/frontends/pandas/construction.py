@@ -35,7 +35,7 @@ from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Result, Source, Symbolic, 
 
 _UNKNOWN_FIRST_COLUMN: Final = Doubt(
     "An empty frame gets its rows from this column, which cannot be compiled.",
-    "The method takes the rows of the next column.",
+    "The method gives it only the rows that later code adds.",
     "Assign another column first.",
 )
 _LISTS: Final = (list, tuple, range, np.ndarray, pd.Index)
@@ -170,18 +170,18 @@ class Blank(Symbolic):
     def _index_length(self) -> int:
         return max((len(it) for it in self.pending.values() if isinstance(it, pd.Index)), default=0)
 
-    def require_known_length(self) -> None:
+    def _require_known_length(self) -> None:
         """Refuses a frame that has the rows of a column which cannot be compiled."""
         unknowns = [value for value in self.pending.values() if isinstance(value, Unknown)]
         if unknowns and not self._index_length():
             refuse_first_rows(unknowns[0])
 
     def __len__(self) -> int:
-        self.require_known_length()
+        self._require_known_length()
         return self._index_length()
 
     def __iter__(self) -> Iterator[Any]:
-        self.require_known_length()
+        self._require_known_length()
         return super().__iter__()
 
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:

@@ -53,6 +53,8 @@ def _for_calendar(col: Col) -> Col:
 
 
 def _start(unit: str, col: Col) -> Col:
+    if has_frozen_clock(col) and unit == "hour":
+        return floor_locally(col, partial(_start, unit), _HOUR)
     if has_frozen_clock(col) and unit in ("day", "week", *_MONTHS):
         return _localized(_start(unit, local_time(col)), col.unit)
     if unit == "week":
@@ -95,7 +97,8 @@ def in_resolution(col: Col, unit: str) -> Col:
 
 
 def _last_day(unit: str, col: Col) -> Col:
-    col = _for_calendar(col)
+    if has_frozen_clock(col):
+        return _localized(_last_day(unit, local_time(col)), col.unit)
     if unit == "week":
         return _plus(_start(unit, col), 6)
     return computed("add_days", "time", computed("add_months", "time", _start(unit, col), _MONTHS[unit]), -1)

@@ -196,6 +196,15 @@ def _slice(col: Col, offset: int, length: int | None = None) -> Col:
     return computed("substring", "string", col, offset + (offset >= 0), *([] if length is None else [length]))
 
 
+def _with_nanoseconds(parsed: Col, text: Col, time_format: str) -> Col:
+    """polars counts the digits of `%f` as nanoseconds, of which `read_time` drops the last three."""
+    if not re.search("[^A-Za-z0-9]%f[^%0-9]*$", time_format):
+        raise Unsupported("With `time_unit='ns'`, `%f` must follow a separator and come last. Use `'us'`.")
+    digits = computed("regexp_extract", "string", text, r"(\d{1,3})\D*$", 1, nullable=True)
+    seconds = a.multiply(computed("to_number", "float", digits), constant(1e-9))
+    return computed("add_seconds", "time", parsed, seconds)
+
+
 def _strptime(col: Col, dtype: Any, format: str | None = None, *, strict: bool = True, **options: Any) -> Col:
     if options.keys() - {"time_unit", "cache"}:
         raise Unsupported("This way of reading times is not supported.")
@@ -209,12 +218,19 @@ def _strptime(col: Col, dtype: Any, format: str | None = None, *, strict: bool =
     if "%f" in (format or "") and dtype != pl.Date and not is_version_3():
         unit = options.get("time_unit") or getattr(dtype, "time_unit", "us")
         found = times.in_resolution(found, unit)
-        if unit == "ns":  # polars counts these digits as nanoseconds, and a plan keeps whole microseconds.
-            is_whole = computed("regexp_matches", "bool", col, r"(?:000|\D0+)\D*$")
-            found = c.require(c.logic("or", [c.is_null(found), is_whole]), found)
-    if not strict and c.is_general() and re.match("%[aA]", format or ""):  # polars checks the weekday.
+        if unit == "ns" and c.is_general():
+            found = _with_nanoseconds(found, col, format or "")
+    if (
+        not strict and c.is_general() and (place := re.search("%[aA]", format or ""))
+    ):  # polars checks the weekday.
         weekday = computed("lower", "string", times.strftime(found, "%a"))
-        given = computed("lower", "string", computed("substring", "string", col, 1, 3))
+        if place.start():
+            name = computed(
+                "regexp_extract", "string", col, "(?i)mon|tue|wed|thu|fri|sat|sun", 0, nullable=True
+            )
+        else:
+            name = computed("substring", "string", col, 1, 3)
+        given = computed("lower", "string", name)
         found = c.case([(a.compare("=", weekday, given), found)], constant(None))
     if "%y" in (format or ""):  # polars reads 69 as 2069, and a plan as 1969.
         year = replace(computed("year", "int", found), masked=False)

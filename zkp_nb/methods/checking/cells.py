@@ -60,7 +60,7 @@ def _decode(rows: Rows, value: Value) -> Sequence[Cell]:
         case "float64":
             return [*map(float, floats_of(rows, value.number)[rows.mask])]
         case "time" if value.divisor == ONE and value.unit == DAY:
-            return [EPOCH.date() + timedelta(days) for days in numbers]
+            return [*map(_date, numbers)]
         case "time" | "zoned time" | "duration":
             counts = map(Fraction, numbers, rows.values(value.divisor)[rows.mask].tolist())
             return [_time(count * value.unit, value) for count in counts]
@@ -79,6 +79,16 @@ def _decimals(numbers: Sequence[int], unit: Fraction) -> Sequence[int | Decimal]
     if not scale and largest < 2**63:
         return [number * factor for number in numbers]
     return [Decimal(f"{number * factor}e-{scale}") for number in numbers] if largest < 10**_MAX_DIGITS else []
+
+
+def _date(days: int) -> date:
+    try:
+        return EPOCH.date() + timedelta(days)
+    except OverflowError:
+        raise Unsupported(
+            "A date outside the years 1 to 9999 cannot be published.",
+            todo="Write all years with four digits.",
+        ) from None
 
 
 def _time(seconds: Fraction, value: Value) -> pd.Timestamp | pd.Timedelta:

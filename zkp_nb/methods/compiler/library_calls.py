@@ -263,13 +263,6 @@ def _require_known_rows(data: Value = None, index: Value = None, *_: Value, **__
         raise_unless_assumed(UNKNOWN_ROWS, *unknowns)
 
 
-def _unless_blank(table: Value) -> Value:
-    if not isinstance(table, Blank):
-        return table
-    table.require_known_length()
-    return None
-
-
 def _has_chosen_expressions(entries: Value) -> bool:
     """Whether it is a list in which a branch on the data decides on an expression of polars."""
     choices = (
@@ -320,7 +313,7 @@ def _concat(concat: Value, tables: Value, args: Sequence[Value], options: Mappin
     if isinstance(tables[0], Growing):
         return extend_frame(tables[0], tables_of_list(tables[1:]), options.get("ignore_index", False))
     flow.leave_if(negate(has_items(tables)), ValueError("No objects to concatenate"))
-    parts = tables_of_list(map_entries(tables, _unless_blank))
+    parts = tables_of_list(map_entries(tables, lambda table: None if isinstance(table, Blank) else table))
     if len({frozenset(part.columns) for part in parts if part.ndim == 2}) > 1:
         raise Unsupported(
             "The data decide which columns the table has.", todo="Give all parts the same columns."

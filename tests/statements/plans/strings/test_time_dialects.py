@@ -8,7 +8,7 @@ import pandas as pd
 import polars as pl
 import pytest
 
-from tests.statements.plans.building import S, T, select, string
+from tests.statements.plans.building import S, T, number, select, string
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.strings.test_string_plans import circuit_of
 from tests.statements.plans.strings.test_transducers import all_runs, results
@@ -23,7 +23,18 @@ from zkp_nb.verification.verifiers import verify_all
 
 EPOCH = datetime(1970, 1, 1)
 MICROSECOND = timedelta(microseconds=1)
-SLOW_FORMATS = ["%Y-%m-%d", "%Y%m%d", "%d%m%y", "%B %d, %Y", "%d-%b-%y %I:%M %p", "%Y-%m-%dT%H:%M:%S.%f"]
+SLOW_FORMATS = [
+    "%Y-%m-%d",
+    "%Y%m%d",
+    "%d%m%y",
+    "%d%m%Y%H%M%S",
+    "%Y-%m",
+    "%B %Y",
+    "%H:%M",
+    "%B %d, %Y",
+    "%d-%b-%y %I:%M %p",
+    "%Y-%m-%dT%H:%M:%S.%f",
+]
 EDITS = ["", "", "", " ", " ", "\t", "\xa0", "0", "1", "3", "6", "-", "+", "t", "\u0663"]
 
 
@@ -70,8 +81,11 @@ def test_untidy_times_are_those_of_the_library(library, form):
     texts = [text for text in untidy_texts(form, 1000) if transducer.run([text.encode()])]
     assert len(texts) > 900
     results("dialect", (own_form, dialect), texts[:200])  # Each has exactly one accepting run.
-    result = evaluate_plan(select(T, S, time=time), bind_frames({"t": pd.DataFrame({"s": texts})})).table
-    found = dict(pl.DataFrame(result).with_columns(pl.col("time").dt.epoch()).rows())
+    microseconds = call("floor", call("*", call("epoch", time), number(10**6)))
+    result = evaluate_plan(
+        select(T, S, time=microseconds), bind_frames({"t": pd.DataFrame({"s": texts})})
+    ).table
+    found = dict(pl.DataFrame(result).rows())
     if dialect == "pandas 2":  # The front end applies the range of nanoseconds.
         found = {text: None if abs(time or 0) * 1000 >= 2**63 else time for text, time in found.items()}
     assert found == dict(zip(texts, microseconds_by(library, texts, form), strict=True))
@@ -89,6 +103,12 @@ def test_a_time_that_only_the_library_reads_has_no_proof(dialect, text):
     assert all_runs("dialect", ("%d/%m/%Y", dialect), text) == []
     with pytest.raises(Unsupported, match="A time cannot be"):
         circuit_of(day_in(dialect), {"t": table(s=[text])}, table(day=[5]))
+
+
+def test_a_date_in_the_year_zero_cannot_be_published():
+    plan = select(T, day=call("read_time", S, string("%d/%m/%Y"), string("polars")))
+    with pytest.raises(Unsupported, match="outside the years"):
+        evaluate_plan(plan, bind_frames({"t": pd.DataFrame({"s": ["5/3/00"]})}))
 
 
 PLAN = day_in("pandas 3")

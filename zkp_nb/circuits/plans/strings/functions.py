@@ -22,7 +22,7 @@ from zkp_nb.circuits.plans.strings.labels import packs_labels, unify_encoding
 from zkp_nb.circuits.plans.strings.long_strings import is_long
 from zkp_nb.circuits.plans.strings.machines import complexity_error
 from zkp_nb.circuits.plans.strings.memory import HashedMemory, Strings
-from zkp_nb.circuits.plans.strings.runs import Runs, Work, written_strings
+from zkp_nb.circuits.plans.strings.runs import MAX_LISTED, Runs, Work, written_strings
 from zkp_nb.circuits.plans.strings.transducers import Steps, Transducer
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift
 from zkp_nb.circuits.plans.values import DAY, Value, kind_name
@@ -305,9 +305,11 @@ def _read_time(rows: Rows, value: Value, form: Value, dialect: Value) -> Value:
     if rows.circuit.version < 3:
         raise Unsupported("The function 'read_time' is not supported.")
     transducer = _transducer(rows, "read_time", time_dialects.time_in_dialect, [str, str], [form, dialect])
+    # These automata are larger than those of `strptime`, and as many formats must fit.
+    Runs.of(memory_of(rows, _as_string("read_time", value))).max_listed = 3 * MAX_LISTED
     return _parsed_time(
         rows,
-        _as_string("read_time", value),
+        value,
         transducer,
         leap_seconds=2,
         has_year_zero=_constant_arg("read_time", str, dialect) in time_dialects.WITH_YEAR_ZERO,

@@ -28,7 +28,7 @@ _, YEAR, DAY_OF_YEAR, SPARE_DAYS, AFTER_FEBRUARY, MICROSECONDS = range(6)
 _BLANK: Final = m.byte((9, 13), (32, 32))
 _NUMBER: Final = r"(?i)[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|inf|infinity)"
 _MONTH_DAYS: Final = (31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31)
-_MONTHS: Final = (
+MONTHS: Final = (
     "January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November",
     "December",
 )  # fmt: skip
@@ -162,8 +162,8 @@ def strptime_directives(letters: str) -> dict[str, m.Piece]:
         "Y": m.sequence(*(read_digit(YEAR, 10**place) for place in (3, 2, 1, 0))),
         "y": _one_of((f"{it:02}", m.add(YEAR, it + (2000 if it < 69 else 1900))) for it in range(100)),
         **{letter: _read_number_in(*field) for letter, field in TWO_DIGIT_FIELDS.items()},
-        "b": _one_of((name[:3], _add_month_to_registers(at)) for at, name in enumerate(_MONTHS, 1)),
-        "B": _one_of((name, _add_month_to_registers(at)) for at, name in enumerate(_MONTHS, 1)),
+        "b": _one_of((name[:3], _add_month_to_registers(at)) for at, name in enumerate(MONTHS, 1)),
+        "B": _one_of((name, _add_month_to_registers(at)) for at, name in enumerate(MONTHS, 1)),
         "a": _one_of((name[:3], m.NOTHING) for name in _WEEKDAYS),
         "A": _one_of((name, m.NOTHING) for name in _WEEKDAYS),
         "p": _one_of([("AM", m.NOTHING), ("PM", m.add(MICROSECONDS, 12 * _HOUR * ("I" in letters)))]),
@@ -172,7 +172,7 @@ def strptime_directives(letters: str) -> dict[str, m.Piece]:
     }
 
 
-def default_fields(letters: str) -> list[m.Piece]:
+def default_fields(letters: str, year: int = 1900) -> list[m.Piece]:
     """Sets the parts of the date that a format with these directives lacks. Refuses an invalid format."""
     directives = strptime_directives(letters)
     fields = [sum(map(letters.count, same)) for same in ("Yy", "mbB", "d", "HI", "p", "M", "S", "f")]
@@ -184,7 +184,7 @@ def default_fields(letters: str) -> list[m.Piece]:
     return [
         default
         for default, given in zip(
-            (m.add(YEAR, 1900), _add_month_to_registers(1), _add_day_to_registers(1)), fields, strict=False
+            (m.add(YEAR, year), _add_month_to_registers(1), _add_day_to_registers(1)), fields, strict=False
         )
         if not given
     ]

@@ -91,6 +91,7 @@ class Runs:
         self._automata = {_IDLE: 0}
         self._requests: list[_Request] = []
         self._is_closed = False
+        self.max_listed = MAX_LISTED
         self._circuit.defer(self._close)
 
     @classmethod
@@ -116,7 +117,7 @@ class Runs:
         """
         self._circuit.check_open(is_closed=self._is_closed)
         number = self._automata.setdefault(automaton, len(self._automata))
-        if sum(len(each.transitions) for each in self._automata) > MAX_LISTED:
+        if sum(len(each.transitions) for each in self._automata) > self.max_listed:
             raise complexity_error()
 
         def cells(register: int) -> Integers:

@@ -17,8 +17,8 @@ from zkp_nb.formats.plan.expressions import Unsupported
 WITH_YEAR_ZERO: Final = ("polars", "duckdb")
 
 LIMIT: Final = (
-    "A time cannot be a word such as `now` or `infinity`, or have a signed year, unusual digits or spaces, or a "
-    "fraction of a microsecond. With pandas 3 it cannot be in the year 0000, and with polars not in a leap second."
+    "A time cannot be a word such as `now` or `infinity`, or have a signed year, unusual digits or spaces, or more "
+    "than six decimals. With pandas 3 it cannot be in the year 0000, and with polars not in a leap second."
 )
 
 _ASCII_SPACES: Final = ((9, 13), (32, 32))
@@ -34,6 +34,7 @@ _WIDE_SPACE_LEADS: Final = (0xE1, 0xE3)
 _SPACE_LEADS: Final = ((0xC2, 0xC2), _WIDE_SPACE_LEADS)
 """The first bytes of all digits and spaces outside ASCII. Exact lists would make the automata much larger."""
 
+_YEAR_PLACES: Final = [1000, 100, 10, 1]
 _NUMBER_ENDS: Final = m.check("no digit")
 
 _Effect: TypeAlias = Callable[[int], m.Piece]
@@ -45,12 +46,13 @@ class _Dialect(NamedTuple):
     Attributes:
         least_spaces: how many of the `spaces` a string needs where the format has some.
         margin: before and after the whole format.
-        keywords: whole strings that the library reads under any format.
+        keywords: whole strings that only the library can read.
     """
 
     directives: dict[str, m.Piece]
     spaces: m.Ranges
     least_spaces: int = 1
+    default_year: int = 1900
     literal: Callable[[str], m.Piece] = m.literal
     margin: m.Piece = m.NOTHING
     keywords: m.Piece = m.either()
@@ -66,8 +68,8 @@ def time_in_dialect(form: str, name: str) -> ForwardTransducer:
     tokens = re.findall(r"%.?|.", form, re.DOTALL)
     letters = "".join(token[1:] or "?" for token in tokens if token[0] == "%")
     letters = letters.replace("k", "H").replace("l", "I")
-    pieces = parsing.default_fields(letters)
-    dialect = _DIALECTS[name](letters)
+    dialect = _DIALECTS[name](form, letters)
+    pieces = parsing.default_fields(letters, dialect.default_year)
     gap = _gap(dialect, form)
     for token in tokens:
         if token[0] == "%":
@@ -88,8 +90,7 @@ def _gap(dialect: _Dialect, form: str) -> m.Piece:
     usual = "".join(filter(dialect.is_space, [*map(chr, range(256)), *form]))
     space = m.character(m.code_point_ranges(usual))
     if dialect.spaces != _ASCII_SPACES:
-        other = m.sequence(m.refuse, m.byte(_WIDE_SPACE_LEADS), m.repeat(m.byte(_CONTINUATION), 2, 2))
-        space = m.either(space, other)
+        space = m.either(space, _refused_character((_WIDE_SPACE_LEADS,)))
     return m.repeat(space, dialect.least_spaces)
 
 
@@ -103,9 +104,8 @@ def _in_any_case(character: str) -> m.Piece:
     return m.character(m.code_point_ranges(character + character.swapcase() * has_cases))
 
 
-def _refused_run(leads: m.Ranges, others: m.Ranges) -> m.Piece:
-    """A character that begins with one of the `leads`, and any more of those or of the `others`."""
-    return m.sequence(m.refuse, m.byte(*leads), m.repeat(m.byte(*leads, _CONTINUATION, *others)))
+def _refused_character(leads: m.Ranges) -> m.Piece:
+    return m.sequence(m.refuse, m.byte(*leads), m.repeat(m.byte(_CONTINUATION), 1))
 
 
 def _spellings(effects: Mapping[str, m.Piece]) -> m.Piece:
@@ -115,7 +115,7 @@ def _spellings(effects: Mapping[str, m.Piece]) -> m.Piece:
         rests.setdefault(text[0], {})[text[1:]] = effect
     options = []
     for first, rest in rests.items():
-        letter = _in_any_case(first)
+        letter = m.literal(first)
         options.append(m.sequence(rest[""], letter) if "" in rest else m.sequence(letter, _spellings(rest)))
     return m.either(*options)
 
@@ -132,33 +132,53 @@ def _short_years(first_year: int) -> tuple[range, _Effect]:
     return range(100), lambda year: m.add(YEAR, first_year + (year - first_year) % 100)
 
 
-def _python_dialect(letters: str) -> _Dialect:
+def _python_dialect(form: str, letters: str) -> _Dialect:
     directives = parsing.strptime_directives(letters)
     directives["y"] = _two_digits(*_short_years(1969))
     for letter, field in parsing.TWO_DIGIT_FIELDS.items():
         directives[letter] = m.either(_two_digits(*field), _one_digit(*field))
-    other_digits = _refused_run(_DIGIT_LEADS, ((48, 57),))
-    for letter in "YydHMS":
-        other_number = m.sequence(m.repeat(_DIGIT, 0, 3 if letter == "Y" else 1), other_digits)
-        directives[letter] = m.either(other_number, directives[letter])
+    other = _refused_character(_DIGIT_LEADS)
+    year = (m.either(parsing.read_digit(YEAR, place), other) for place in _YEAR_PLACES)
+    directives["Y"] = m.sequence(*year)
+    directives["y"] = m.either(m.sequence(other, m.either(_DIGIT, other)), directives["y"])
+    for letter in "ydHMS":
+        first_digit = m.repeat(_DIGIT, int(letter in "yd"), 1)
+        directives[letter] = m.either(m.sequence(first_digit, other), directives[letter])
     for padded, plain in {"d": "d", "k": "H", "l": "I"}.items():
-        digit = m.sequence(m.literal(" "), _one_digit(*parsing.TWO_DIGIT_FIELDS[plain]))
-        directives[padded] = m.either(directives[plain], digit)
+        digit = _one_digit(*parsing.TWO_DIGIT_FIELDS[plain])
+        if plain == "H":
+            digit = m.either(digit, other)
+        directives[padded] = m.either(directives[plain], m.sequence(m.literal(" "), digit))
     return _Dialect(directives, _PYTHON_SPACES, literal=_in_any_case)
 
 
-def _pandas_dialect(letters: str, *, has_early_years: bool) -> _Dialect:
-    dialect = _python_dialect(letters)
+def _pandas_dialect(form: str, letters: str, *, has_early_years: bool) -> _Dialect:
+    dialect = _python_dialect(form, letters)
     directives = dialect.directives
     leap_second = _two_digits(range(60, 62), lambda second: m.add(MICROSECONDS, second * 10**6))
     directives["S"] = m.either(leap_second, directives["S"])
-    fraction = m.sequence(directives["f"], m.repeat(m.literal("0"), 0, 3), _NUMBER_ENDS)
-    directives["f"] = m.either(fraction, _refused("[0-9]+"))
-    if letters.startswith("Y"):  # pandas may try its parser for ISO 8601 first.
+    directives["f"] = m.either(m.sequence(directives["f"], _NUMBER_ENDS), _refused("[0-9]+"))
+    keywords = "now|today"
+    # pandas first tries its parser for ISO 8601.
+    if iso := re.match(r"%Y(?:$|([-/\\. ]?)%m)", form):
         directives["f"] = m.either(directives["f"], m.sequence(m.refuse, m.check("end")))
         if has_early_years:
-            directives["Y"] = m.either(_refused("0000|-[0-9]*"), directives["Y"])
-    return dialect._replace(keywords=_refused("now|today"))
+            keywords += "|" + _early_year_pattern(iso[1])
+    return dialect._replace(keywords=_refused(keywords))
+
+
+def _early_year_pattern(separator: str | None) -> str:
+    """Times up to the year 0, in a format with this separator before the month, or without a month."""
+    if separator is None:
+        return "0000|-[0-9]{1,4}"
+    if not separator:
+        return "(?:0000|-[0-9]{4})(?:0[1-9]|1[0-2])[ -~]*"
+    return f"(?:0000|-[0-9]{{1,4}}){re.escape(separator)}0?[1-9][ -~]*"
+
+
+def _greedy_field(values: range, effect: _Effect) -> m.Piece:
+    """One of these numbers, in one digit only if no second one follows."""
+    return m.either(_two_digits(values, effect), m.sequence(_one_digit(values, effect), _NUMBER_ENDS))
 
 
 def _greedy_number(register: int, places: list[int]) -> m.Piece:
@@ -171,21 +191,39 @@ def _greedy_number(register: int, places: list[int]) -> m.Piece:
 def _greedy_numbers(first_year: int) -> dict[str, m.Piece]:
     """The directives of numbers. `first_year` is the earliest that `%y` can mean."""
     fields = parsing.TWO_DIGIT_FIELDS | {"y": _short_years(first_year)}
-    numbers = {
-        letter: m.either(_two_digits(*field), m.sequence(_one_digit(*field), _NUMBER_ENDS))
-        for letter, field in fields.items()
-    }
-    numbers["Y"] = _greedy_number(YEAR, [1000, 100, 10, 1])
+    numbers = {letter: _greedy_field(*field) for letter, field in fields.items()}
+    numbers["Y"] = _greedy_number(YEAR, _YEAR_PLACES)
     return numbers | {"k": numbers["H"], "l": numbers["I"]}
 
 
-def _polars_dialect(letters: str) -> _Dialect:
-    other_spaces = m.either(m.NOTHING, _refused_run(_SPACE_LEADS, _ASCII_SPACES))
-    padding = m.sequence(m.repeat(m.byte(*_ASCII_SPACES)), other_spaces)
-    numbers = _greedy_numbers(1970)
-    # Its parser for strings of full length takes any two bytes that begin with a number.
+def _with_polars_oddities(form: str, directives: dict[str, m.Piece]) -> dict[str, m.Piece]:
+    """Its parser for strings of full length takes a sign, and for `%y` any two bytes that begin with a number."""
+    negative_year = _refused("-[0-9]{4}" if form.startswith("%Y") else "-[0-9]{3}")
     partial_year = m.sequence(m.refuse, _DIGIT, m.byte((0, 47), (58, 127)))
-    numbers["y"] = m.either(partial_year, _refused("[-+][0-9]"), numbers["y"])
+    return directives | {
+        "Y": m.either(negative_year, directives["Y"]),
+        "y": m.either(partial_year, _refused("-[0-9]"), directives["y"]),
+    }
+
+
+def _polars_fixed_dialect(form: str, letters: str) -> _Dialect:
+    """Without a whole date, polars has only its parser for strings of full length."""
+    strict = parsing.strptime_directives(letters)
+    directives = dict.fromkeys([*strict, "k", "l"], m.either())
+    directives |= {letter: _two_digits(*parsing.TWO_DIGIT_FIELDS[letter]) for letter in "mdHMS"}
+    directives |= {"Y": strict["Y"], "y": _two_digits(*_short_years(1970))}
+    _, add_month = parsing.TWO_DIGIT_FIELDS["m"]
+    months = {name: add_month(number) for number, name in enumerate(parsing.MONTHS, 1)}
+    directives["b"] = _spellings({name[:3]: effect for name, effect in months.items()})
+    directives["B"] = m.either(_spellings(months), directives["b"])
+    return _Dialect(_with_polars_oddities(form, directives), spaces=(), default_year=1)
+
+
+def _polars_dialect(form: str, letters: str) -> _Dialect:
+    if not all({*letters} & {*field} for field in ("Yy", "mbB", "d")):
+        return _polars_fixed_dialect(form, letters)
+    padding = m.repeat(m.either(m.byte(*_ASCII_SPACES), _refused_character(_SPACE_LEADS)))
+    numbers = _with_polars_oddities(form, _greedy_numbers(1970))
     numbers["Y"] = m.either(m.sequence(_refused("[-+][0-9]+"), _NUMBER_ENDS), numbers["Y"])
     numbers["S"] = m.either(_refused("60"), numbers["S"])
     numbers["f"] = _greedy_number(MICROSECONDS, [10**place // 1000 for place in reversed(range(9))])
@@ -196,16 +234,24 @@ def _polars_dialect(letters: str) -> _Dialect:
     return _Dialect(directives, _UNICODE_SPACES, least_spaces=0)
 
 
-def _duckdb_dialect(letters: str) -> _Dialect:
+def _duckdb_dialect(form: str, letters: str) -> _Dialect:
+    # `%p` decides whether the clock has 12 hours, and not the directive of the hour.
+    directives = parsing.strptime_directives(letters + "I") | _greedy_numbers(1969)
+    hours, add_hour = parsing.TWO_DIGIT_FIELDS["I" if "p" in letters else "H"]
+    directives["H"] = _greedy_field(range(hours.stop), add_hour)
+    directives["I"] = _greedy_field(range(1, 13), add_hour)
+    directives |= {"k": directives["H"], "l": directives["I"]}
+    if re.match(r"\s", form, re.ASCII):  # DuckDB has dropped the string's first blanks by then.
+        directives = dict.fromkeys(directives, m.either())
     return _Dialect(
-        parsing.strptime_directives(letters) | _greedy_numbers(1969),
+        directives,
         _ASCII_SPACES,
         margin=m.repeat(m.byte(*_ASCII_SPACES)),
         keywords=_refused("(?i)-?infinity|epoch"),
     )
 
 
-_DIALECTS: Final[dict[str, Callable[[str], _Dialect]]] = {
+_DIALECTS: Final[dict[str, Callable[[str, str], _Dialect]]] = {
     "python": _python_dialect,
     "pandas 2": partial(_pandas_dialect, has_early_years=False),
     "pandas 3": partial(_pandas_dialect, has_early_years=True),
