@@ -187,7 +187,7 @@ class TypeUses:
         exact: it can tell whether they hold integers or floats.
         texts: it was told that they hold text, though their reader would give floats if they were empty.
         labelled: it has replaced their codes by labels. Only the text of a code without one would show their type.
-        takes_texts_for_floats: in this translation, it is told that the `texts` hold floats.
+        emptied: in this translation, it is told that these `texts` hold floats.
     """
 
     families: set[str] = field(default_factory=set)
@@ -195,7 +195,7 @@ class TypeUses:
     exact: set[str] = field(default_factory=set)
     texts: set[str] = field(default_factory=set)
     labelled: set[str] = field(default_factory=set)
-    takes_texts_for_floats: bool = False
+    emptied: frozenset[str] = frozenset()
 
 
 class Doubt(NamedTuple):

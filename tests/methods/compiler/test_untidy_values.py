@@ -10,6 +10,7 @@ from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare_table
 from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate
 
+STRIPPED = "for name in df.select_dtypes(exclude='number'): df[name] = df[name].str.strip()\n"
 CAUGHT = """
 from datetime import datetime
 def year(text):
@@ -151,6 +152,8 @@ def test_an_empty_frame_takes_the_rows_of_an_attribute(job):
         ("out = df.sex.count() + sum(df[name].dtype == float for name in df)", "refused"),
         ("out = df.mean(numeric_only=True).isna().sum()", "refused"),
         ("out = df.sum(axis=1, numeric_only=True).max()", "same"),
+        ("out = df.fillna(df.median(numeric_only=True)).isna().sum()", "same"),
+        (STRIPPED + "out = df.drop_duplicates().groupby('sex').pay.sum()", "same"),
         ("print(df.dtypes); out = df.pay.sum()", "same"),
         (
             "for name in df.select_dtypes(exclude='number'): df[name] = df[name].str.lower()\nout = df.sex.nunique()",
@@ -163,6 +166,23 @@ def test_an_empty_text_column_is_refused_only_if_its_type_matters(job, code, exp
     method = job.make(code).method
     assert outcome(job, method.outputs["out"], DUMMY.assign(team=None)) == expected
     assert expected == "same" or "`team`" in str(method)
+
+
+def test_many_text_columns_are_tried_together(job):
+    dummy = DUMMY.assign(**{f"note{number}": "x" for number in range(26)})
+    method = job.make(STRIPPED + "out = df.dropna(how='all').groupby('sex').pay.sum()", dummy).method
+    assert outcome(job, method.outputs["out"], dummy.assign(team=None, note9=None)) == "same"
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "groups = df.groupby('sex'); df['wave'] = np.fft.fft(df.pay).real; out = groups.mean(numeric_only=True).pay",
+        "df['pay'].attrs['unit'] = 'EUR'; out = df[['pay']].sum()",
+    ],
+)
+def test_unknown_code_that_no_figure_needs_stops_no_written_table(job, code):
+    job.assert_same(code)
 
 
 def test_labelled_codes_may_be_read_as_floats(job):

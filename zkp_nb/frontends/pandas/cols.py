@@ -315,10 +315,11 @@ def as_asked(col: Col) -> Col:
     is_read_text = col.kind == "string" and col.null_is_nan and col.categories is col.domain is None
     if is_general() and is_read_text:
         types = CONTEXT.get().types
-        types.texts.update(underlying_names(col.expr))
-        if types.takes_texts_for_floats:
+        names = {*underlying_names(col.expr)}
+        types.texts.update(names)
+        if names & types.emptied:
             # All null, but the plan still shows which column it stands for.
-            return case([(is_null(col), number(col))], constant(None))
+            return case([(is_null(col), computed("length", "float", col, nullable=True))], constant(None))
     return col
 
 

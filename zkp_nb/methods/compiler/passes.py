@@ -36,7 +36,7 @@ from zkp_nb.methods.compiler.outputs import Draft, draft_outputs
 from zkp_nb.methods.compiler.probing import relevant_pivots
 from zkp_nb.methods.compiler.pure_libraries import libraries_to_compile, with_library_cause
 from zkp_nb.methods.compiler.restriction_search import least_restricted
-from zkp_nb.methods.compiler.schema.empty_columns import harmless_additions, value_guards
+from zkp_nb.methods.compiler.schema.empty_columns import EmptyColumns
 from zkp_nb.methods.compiler.session import MAX_OPERATIONS, Session
 from zkp_nb.methods.compiler.shown.results import draft_shown, without_dummy_texts
 from zkp_nb.methods.compiler.sources import DummyFiles, compile_with_sources
@@ -210,25 +210,24 @@ class _Passes:
         asked = self._first.session.types.texts
         if not asked:
             return
-        probe = self._run(self._restrictions, takes_texts_for_floats=True)
-        for path in self._first.drafts:
-            if plan := self._first.plan_of(path):
-                probed = probe.plan_of(path)
-                with suppress(ZkpError):  # `_compiled` reports a plan that is not valid.
-                    self._guard_output(path, self._canonical(plan), probed and self._canonical(probed))
+        columns = EmptyColumns(self._plans_if_empty, frozenset(asked), self._files)
+        for path, names in columns.release_harmless(self._first.written).items():
+            self._first.session.notes.assumptions.append(
+                f"{self._first.drafts[path].location}: If {listed(map(fence, names), 'or')} is wholly empty, pandas "
+                "takes it for numbers, but the method still takes it for text. That changes no figure of the dummy "
+                "data. Select the columns by name to be sure."
+            )
+        self._guards = columns.guards()
         self._first = replace(self._first, drafts=self._with_guards(self._first.drafts))
 
-    def _guard_output(self, path: Path, plan: op.Project, probed: op.Project | None) -> None:
-        session = self._first.session
-        asked = session.types.texts
-        self._guards[path] = [*value_guards(plan, probed, asked, self._files.files)]
-        may_stop_job = self._guards[path] and path in self._first.written
-        if may_stop_job and probed and (names := harmless_additions(plan, probed, asked, self._files)):
-            del self._guards[path]
-            session.notes.assumptions.append(
-                f"{self._first.drafts[path].location}: If {listed(map(fence, names), 'or')} is wholly empty, pandas "
-                "takes it for numbers, but this table still leaves it out. Select the columns by name to avoid that."
-            )
+    def _plans_if_empty(self, columns: frozenset[str]) -> dict[Path, op.Project]:
+        run = self._run(self._restrictions, emptied=columns) if columns else self._first
+        plans = {}
+        for path in run.drafts:
+            if plan := run.plan_of(path):
+                with suppress(ZkpError):  # `_compiled` reports a plan that is not valid.
+                    plans[path] = self._canonical(plan)
+        return plans
 
     def _with_guards(self, drafts: Mapping[Path, Draft]) -> dict[Path, Draft]:
         guarded = {**drafts}
@@ -243,7 +242,7 @@ class _Passes:
         is_written: Callable[[object], bool] | None = None,
         only: frozenset[int] | None = None,
         *,
-        takes_texts_for_floats: bool = False,
+        emptied: frozenset[str] = frozenset(),
     ) -> _Run:
         session = Session(
             self._script,
@@ -254,7 +253,7 @@ class _Passes:
             libraries=Libraries(compiled=self._libraries),
             skipping=Skipping(statements=self._skipped),
             doubts=Doubts(assumed=self._assumed),
-            types=TypeUses(takes_texts_for_floats=takes_texts_for_floats),
+            types=TypeUses(emptied=emptied),
         )
 
         def values_of(_: int | None, plan: op.Project) -> list[Literal]:

@@ -18,16 +18,32 @@ from typing import Final
 
 from pandas.api.typing import DataFrameGroupBy
 
-from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
+from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE, opaque, unknown_type_reason
 from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.resampling import Resampler
 from zkp_nb.frontends.pandas.table import Table
-from zkp_nb.frontends.symbolic import is_version_3
-from zkp_nb.methods.compiler.doubts import CHANGED_GROUPS, raise_unless_assumed
+from zkp_nb.frontends.symbolic import Unknown, is_version_3
+from zkp_nb.methods.compiler.doubts import CHANGED_GROUPS, UNKNOWN_TYPE, raise_unless_assumed
 from zkp_nb.methods.compiler.session import current
 
 _READS_ONLY_KEYS: Final = ("size", "ngroups")
 _KEEPS_NO_COLUMNS: Final = ("__getitem__", "cumcount", "ngroup")
+_MAY_SELECT_NUMBERS: Final = (
+    "describe",
+    "sum",
+    "prod",
+    "mean",
+    "median",
+    "min",
+    "max",
+    "std",
+    "var",
+    "sem",
+    "quantile",
+    "first",
+    "last",
+    "corr",
+)
 _SELECTS_ROWS: Final = ("__iter__", "get_group", "head", "tail", "nth")
 
 
@@ -66,9 +82,22 @@ def current_groups(groups: GroupBy, member: str) -> GroupBy:
             table = grouping.first_read[0]
     if _has_same_columns(table, grouping.table, grouping.selection):
         return groups
+    if grouping.selection is None and member in _MAY_SELECT_NUMBERS:
+        table = _with_assumed_types(table, grouping.table)
     fresh = grouping.repeat(table)
     fresh = replace(fresh, by=type(groups.by)(fresh.by))  # Its type tells whether the keys were a list.
     return fresh if grouping.selection is None else fresh[grouping.selection]
+
+
+def _with_assumed_types(table: Table, earlier: Table) -> Table:
+    """Takes later columns of unknown types for unknown numbers, so that only the results that read them fail."""
+    cols = []
+    for col in table.cols:
+        reason = None if col in earlier.cols else unknown_type_reason(col)
+        if reason:
+            raise_unless_assumed(UNKNOWN_TYPE, Unknown(reason))
+        cols.append(opaque(reason, "float") if reason else col)
+    return table if cols == [*table.cols] else table.but(cols=cols)
 
 
 @contextmanager

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -34,6 +34,7 @@ from zkp_nb.table.recorded.names import distinct_tail, format_suffix, source_nam
 from zkp_nb.table.recorded.options import option_texts
 from zkp_nb.table.sources.patterns import is_pattern, matching_files
 
+_TRIAL_ROWS: Final = 1_000
 _FOLDS: Final = 4
 
 
@@ -131,6 +132,20 @@ class DummyFiles:
         if (plan := canonical_plan(plan, self.schemas)) not in self._rows:
             self._rows[plan] = evaluate_plan(plan, self._tables_for(plan)).rows
         return self._rows[plan]
+
+    def rows_if_empty(self, plan: op.Project, columns: Collection[str]) -> list[tuple[Cell, ...]]:
+        """As `rows_of` for a canonical plan, on the first dummy rows without any value in these text columns."""
+        frames = {}
+        for name in op.tables_of(plan):
+            frame = self._tables[name].frame.head(_TRIAL_ROWS)
+            if isinstance(frame, pd.DataFrame):
+                nothing = pd.array([None] * len(frame), "string")
+                frame = frame.copy()
+                for label in frame.columns:
+                    if str(label) in columns:
+                        frame[label] = nothing
+            frames[name] = frame
+        return evaluate_plan(plan, bind_frames(frames)).rows
 
     def note_listing(self, pattern: Path, names: list[Value], location: Location) -> list[Value]:
         """Returns the names that the script is to see."""

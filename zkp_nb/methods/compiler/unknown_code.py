@@ -15,7 +15,7 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.symbolic import Unknown, is_version_3
 from zkp_nb.methods.compiler import flow, heap
 from zkp_nb.methods.compiler.constant_tables import is_constant_table
-from zkp_nb.methods.compiler.doubts import HELD_TABLE, unknown_unless_assumed
+from zkp_nb.methods.compiler.doubts import CHANGED_COLUMN, HELD_TABLE, unknown_unless_assumed
 from zkp_nb.methods.compiler.held_tables import hold, tables_behind
 from zkp_nb.methods.compiler.loops import repeat
 from zkp_nb.methods.compiler.merging import is_scalar, note_change, spoil
@@ -126,8 +126,11 @@ def _spoil_column(taken_from: object, unknown: Unknown) -> None:
     """Before pandas 3, a change of a series reaches the frame that it was taken from."""
     match taken_from:
         case tuple([DataFrame() as frame, label]) if not COPY_ON_WRITE and label in frame.columns:
+            doubted = unknown_unless_assumed(CHANGED_COLUMN, unknown)
+            if doubted is None:
+                return
             before = heap.read(frame)
-            frame.put(label, Scalar(opaque(current().reason(unknown.reason))))
+            frame.put(label, Scalar(opaque(doubted.reason)))
             note_change(frame, before)
 
 

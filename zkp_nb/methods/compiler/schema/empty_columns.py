@@ -3,51 +3,120 @@
     staff.select_dtypes("number").isna().sum().sum()     # would also count an empty column `comment`
 
 In one more run, every text column claims to hold floats. An output that changes then requires a value in them.
-A written table cannot be left out of a handover, so it gets only a note if it would just gain rows or columns.
+A failed condition stops the job if it is that of a written table or of all results. Such a column is therefore
+emptied in the dummy data, and gets only a note if the figures stay.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
+from functools import cache
+from pathlib import Path
+from typing import Final
 
+from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, call, distinct_nodes
 from zkp_nb.frontends.symbolic import literal
 from zkp_nb.methods.compilation import SourceFile
 from zkp_nb.methods.compiler.sources import DummyFiles
 
+_MAX_TRIALS: Final = 24
+"""Sets of emptied columns. Each takes a run of the compiler."""
 
-def value_guards(
-    plan: op.Project, probed: op.Project | None, asked: Collection[str], files: Mapping[str, SourceFile]
-) -> Iterator[op.Plan]:
-    """Yields the guards of an output, given its canonical plans in both runs.
+
+class EmptyColumns:
+    """The text columns in which each output requires a value.
 
     Args:
+        plans_if_empty: the canonical plans of a run in which these columns claim to hold floats.
         asked: the text columns whose types the script has asked for.
     """
+
+    def __init__(
+        self,
+        plans_if_empty: Callable[[frozenset[str]], Mapping[Path, op.Project]],
+        asked: frozenset[str],
+        files: DummyFiles,
+    ) -> None:
+        self._plans_if_empty = cache(plans_if_empty)
+        self._files = files
+        self._tried: set[frozenset[str]] = set()
+        self._plans = plans_if_empty(frozenset())
+        probed = self._plans_if_empty(asked)
+        self._required = {
+            path: _relevant_columns(plan, probed.get(path), asked) for path, plan in self._plans.items()
+        }
+
+    def release_harmless(self, written: Collection[Path]) -> dict[Path, list[str]]:
+        """Drops the requirements that could stop a job with right figures, and returns their columns."""
+        common = set.intersection(*self._required.values()) if self._required else set()
+        released = {}
+        for path, names in self._required.items():
+            stopping = sorted(names if path in written else common)
+            # One empty column can hide the effect of another, so they are tried together only if they are many.
+            groups = [stopping] if len(stopping) > _MAX_TRIALS // 2 else [[name] for name in stopping]
+            harmless = [
+                name
+                for group in groups
+                for name in self._harmless_among(path, group, may_grow=path in written)
+            ]
+            if harmless:
+                released[path] = harmless
+                names.difference_update(harmless)
+        return released
+
+    def guards(self) -> dict[Path, list[op.Plan]]:
+        """Those of each output."""
+        return {path: [*self._guards_of(path)] for path in self._plans}
+
+    def _harmless_among(self, path: Path, names: list[str], *, may_grow: bool) -> list[str]:
+        """Halves the columns until those that matter are alone, or the runs are used up."""
+        emptied = frozenset(names)
+        if not names or (emptied not in self._tried and len(self._tried) >= _MAX_TRIALS):
+            return []
+        self._tried.add(emptied)
+        if self._keeps_figures(path, emptied, may_grow=may_grow):
+            return names
+        half = len(names) // 2
+        parts = (names[:half], names[half:]) if half else ()
+        return [name for part in parts for name in self._harmless_among(path, part, may_grow=may_grow)]
+
+    def _keeps_figures(self, path: Path, emptied: frozenset[str], *, may_grow: bool) -> bool:
+        """Whether both plans agree on dummy data without these values. With `may_grow`, pandas may give more."""
+        plan = self._plans[path]
+        probed = self._plans_if_empty(emptied).get(path)
+        if probed is None or probed == plan:
+            return probed is not None
+        columns = {column.name: column for column in probed.columns}
+        names = [column.name for column in plan.columns]
+        if not ({*names} <= {*columns} if may_grow else names == [*columns]):
+            return False
+        narrowed = op.Project(input=probed.input, columns=tuple(columns[name] for name in names))
+        try:
+            rows, expected = (Counter(self._files.rows_if_empty(each, emptied)) for each in (plan, narrowed))
+        except ZkpError:
+            return False
+        if not any(any(row) for row in rows):  # An empty key leaves no figure to compare for the others.
+            return len(emptied) == 1 and rows == expected
+        return rows <= expected if may_grow else rows == expected
+
+    def _guards_of(self, path: Path) -> Iterator[op.Plan]:
+        required = self._required[path]
+        for table in op.tables_of(self._plans[path]):
+            file = self._files.files[table]
+            if names := [name for name in file.columns if name in required and _is_inferred_text(file, name)]:
+                yield _guard(table, names)
+
+
+def _relevant_columns(plan: op.Project, probed: op.Project | None, asked: frozenset[str]) -> set[str]:
     if probed == plan:
-        return
+        return set()
     if probed and _numbers_in(plan) <= _numbers_in(probed):
         # A summary or a loop that cleans each text column concerns only the columns that the output reads.
-        asked = (_columns_in(plan) | _columns_in(probed)) & {*asked} or asked
-    for table in op.tables_of(plan):
-        file = files[table]
-        if names := [name for name in file.columns if name in asked and _is_inferred_text(file, name)]:
-            yield _guard(table, names)
-
-
-def harmless_additions(
-    plan: op.Project, probed: op.Project, asked: Collection[str], files: DummyFiles
-) -> list[str]:
-    """The text columns that an output would take in if they were empty, provided that its dummy figures all stay."""
-    added = (_columns_in(probed) - _columns_in(plan)) & {*asked}
-    columns = {column.name: column for column in probed.columns}
-    if not added or any(column.name not in columns for column in plan.columns):
-        return []
-    narrowed = op.Project(input=probed.input, columns=tuple(columns[column.name] for column in plan.columns))
-    rows = Counter(map(tuple, files.rows_of(plan)))
-    return sorted(added) if rows and rows <= Counter(map(tuple, files.rows_of(narrowed))) else []
+        return (_columns_in(plan) | _columns_in(probed)) & asked or {*asked}
+    return {*asked}
 
 
 def _columns_in(plan: op.Project) -> set[str]:
