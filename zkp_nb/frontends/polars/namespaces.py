@@ -205,6 +205,17 @@ def _with_nanoseconds(parsed: Col, text: Col, time_format: str) -> Col:
     return computed("add_seconds", "time", parsed, seconds)
 
 
+def _unless_weekday_differs(parsed: Col, text: Col, time_format: str) -> Col:
+    """polars gives null for a date with a wrong weekday, which a plan does not check."""
+    if re.match("%[aA]", time_format):
+        name = computed("substring", "string", text, 1, 3)
+    else:
+        name = computed("regexp_extract", "string", text, "(?i)mon|tue|wed|thu|fri|sat|sun", 0, nullable=True)
+    given = computed("lower", "string", name)
+    weekday = computed("lower", "string", times.strftime(parsed, "%a"))
+    return c.case([(a.compare("=", weekday, given), parsed)], constant(None))
+
+
 def _strptime(col: Col, dtype: Any, format: str | None = None, *, strict: bool = True, **options: Any) -> Col:
     if options.keys() - {"time_unit", "cache"}:
         raise Unsupported("This way of reading times is not supported.")
@@ -220,18 +231,8 @@ def _strptime(col: Col, dtype: Any, format: str | None = None, *, strict: bool =
         found = times.in_resolution(found, unit)
         if unit == "ns" and c.is_general():
             found = _with_nanoseconds(found, col, format or "")
-    if (
-        not strict and c.is_general() and (place := re.search("%[aA]", format or ""))
-    ):  # polars checks the weekday.
-        weekday = computed("lower", "string", times.strftime(found, "%a"))
-        if place.start():
-            name = computed(
-                "regexp_extract", "string", col, "(?i)mon|tue|wed|thu|fri|sat|sun", 0, nullable=True
-            )
-        else:
-            name = computed("substring", "string", col, 1, 3)
-        given = computed("lower", "string", name)
-        found = c.case([(a.compare("=", weekday, given), found)], constant(None))
+    if not strict and c.is_general() and format and re.search("%[aA]", format):
+        found = _unless_weekday_differs(found, col, format)
     if "%y" in (format or ""):  # polars reads 69 as 2069, and a plan as 1969.
         year = replace(computed("year", "int", found), masked=False)
         found = c.require(a.compare("!=", year, constant(1969)), found)
