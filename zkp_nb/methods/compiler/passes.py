@@ -214,8 +214,8 @@ class _Passes:
         for path, names in columns.release_harmless(self._first.written).items():
             self._first.session.notes.assumptions.append(
                 f"{self._first.drafts[path].location}: If {listed(map(fence, names), 'or')} is wholly empty, pandas "
-                "takes it for numbers, but the method still takes it for text. That changes no figure of the dummy "
-                "data. Select the columns by name to be sure."
+                "takes it for numbers, but the method still takes it for text. That changed no figure on the first "
+                "dummy rows. Select the columns by name to be sure."
             )
         self._guards = columns.guards()
         self._first = replace(self._first, drafts=self._with_guards(self._first.drafts))

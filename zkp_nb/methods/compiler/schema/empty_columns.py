@@ -65,6 +65,7 @@ class EmptyColumns:
             if harmless:
                 released[path] = harmless
                 names.difference_update(harmless)
+                common.difference_update(harmless)  # Now the other shown results can be left out.
         return released
 
     def guards(self) -> dict[Path, list[op.Plan]]:
