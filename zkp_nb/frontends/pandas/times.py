@@ -19,7 +19,7 @@ from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.time_parsers import Parser, may_be_misread, read_time
-from zkp_nb.frontends.pandas.zones import has_frozen_clock, on_frozen_clock, same_instant, zone_of
+from zkp_nb.frontends.pandas.zones import same_instant, stops_summer_time, with_final_offset, zone_of
 from zkp_nb.frontends.symbolic import CONTEXT, is_version_3
 
 _DAY: Final = 86_400
@@ -49,13 +49,13 @@ def _plus(col: Col, amount: Any, unit: int = _DAY) -> Col:
 
 def _for_calendar(col: Col) -> Col:
     """Times of which a plan's calendar functions give the same fields as pandas."""
-    return local_time(col) if has_frozen_clock(col) else col
+    return local_time(col) if stops_summer_time(col) else col
 
 
 def _start(unit: str, col: Col) -> Col:
-    if has_frozen_clock(col) and unit == "hour":
+    if stops_summer_time(col) and unit == "hour":
         return floor_locally(col, partial(_start, unit), _HOUR)
-    if has_frozen_clock(col) and unit in ("day", "week", *_MONTHS):
+    if stops_summer_time(col) and unit in ("day", "week", *_MONTHS):
         return _localized(_start(unit, local_time(col)), col.unit)
     if unit == "week":
         return _plus(_start("day", col), _part("weekday", col), -_DAY)
@@ -97,7 +97,7 @@ def in_resolution(col: Col, unit: str) -> Col:
 
 
 def _last_day(unit: str, col: Col) -> Col:
-    if has_frozen_clock(col):
+    if stops_summer_time(col):
         return _localized(_last_day(unit, local_time(col)), col.unit)
     if unit == "week":
         return _plus(_start(unit, col), 6)
@@ -362,7 +362,7 @@ def _localized(col: Col, tz: Any) -> Col:
     if tz is None and not col.unit:
         return col
     converted = replace(computed("timezone", "time", str(tz or col.unit), col), unit=zone_of(tz))
-    return on_frozen_clock(converted, col)
+    return with_final_offset(converted, col)
 
 
 def _tz_localize(col: Col, tz: Any) -> Col:

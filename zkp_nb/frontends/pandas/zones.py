@@ -8,7 +8,7 @@ from typing import Final
 
 import pandas as pd
 
-from zkp_nb.formats.plan.expressions import call
+from zkp_nb.formats.plan.expressions import Expr, call
 from zkp_nb.frontends.building import of
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -20,7 +20,7 @@ _END_OF_PYTZ: Final = int(datetime(2038, 1, 1, tzinfo=UTC).timestamp())
 class _Zone(str):
     """A zone's name, as the `unit` of a column. One name can stand for the rules of pytz or of zoneinfo."""
 
-    frozen_offset: int | None = None
+    final_offset: int | None = None
     """Its seconds ahead of UTC from 2038 on, if the clocks stop changing then."""
 
 
@@ -33,7 +33,7 @@ def zone_of(tz: str | tzinfo | None) -> str:
     zone = _Zone(tz)
     later = _offsets_in(2039, tz)
     if len(later) < len(_offsets_in(2037, tz)):
-        zone.frozen_offset = later.pop()
+        zone.final_offset = later.pop()
     return zone
 
 
@@ -43,31 +43,35 @@ def _offsets_in(year: int, tz: str | tzinfo) -> set[int]:
     return {int(offset.total_seconds()) for offset in offsets}
 
 
-def _frozen_offset(col: Col) -> int | None:
+def _final_offset(col: Col) -> int | None:
     # Masked times are those of polars or Arrow, which have their own rules.
-    return col.unit.frozen_offset if isinstance(col.unit, _Zone) and not col.masked else None
+    return col.unit.final_offset if isinstance(col.unit, _Zone) and not col.masked else None
 
 
-def has_frozen_clock(col: Col) -> bool:
+def stops_summer_time(col: Col) -> bool:
     """Whether the local time after 2037 can differ between pandas and a plan."""
-    return _frozen_offset(col) is not None
+    return _final_offset(col) is not None
 
 
-def on_frozen_clock(converted: Col, original: Col) -> Col:
+def with_final_offset(converted: Col, original: Col) -> Col:
     """Corrects a plan's conversion to or from local time, where pandas has stopped changing the clocks."""
-    offset = _frozen_offset(converted if converted.unit else original)
+    offset = _final_offset(converted if converted.unit else original)
     if offset is None:
         return converted
-    time = c.once(converted).expr
     seconds = call("epoch", original.expr)
     expected = of("-" if converted.unit else "+", seconds, offset)
-    error = of("-", expected, call("epoch", time))
-    correction = of("case", of(">=", seconds, _END_OF_PYTZ), error, 0)
-    return replace(converted, expr=call("add_seconds", time, correction))
+    return _moved_to(converted, expected, where=of(">=", seconds, _END_OF_PYTZ))
 
 
 def same_instant(converted: Col, original: Col) -> Col:
     """Corrects a change of zone by way of local time, which loses the first of two hours with the same local time."""
-    time = c.once(converted).expr
-    error = call("-", call("epoch", original.expr), call("epoch", time))
-    return replace(converted, expr=call("add_seconds", time, error))
+    return _moved_to(converted, call("epoch", original.expr))
+
+
+def _moved_to(col: Col, seconds: Expr, where: Expr | None = None) -> Col:
+    """The times with these seconds since 1970, in the column's zone."""
+    time = c.once(col).expr
+    difference: Expr = call("-", seconds, call("epoch", time))
+    if where is not None:
+        difference = of("case", where, difference, 0)
+    return replace(col, expr=call("add_seconds", time, difference))

@@ -87,7 +87,7 @@ def _date(days: int) -> date:
     except OverflowError:
         raise Unsupported(
             "A date outside the years 1 to 9999 cannot be published.",
-            todo="Write all years with four digits.",
+            todo="Correct such dates in the data, or filter them out in the script.",
         ) from None
 
 
