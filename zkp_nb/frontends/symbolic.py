@@ -177,6 +177,13 @@ class ClassCounter(Protocol):
         """The rows of a plan that counts computed labels. Its columns are integers."""
 
 
+class Emptied(NamedTuple):
+    """Text columns that a translation treats as empty floats, by default only where the code asks for their types."""
+
+    names: frozenset[str] = frozenset()
+    in_every_use: bool = False
+
+
 @dataclass
 class TypeUses:
     """The names of the columns whose types some code has looked at.
@@ -195,7 +202,7 @@ class TypeUses:
     exact: set[str] = field(default_factory=set)
     texts: set[str] = field(default_factory=set)
     labelled: set[str] = field(default_factory=set)
-    emptied: frozenset[str] = frozenset()
+    emptied: Emptied = field(default_factory=Emptied)
 
 
 class Doubt(NamedTuple):

@@ -317,7 +317,7 @@ def as_asked(col: Col) -> Col:
         types = CONTEXT.get().types
         names = {*underlying_names(col.expr)}
         types.texts.update(names)
-        if names & types.emptied:
+        if names & types.emptied.names:
             # All null, but the plan still shows which column it stands for.
             return case([(is_null(col), computed("length", "float", col, nullable=True))], constant(None))
     return col

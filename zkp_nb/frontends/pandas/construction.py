@@ -83,7 +83,8 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
         null_is_nan=source.null_is_nan,
     )
     col = with_type(col, dtype)
-    return as_read(for_any_data(col, Rows.scan(source)) if c.is_general() else col, source.kinds.get(name))
+    col = as_read(for_any_data(col, Rows.scan(source)) if c.is_general() else col, source.kinds.get(name))
+    return c.as_asked(col) if c.is_general() and CONTEXT.get().types.emptied.in_every_use else col
 
 
 def for_any_data(col: Col, rows: Rows) -> Col:

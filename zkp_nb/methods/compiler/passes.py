@@ -27,7 +27,7 @@ from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of
 from zkp_nb.formats.plan.guards import with_guards
 from zkp_nb.frontends.categories import Spread, Spreads
 from zkp_nb.frontends.pandas.frame import DataFrame
-from zkp_nb.frontends.symbolic import TypeUses
+from zkp_nb.frontends.symbolic import Emptied, TypeUses
 from zkp_nb.methods.advice import with_advice
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, CompiledResult, Problem
 from zkp_nb.methods.compiler.execution import executed
@@ -214,14 +214,14 @@ class _Passes:
         for path, names in columns.release_harmless(self._first.written).items():
             self._first.session.notes.assumptions.append(
                 f"{self._first.drafts[path].location}: If {listed(map(fence, names), 'or')} is wholly empty, pandas "
-                "takes it for numbers, but the method still takes it for text. That changed no figure on the first "
-                "dummy rows. Select the columns by name to be sure."
+                "reads it as numbers, but the method still treats it as text. The script may then give further rows or "
+                "columns, or other figures. Select the columns by name to avoid that."
             )
         self._guards = columns.guards()
         self._first = replace(self._first, drafts=self._with_guards(self._first.drafts))
 
-    def _plans_if_empty(self, columns: frozenset[str]) -> dict[Path, op.Project]:
-        run = self._run(self._restrictions, emptied=columns) if columns else self._first
+    def _plans_if_empty(self, emptied: Emptied) -> dict[Path, op.Project]:
+        run = self._run(self._restrictions, emptied=emptied) if emptied.names else self._first
         plans = {}
         for path in run.drafts:
             if plan := run.plan_of(path):
@@ -242,7 +242,7 @@ class _Passes:
         is_written: Callable[[object], bool] | None = None,
         only: frozenset[int] | None = None,
         *,
-        emptied: frozenset[str] = frozenset(),
+        emptied: Emptied | None = None,
     ) -> _Run:
         session = Session(
             self._script,
@@ -253,7 +253,7 @@ class _Passes:
             libraries=Libraries(compiled=self._libraries),
             skipping=Skipping(statements=self._skipped),
             doubts=Doubts(assumed=self._assumed),
-            types=TypeUses(emptied=emptied),
+            types=TypeUses(emptied=emptied or Emptied()),
         )
 
         def values_of(_: int | None, plan: op.Project) -> list[Literal]:

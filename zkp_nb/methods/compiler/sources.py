@@ -21,7 +21,7 @@ from zkp_nb.frontends.symbolic import Source
 from zkp_nb.methods.checking.cells import Cell
 from zkp_nb.methods.compilation import Compilation, CompiledOutput, Problem, SourceFile
 from zkp_nb.methods.compiler.values import Value, parts_of
-from zkp_nb.methods.evaluation import Tables, bind_frames, evaluate_plan
+from zkp_nb.methods.evaluation import Tables, bind_frames, evaluate_plan, evaluate_plans, unwrap
 from zkp_nb.methods.running.written import Frame
 from zkp_nb.methods.script import Location, Script
 from zkp_nb.proving.planner.sources import Layout, general_source
@@ -34,7 +34,6 @@ from zkp_nb.table.recorded.names import distinct_tail, format_suffix, source_nam
 from zkp_nb.table.recorded.options import option_texts
 from zkp_nb.table.sources.patterns import is_pattern, matching_files
 
-_TRIAL_ROWS: Final = 1_000
 _FOLDS: Final = 4
 
 
@@ -133,11 +132,14 @@ class DummyFiles:
             self._rows[plan] = evaluate_plan(plan, self._tables_for(plan)).rows
         return self._rows[plan]
 
-    def rows_if_empty(self, plan: op.Project, columns: Collection[str]) -> list[tuple[Cell, ...]]:
-        """As `rows_of` for a canonical plan, on the first dummy rows without any value in these text columns."""
+    def rows_if_empty(
+        self, plans: Sequence[op.Project], columns: Collection[str], limit: int | None
+    ) -> list[list[tuple[Cell, ...]]]:
+        """As `rows_of` for canonical plans, on the first dummy rows without any value in these text columns."""
         frames = {}
-        for name in op.tables_of(plan):
-            frame = self._tables[name].frame.head(_TRIAL_ROWS)
+        for name in dict.fromkeys(name for plan in plans for name in op.tables_of(plan)):
+            frame = self._tables[name].frame
+            frame = frame.head(limit or len(frame))
             if isinstance(frame, pd.DataFrame):
                 nothing = pd.array([None] * len(frame), "string")
                 frame = frame.copy()
@@ -145,7 +147,8 @@ class DummyFiles:
                     if str(label) in columns:
                         frame[label] = nothing
             frames[name] = frame
-        return evaluate_plan(plan, bind_frames(frames)).rows
+        results = evaluate_plans({plan: plan for plan in plans}, bind_frames(frames))
+        return [unwrap(results[plan]).rows for plan in plans]
 
     def note_listing(self, pattern: Path, names: list[Value], location: Location) -> list[Value]:
         """Returns the names that the script is to see."""

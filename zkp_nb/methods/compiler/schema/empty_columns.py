@@ -4,7 +4,7 @@
 
 In one more run, every text column claims to hold floats. An output that changes then requires a value in them.
 A failed condition stops the job if it is that of a written table or of all results. Such a column is therefore
-emptied in the dummy data, and gets only a note if the figures stay.
+emptied in the dummy data, and gets only a note unless a figure changes.
 """
 
 from __future__ import annotations
@@ -18,10 +18,11 @@ from typing import Final
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, call, distinct_nodes
-from zkp_nb.frontends.symbolic import literal
+from zkp_nb.frontends.symbolic import Emptied, literal
 from zkp_nb.methods.compilation import SourceFile
 from zkp_nb.methods.compiler.sources import DummyFiles
 
+_TRIAL_ROWS: Final = 1_000
 _MAX_TRIALS: Final = 24
 """Sets of emptied columns. Each takes a run of the compiler."""
 
@@ -30,23 +31,27 @@ class EmptyColumns:
     """The text columns in which each output requires a value.
 
     Args:
-        plans_if_empty: the canonical plans of a run in which these columns claim to hold floats.
+        plans_if_empty: the canonical plans of a run in which these columns hold floats.
         asked: the text columns whose types the script has asked for.
     """
 
     def __init__(
         self,
-        plans_if_empty: Callable[[frozenset[str]], Mapping[Path, op.Project]],
+        plans_if_empty: Callable[[Emptied], Mapping[Path, op.Project]],
         asked: frozenset[str],
         files: DummyFiles,
     ) -> None:
         self._plans_if_empty = cache(plans_if_empty)
         self._files = files
         self._tried: set[frozenset[str]] = set()
-        self._plans = plans_if_empty(frozenset())
-        probed = self._plans_if_empty(asked)
+        self._plans = plans_if_empty(Emptied())
+        probed = self._plans_if_empty(Emptied(asked))
+        inferred = {
+            name for file in files.files.values() for name in file.columns if _is_inferred_text(file, name)
+        }
         self._required = {
-            path: _relevant_columns(plan, probed.get(path), asked) for path, plan in self._plans.items()
+            path: _relevant_columns(plan, probed.get(path), asked) & inferred
+            for path, plan in self._plans.items()
         }
 
     def release_harmless(self, written: Collection[Path]) -> dict[Path, list[str]]:
@@ -73,35 +78,52 @@ class EmptyColumns:
         return {path: [*self._guards_of(path)] for path in self._plans}
 
     def _harmless_among(self, path: Path, names: list[str], *, may_grow: bool) -> list[str]:
-        """Halves the columns until those that matter are alone, or the runs are used up."""
-        emptied = frozenset(names)
-        if not names or (emptied not in self._tried and len(self._tried) >= _MAX_TRIALS):
-            return []
-        self._tried.add(emptied)
-        if self._keeps_figures(path, emptied, may_grow=may_grow):
-            return names
-        half = len(names) // 2
-        parts = (names[:half], names[half:]) if half else ()
-        return [name for part in parts for name in self._harmless_among(path, part, may_grow=may_grow)]
+        """Halves the columns until those that change a figure are alone, or the runs are used up."""
+        harmless = []
+        groups = [(names, False)]
+        for group, is_suspect in groups:
+            emptied = frozenset(group)
+            if emptied not in self._tried and len(self._tried) >= _MAX_TRIALS:
+                harmless += [] if is_suspect else group
+                continue
+            self._tried.add(emptied)
+            changes = self._changes_figures(path, emptied, may_grow=may_grow)
+            half = len(group) // 2
+            if half and changes is not False:
+                groups += [(part, bool(changes)) for part in (group[:half], group[half:])]
+            elif not changes:
+                harmless += group
+        return sorted(harmless)
 
-    def _keeps_figures(self, path: Path, emptied: frozenset[str], *, may_grow: bool) -> bool:
-        """Whether both plans agree on dummy data without these values. With `may_grow`, pandas may give more."""
+    def _changes_figures(self, path: Path, emptied: frozenset[str], *, may_grow: bool) -> bool | None:
+        """Whether the plans differ on dummy data without these values, or None if the trial cannot tell.
+
+        With `may_grow`, pandas may give further rows and columns.
+        """
         plan = self._plans[path]
-        probed = self._plans_if_empty(emptied).get(path)
-        if probed is None or probed == plan:
-            return probed is not None
+        probed = self._plans_if_empty(Emptied(emptied)).get(path)
+        if probed is None:
+            probed = self._plans_if_empty(Emptied(emptied, in_every_use=True)).get(path)
+        if probed is None:
+            return None
+        if probed == plan:
+            return False
         columns = {column.name: column for column in probed.columns}
         names = [column.name for column in plan.columns]
         if not ({*names} <= {*columns} if may_grow else names == [*columns]):
-            return False
+            return True
         narrowed = op.Project(input=probed.input, columns=tuple(columns[name] for name in names))
-        try:
-            rows, expected = (Counter(self._files.rows_if_empty(each, emptied)) for each in (plan, narrowed))
-        except ZkpError:
-            return False
-        if not any(any(row) for row in rows):  # An empty key leaves no figure to compare for the others.
-            return len(emptied) == 1 and rows == expected
-        return rows <= expected if may_grow else rows == expected
+        # A filter may match none of the first rows.
+        for limit in (_TRIAL_ROWS, None):
+            try:
+                rows, expected = map(Counter, self._files.rows_if_empty([plan, narrowed], emptied, limit))
+            except ZkpError:
+                return None
+            if any(any(row) for row in rows):
+                return not rows <= expected if may_grow else rows != expected
+            if rows != expected:
+                return True
+        return None
 
     def _guards_of(self, path: Path) -> Iterator[op.Plan]:
         required = self._required[path]
