@@ -11,7 +11,7 @@ from pathlib import Path
 from tests.compatibility.generate_plan_pins import pin
 from tests.compatibility.plan_cases import PACKED, Case, T, select
 
-DIALECTS = ("python", "pandas 2", "pandas 3", "polars", "duckdb")
+DIALECTS = ("python", "pandas", "polars", "duckdb")
 FORMATS = ("%Y%m%dT%H:%M:%S.%f", "%a %d%b-%y %I%p", "%A,%d%B%Y%%%l", "%d.%k", "%B %y", "%Y")
 
 
@@ -24,7 +24,7 @@ def main(target):
     if target.exists():
         sys.exit(f"{target} exists. Released pins are never regenerated.")
     pins = {dialect: pin(case(dialect, FORMATS)) for dialect in DIALECTS}
-    pins["packed"] = pin(case("pandas 3", (), packed=PACKED, nullable=True))
+    pins["packed"] = pin(case("pandas", (), packed=PACKED, nullable=True))
     target.write_bytes(lzma.compress(json.dumps(pins).encode(), preset=9))
 
 

@@ -13,6 +13,7 @@ from zkp_nb.formats.methods.output_rules import guarded_output, method_overlaps
 from zkp_nb.formats.methods.template import stated_categories
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.published import Rows
+from zkp_nb.methods.doubtful import DoubtfulOutput
 from zkp_nb.methods.evaluation import (
     ConditionFailed,
     LoweredPlan,
@@ -28,6 +29,7 @@ from zkp_nb.methods.output_rules import with_checks
 from zkp_nb.methods.published import published_rows
 from zkp_nb.methods.shown.bin_edges import bin_errors
 from zkp_nb.methods.sources import MethodSources
+from zkp_nb.methods.unread_times import time_errors
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.small_cells import support_plan, warnings_about
 from zkp_nb.proving.project.output_rules import check_overlaps
@@ -77,10 +79,13 @@ def commit_outputs(
     supports = {} if is_reviewed else _support_plans(plans, tables)
     results = _evaluate(plans, supports.values(), tables, progress)
     guards = _guards_across_outputs(method, plans, tables)
-    doubtful_bins = {} if is_reviewed else bin_errors(method, plans, tables)
+    errors = {} if is_reviewed else bin_errors(method, plans, tables) | time_errors(plans, tables)
     outputs = {}
     for name, plan in plans.items():
         result = _unless_failed(results[plan], method, name)
+        error = errors.get(name)
+        if error and not isinstance(error, DoubtfulOutput):
+            _unless_failed(error, method, name)
         table = steps[name].commit_result(plan, result.table)
         own_guards = guards if name == guarded_output(method) else []
         checked = with_checks(plan, method.rule, own_guards, tables)
@@ -88,8 +93,8 @@ def commit_outputs(
         counts = _count_small_cells(results.get(supports[name])) if name in supports else None
         rows = published_rows(table.table, name)
         warnings = () if is_reviewed else warnings_about(name, counts)
-        if doubt := doubtful_bins.get(name):  # Nothing can be left out now.
-            warnings = (*warnings, doubt.warning(name))
+        if isinstance(error, DoubtfulOutput):  # Nothing can be left out now.
+            warnings = (*warnings, error.warning(name))
         outputs[name] = CommittedOutput(steps[name], result, claim, own_guards, rows, labels[name], warnings)
     return outputs
 

@@ -115,6 +115,6 @@ def test_a_calculated_value_on_an_edge_is_found(tmp_path):
 def test_a_histogram_that_cannot_be_left_out_is_warned_of(tmp_path):
     trial = Trial(make(tmp_path, "df.pay.hist()").method)
     trial.run({"staff": TENTHS})
-    assert not trial.bin_warnings(["cell_2"])
-    (note,) = trial.bin_warnings(())
-    assert "`cell_2` may not be the histogram" in note
+    assert not trial.doubt_warnings(["cell_2"])
+    (note,) = trial.doubt_warnings(())
+    assert "`cell_2` may differ from the script" in note

@@ -9,6 +9,7 @@ from tests.methods.compiler.test_unlike_dummy import method_of
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checking.comparison import compare_table
 from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate
+from zkp_nb.parties.custody.preflight import Trial
 
 STRIPPED = "for name in df.select_dtypes(exclude='number'): df[name] = df[name].str.strip()\n"
 CAUGHT = """
@@ -48,6 +49,32 @@ def test_untidy_dates_are_read_as_by_the_library(job, code):
     untidy = [" 5/03/2024", " 15/03/2024", "5/3/24", "5/3/00", "2024-03-05"]
     for text in [*untidy, "31/02/2024", "31/12/9999", "01/01/0001", "00/00/0000"]:
         assert outcome(job, method.outputs["out"], days(text)) == "same", text
+
+
+def test_a_missed_time_stops_a_handover_only_if_it_changes_a_figure(job):
+    code = "out = pd.to_datetime(df.day, format='%d/%m/%Y', errors='coerce').dt.year.min()"
+    method = job.make(code, days("unknown")).method
+
+    def warnings_for(text):
+        trial = Trial(method)
+        trial.run({"staff": days(text)})
+        return trial.doubt_warnings(())
+
+    assert not warnings_for("tomorrow")
+    (warning,) = warnings_for("today")
+    assert "`out` may differ" in warning
+    with pytest.raises(MethodError, match="treats as missing") as refusal:
+        warnings_for("1\u0663/03/1987")
+    assert "1987" not in str(refusal.value)
+
+
+@pytest.mark.filterwarnings("ignore:Detected the pattern")
+def test_nanoseconds_inside_a_format_are_noted(job):
+    code = "out = frame['day'].str.to_datetime('%T.%f %F', time_unit='ns').dt.year().sum()"
+    dummy = days("10:00:00.0 2024-03-05", "10:00:00.12 2023-03-05")
+    made = job.make(POLARS + code, dummy)
+    assert any("down to microseconds" in line for line in made.report)
+    assert outcome(job, made.method.outputs["out"], dummy) == "same"
 
 
 def test_a_query_reads_dates_as_duckdb_does(job):
@@ -154,6 +181,8 @@ def test_an_empty_frame_takes_the_rows_of_an_attribute(job):
         ("out = df.sum(axis=1, numeric_only=True).max()", "same"),
         ("out = df.fillna(df.median(numeric_only=True)).isna().sum()", "same"),
         (STRIPPED + "out = df.drop_duplicates().groupby('sex').pay.sum()", "same"),
+        ("out = sum(df[name].sum() + (df[name].mean() > 0) for name in df.select_dtypes('number'))", "same"),
+        ("out = sum(df[name].fillna(1).mean() for name in df.select_dtypes('number'))", "refused"),
         ("print(df.dtypes); out = df.pay.sum()", "same"),
         (
             "for name in df.select_dtypes(exclude='number'): df[name] = df[name].str.lower()\nout = df.sex.nunique()",
@@ -166,6 +195,12 @@ def test_an_empty_text_column_is_refused_only_if_its_type_matters(job, code, exp
     method = job.make(code).method
     assert outcome(job, method.outputs["out"], DUMMY.assign(team=None)) == expected
     assert expected == "same" or "`team`" in str(method)
+
+
+def test_an_empty_column_is_tried_on_late_rows_if_a_filter_needs_them(job):
+    dummy = pd.DataFrame({"pay": range(1010), "team": "a"})
+    method = job.make("out = df[df.pay > 1005].select_dtypes('number').isna().sum().sum()", dummy).method
+    assert outcome(job, method.outputs["out"], dummy.assign(team=None)) == "refused"
 
 
 def test_many_text_columns_are_tried_together(job):

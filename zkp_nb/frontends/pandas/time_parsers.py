@@ -12,19 +12,15 @@ from typing import Literal, TypeAlias
 
 from zkp_nb.formats.plan.expressions import Expr, call
 from zkp_nb.frontends.building import string
-from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
 
 Parser: TypeAlias = Literal["python", "pandas", "polars"]
 
 
 def read_time(text: Expr, time_format: str, parser: Parser) -> Expr:
     """The time that the installed library reads, or null."""
-    dialect: str = parser
-    if parser == "pandas":
-        dialect = "pandas 3" if COPY_ON_WRITE else "pandas 2"
     if parser != "polars":
         time_format = re.sub("%.", _directive_in_this_python, time_format)
-    return call("read_time", text, string(time_format), string(dialect))
+    return call("read_time", text, string(time_format), string(parser))
 
 
 def may_be_misread(time_format: str, parser: Parser) -> bool:

@@ -18,7 +18,7 @@ from zkp_nb.frontends.pandas.characters import for_pattern, require_none_of
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.overflow import with_type
 from zkp_nb.frontends.polars.dtypes import cast, resolved, typed
-from zkp_nb.frontends.symbolic import is_version_3
+from zkp_nb.frontends.symbolic import CONTEXT, Doubt, is_version_3
 from zkp_nb.util.lazy_polars import pl
 
 _SECONDS: Final = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800}
@@ -26,6 +26,11 @@ _MONTHS: Final = {"mo": 1, "q": 3, "y": 12}
 _UNITS: Final = {(1, 0): "month", (3, 0): "quarter", (12, 0): "year"} | {
     (0, seconds): unit for unit, seconds in {"day": 86_400, "hour": 3600, "minute": 60, "second": 1}.items()
 }
+_INNER_FRACTION: Final = Doubt(
+    "Nanoseconds can be read only if `%f` follows a separator and comes last.",
+    "The method rounds these times down to microseconds.",
+    "Use `time_unit='us'`.",
+)
 _MONDAY: Final = 4 * 86_400
 """Seconds from the epoch to the start of a week."""
 
@@ -199,7 +204,8 @@ def _slice(col: Col, offset: int, length: int | None = None) -> Col:
 def _with_nanoseconds(parsed: Col, text: Col, time_format: str) -> Col:
     """polars counts the digits of `%f` as nanoseconds, of which `read_time` drops the last three."""
     if not re.search("[^A-Za-z0-9]%f[^%0-9]*$", time_format):
-        raise Unsupported("With `time_unit='ns'`, `%f` must follow a separator and come last. Use `'us'`.")
+        CONTEXT.get().raise_unless_assumed(_INNER_FRACTION)
+        return parsed
     digits = computed("regexp_extract", "string", text, r"(\d{1,3})\D*$", 1, nullable=True)
     seconds = a.multiply(computed("to_number", "float", digits), constant(1e-9))
     return computed("add_seconds", "time", parsed, seconds)

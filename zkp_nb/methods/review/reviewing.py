@@ -35,6 +35,7 @@ from zkp_nb.methods.review.steps import Tracer
 from zkp_nb.methods.review.witness import TracedLowering
 from zkp_nb.methods.shown.bin_edges import bin_errors
 from zkp_nb.methods.shown.rows import distinct_rows
+from zkp_nb.methods.unread_times import time_errors
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
@@ -125,7 +126,9 @@ class Reviewer:
                 self.errors[name] = reading
             else:
                 self.evaluated[name] = reading
-        self.errors |= bin_errors(method, {name: plans[name, ""] for name in self.evaluated}, tables)
+        provable = {name: plans[name, ""] for name in self.evaluated}
+        self.errors |= bin_errors(method, provable, tables)
+        self.errors |= time_errors(provable, tables)
 
     def review(self) -> Review:
         """The findings, in the order of the results."""

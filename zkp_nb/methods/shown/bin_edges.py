@@ -14,7 +14,6 @@ import numpy as np
 import numpy.typing as npt
 import pandas as pd
 
-from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.floats.decoding import floats_of
 from zkp_nb.circuits.plans.floats.reals import nearest_floats
 from zkp_nb.errors import ZkpError
@@ -25,7 +24,8 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import Call, Expr, Literal
 from zkp_nb.methods.checking.float_ties import has_rounding_errors
-from zkp_nb.methods.evaluation import ConditionFailed, LoweredPlan, Tables, read_plans
+from zkp_nb.methods.doubtful import DoubtfulOutput
+from zkp_nb.methods.evaluation import LoweredPlan, Tables, read_plans
 
 _Floats: TypeAlias = npt.NDArray[np.float64]
 
@@ -46,14 +46,6 @@ _NEAR: Final = 1e-12
 """The distance from an edge that rounding errors may cover, relative to the edges."""
 
 
-class DoubtfulBins(ConditionFailed):
-    """A histogram can be proven, but may not be the library's. It is left out or warned of, and stops no job."""
-
-    def warning(self, output: str) -> str:
-        """For a histogram that cannot be left out."""
-        return f"{fence(output)} may not be the histogram that the script draws. {self.what}"
-
-
 class _Binning(NamedTuple):
     """The rows that are put into bins, whose first column is `value`. `edges` are empty if the data decide them."""
 
@@ -61,7 +53,7 @@ class _Binning(NamedTuple):
     edges: tuple[float, ...] = ()
 
 
-def bin_errors(method: Method, plans: Mapping[str, op.Project], tables: Tables) -> dict[str, DoubtfulBins]:
+def bin_errors(method: Method, plans: Mapping[str, op.Project], tables: Tables) -> dict[str, DoubtfulOutput]:
     """An error for each of these outputs that is a histogram, and may not have its library's counts."""
     doubts: dict[str, str] = {}
     binnings: dict[tuple[str, _Binning], op.Project] = {}
@@ -77,7 +69,7 @@ def bin_errors(method: Method, plans: Mapping[str, op.Project], tables: Tables) 
             doubts[name] = _NOT_COMPARED
         elif doubt := _doubt_about(binning, rows, tables, is_polars):
             doubts[name] = doubt
-    return {name: DoubtfulBins(doubt) for name, doubt in doubts.items()}
+    return {name: DoubtfulOutput(doubt) for name, doubt in doubts.items()}
 
 
 def _histograms(method: Method, plans: Mapping[str, op.Project]) -> Iterator[tuple[str, Chart | None]]:

@@ -134,7 +134,7 @@ def hand_over(
     if trial:
         standing = {name: own for name in sources if (own := signer.standing_statement(name, terms))}
         preview = _decide(trial, sources, notes, standing, options, progress)
-        notes += trial.bin_warnings(preview._decision.left_out)
+        notes += trial.doubt_warnings(preview._decision.left_out)
         lists = {name: preview._decision.lists_for(name) for name in sources}
     for name in sources:
         signer.check_lists(name, terms, lists[name])
@@ -182,7 +182,7 @@ def _decide(
         decision = replace(decision, standing=standing)
     notes = [
         *notes,
-        *trial.bin_warnings(decision.left_out),
+        *trial.doubt_warnings(decision.left_out),
         *(f"There is no finding {fence(name)} to accept." for name in decision.unused_acceptances()),
     ]
     if options.correction:

@@ -18,6 +18,7 @@ from zkp_nb.formats.output_rules.rule import OutputRuleError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expressions import TRUE
+from zkp_nb.methods.doubtful import DoubtfulOutput
 from zkp_nb.methods.evaluation import (
     ConditionFailed,
     Tables,
@@ -26,7 +27,6 @@ from zkp_nb.methods.evaluation import (
 )
 from zkp_nb.methods.output_rules import check_rule, check_together
 from zkp_nb.methods.review.reviewing import Evaluated, Review, Reviewer, hides_groups, people_in
-from zkp_nb.methods.shown.bin_edges import DoubtfulBins
 from zkp_nb.methods.sizing.evaluated import proof_sizes
 from zkp_nb.parties.custody.inspection import UnmetConditions, Violation
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
@@ -55,7 +55,7 @@ class Trial:
     review: Review = field(default_factory=Review, init=False)
     violations: list[Violation] = field(default_factory=list, init=False)
     _tables: Tables = field(default_factory=dict, init=False)
-    _doubts: dict[str, DoubtfulBins] = field(default_factory=dict, init=False)
+    _doubts: dict[str, DoubtfulOutput] = field(default_factory=dict, init=False)
     _oversized: dict[str, SetupError] = field(default_factory=dict, init=False)
 
     @sharing_work()
@@ -77,7 +77,7 @@ class Trial:
         notes: list[str] = []
         failures: dict[str, ZkpError] = {}
         for name in outputs:
-            if isinstance(doubt := reviewer.errors.get(name), DoubtfulBins):
+            if isinstance(doubt := reviewer.errors.get(name), DoubtfulOutput):
                 self._doubts[name] = doubt
                 if name in required:
                     del reviewer.errors[name]
@@ -102,8 +102,8 @@ class Trial:
         self.review = reviewer.review()
         return [*dict.fromkeys(notes)]
 
-    def bin_warnings(self, left_out: Collection[str]) -> list[str]:
-        """For the doubtful histograms that are published all the same, as an earlier statement may have decided."""
+    def doubt_warnings(self, left_out: Collection[str]) -> list[str]:
+        """For the doubtful outputs that are published all the same, as an earlier statement may have decided."""
         published = narrowed(self.method, dict.fromkeys(left_out, "condition")).outputs
         return [doubt.warning(name) for name, doubt in self._doubts.items() if name in published]
 
@@ -121,7 +121,7 @@ class Trial:
         if name in reviewer.evaluated:
             _check_evaluated_size(self.method, reviewer.evaluated[name], tables)
         error = reviewer.errors.get(name)
-        if isinstance(error, DoubtfulBins):  # The review leaves it out.
+        if isinstance(error, DoubtfulOutput):  # The review leaves it out.
             return
         if {*template.sources} <= self._tables.keys():
             if error:

@@ -1,6 +1,7 @@
 """`read_time` against the libraries themselves, and against a prover that reads another time."""
 
 import random
+import re
 from datetime import datetime, timedelta
 
 import duckdb
@@ -11,14 +12,15 @@ import pytest
 from tests.statements.plans.building import S, T, number, select, string
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.strings.test_string_plans import circuit_of
-from tests.statements.plans.strings.test_transducers import all_runs, results
+from tests.statements.plans.strings.test_transducers import results
 from tests.statements.plans.test_forgeries import proven
 from zkp_nb.circuits.plans.constraints import Balance
 from zkp_nb.circuits.plans.strings.forward_transducers import ForwardTransducer
-from zkp_nb.circuits.plans.strings.time_dialects import time_in_dialect
 from zkp_nb.formats.plan.expressions import Unsupported, call
 from zkp_nb.frontends.pandas.time_parsers import read_time
 from zkp_nb.methods.evaluation import bind_frames, evaluate_plan
+from zkp_nb.methods.library_times import library_times
+from zkp_nb.methods.unread_times import time_errors
 from zkp_nb.verification.verifiers import verify_all
 
 EPOCH = datetime(1970, 1, 1)
@@ -36,6 +38,7 @@ SLOW_FORMATS = [
     "%Y-%m-%dT%H:%M:%S.%f",
 ]
 EDITS = ["", "", "", " ", " ", "\t", "\xa0", "0", "1", "3", "6", "-", "+", "t", "\u0663"]
+UNUSUAL = r"[\xa0\u0663]|[-+]\d|60|\.(\d{7}|$)|\d\D$"
 
 
 def untidy_texts(form, count):
@@ -77,18 +80,20 @@ def test_untidy_times_are_those_of_the_library(library, form):
     is_query = library == "duckdb"
     time = call("read_time", S, string(form), string(library)) if is_query else read_time(S, form, library)
     own_form, dialect = (constant.value for constant in time.args[1:])
-    transducer = time_in_dialect(own_form, dialect)
-    texts = [text for text in untidy_texts(form, 1000) if transducer.run([text.encode()])]
-    assert len(texts) > 900
+    texts = [*untidy_texts(form, 1000)]
     results("dialect", (own_form, dialect), texts[:200])  # Each has exactly one accepting run.
     microseconds = call("floor", call("*", call("epoch", time), number(10**6)))
     result = evaluate_plan(
         select(T, S, time=microseconds), bind_frames({"t": pd.DataFrame({"s": texts})})
     ).table
     found = dict(pl.DataFrame(result).rows())
-    if dialect == "pandas 2":  # The front end applies the range of nanoseconds.
+    if library == "pandas" and pd.__version__ < "3":  # The front end applies the range of nanoseconds.
         found = {text: None if abs(time or 0) * 1000 >= 2**63 else time for text, time in found.items()}
-    assert found == dict(zip(texts, microseconds_by(library, texts, form), strict=True))
+    expected = dict(zip(texts, microseconds_by(library, texts, form), strict=True))
+    missed = [text for text in found if found[text] != expected[text]]
+    assert all(found[text] is None and re.search(UNUSUAL, text) for text in missed), missed
+    assert len(missed) < 100
+    assert library_times(missed, own_form, dialect) == {text: expected[text] for text in missed}
 
 
 def day_in(dialect):
@@ -97,12 +102,18 @@ def day_in(dialect):
 
 @pytest.mark.parametrize(
     ("dialect", "text"),
-    [("pandas 3", "today"), ("python", "1\u0663/03/2024"), ("polars", "5/3/+2024"), ("duckdb", " Epoch")],
+    [
+        ("pandas", "today"),
+        ("python", "1\u0663/03/2024"),
+        ("polars", "5/3/+2024"),
+        ("duckdb", " Epoch"),
+        ("duckdb", "infinity"),
+    ],
 )
-def test_a_time_that_only_the_library_reads_has_no_proof(dialect, text):
-    assert all_runs("dialect", ("%d/%m/%Y", dialect), text) == []
-    with pytest.raises(Unsupported, match="A time cannot be"):
-        circuit_of(day_in(dialect), {"t": table(s=[text])}, table(day=[5]))
+def test_a_time_that_only_the_library_reads_is_null_and_found(dialect, text):
+    tables = bind_frames({"t": pd.DataFrame({"s": [text]})})
+    assert evaluate_plan(day_in(dialect), tables).rows == [(None,)]
+    assert "treats as missing" in time_errors({"out": day_in(dialect)}, tables)["out"].what
 
 
 def test_a_date_in_the_year_zero_cannot_be_published():
@@ -111,7 +122,7 @@ def test_a_date_in_the_year_zero_cannot_be_published():
         evaluate_plan(plan, bind_frames({"t": pd.DataFrame({"s": ["5/3/00"]})}))
 
 
-PLAN = day_in("pandas 3")
+PLAN = day_in("pandas")
 ROWS = {"t": table(s=[" 5/03/2024", " 15/03/2024"])}
 
 

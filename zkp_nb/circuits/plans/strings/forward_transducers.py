@@ -1,7 +1,7 @@
 """A smaller table of transitions for programs that seldom backtrack and write nothing, such as parsers.
 
-A state is a position in the program and its rivals: the positions that paths of higher priority have reached. A run
-can end only if no rival accepts too, so the only accepting run is the first accepting path.
+A state is a position in the program, with the preferred positions: those that paths of higher priority have reached.
+A run can end only if no such path accepts too, so the only accepting run is the first accepting path.
 """
 
 from __future__ import annotations
@@ -68,19 +68,19 @@ class ForwardTransducer(Transducer):
         return tuple(table)
 
     def _successors(self, state: _State, group: int) -> Iterator[tuple[Move, _State]]:
-        thread, earlier_rivals = state
+        thread, earlier = state
         moves = self._moves[thread][group]
         if not moves:
             self._spend(1)
             return
-        targets = [move.target for rival in earlier_rivals for move in self._moves[rival][group]]
-        self._spend(len(earlier_rivals) + len(moves) * (len(moves) + len(targets)))
-        rivals = frozenset(targets)
+        targets = [move.target for position in earlier for move in self._moves[position][group]]
+        self._spend(len(earlier) + len(moves) * (len(moves) + len(targets)))
+        preferred = frozenset(targets)
         for move in moves:
-            # All paths accept at one position, so this also keeps a run from ending together with a rival.
-            if move.target not in rivals and not move.refused:
-                yield move, (move.target, rivals)
-            rivals |= {move.target}
+            # All paths accept at one position, so this also keeps a run from ending together with a preferred one.
+            if move.target not in preferred and not move.refused:
+                yield move, (move.target, preferred)
+            preferred |= {move.target}
 
     @cached_property
     def _reachable_sets(self) -> tuple[Places, dict[tuple[int, int, int], int]]:
@@ -96,11 +96,11 @@ class ForwardTransducer(Transducer):
         sets = [frozenset[int]({0})]
         numbers = {sets[0]: 0}
         next_sets = []
-        arrivals = {}
+        arpreferred = {}
         for number, states in enumerate(sets):
             for group in range(len(self._samples)):
                 steps = dict(step for state in states for step in leaving[state, group])
-                arrivals.update({(number, group, following): step for following, step in steps.items()})
+                arpreferred.update({(number, group, following): step for following, step in steps.items()})
                 reached = frozenset(steps)
                 if reached not in numbers:
                     numbers[reached] = len(sets)
@@ -108,11 +108,11 @@ class ForwardTransducer(Transducer):
                 next_sets.append(numbers[reached])
             if len(sets) > MAX_TRANSITIONS:
                 raise complexity_error()
-        return np.array(next_sets).reshape(len(sets), -1), arrivals
+        return np.array(next_sets).reshape(len(sets), -1), arpreferred
 
     def run(self, texts: Sequence[bytes]) -> Steps | None:
         """Finds the reachable states from the left, and then the one accepting run from the right."""
-        next_sets, arrivals = self._reachable_sets
+        next_sets, arpreferred = self._reachable_sets
         lengths, symbols = symbols_of(texts)
         groups = np.array(self.automaton.groups)[symbols]
         ends = np.cumsum(lengths) - 1
@@ -124,7 +124,7 @@ class ForwardTransducer(Transducer):
         chosen = []
         state = -1
         for reachable, group in zip(sets[::-1].tolist(), groups[::-1].tolist(), strict=True):
-            number = arrivals.get((reachable, group, state if group else -1))
+            number = arpreferred.get((reachable, group, state if group else -1))
             if number is None:
                 return None
             chosen.append(number)

@@ -313,7 +313,6 @@ def _read_time(rows: Rows, value: Value, form: Value, dialect: Value) -> Value:
         transducer,
         leap_seconds=2,
         has_year_zero=_constant_arg("read_time", str, dialect) in time_dialects.WITH_YEAR_ZERO,
-        limit=time_dialects.LIMIT,
     )
 
 
@@ -324,10 +323,9 @@ def _parsed_time(
     *,
     leap_seconds: int = 0,
     has_year_zero: bool = False,
-    limit: str = "",
 ) -> Value:
     bounds = [_BIT, (0, 9999), (0, 364), (-3, 30), _BIT, (0, (86_400 + leap_seconds) * 10**6 - 1)]
-    read, year, day, spare, late, micros = _final_registers(rows, value, transducer, bounds, limit)
+    read, year, day, spare, late, micros = _final_registers(rows, value, transducer, bounds)
     leap_days, leap = ZERO, ZERO
     for sign, period in ((1, 4), (-1, 100), (1, 400)):
         quotient, remainder = rows.divide(year, lift(period))

@@ -4,35 +4,21 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from functools import partial
 from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.circuits.plans.strings import machines as m
 from zkp_nb.circuits.plans.strings import parsing
 from zkp_nb.circuits.plans.strings.forward_transducers import ForwardTransducer
 from zkp_nb.circuits.plans.strings.parsing import MICROSECONDS, READ, YEAR
-from zkp_nb.circuits.plans.strings.patterns import regular_expression
 from zkp_nb.formats.plan.expressions import Unsupported
 
 WITH_YEAR_ZERO: Final = ("polars", "duckdb")
-
-LIMIT: Final = (
-    "A time cannot be a word such as `now` or `infinity`, or have a signed year, unusual digits or spaces, or more "
-    "than six decimals. With pandas 3 it cannot be in the year 0000, and with polars not in a leap second."
-)
 
 _ASCII_SPACES: Final = ((9, 13), (32, 32))
 _UNICODE_SPACES: Final = m.merge_ranges(
     [*_ASCII_SPACES, (0x2000, 0x200A), *m.code_point_ranges("\x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000")]
 )
 _PYTHON_SPACES: Final = m.merge_ranges([*_UNICODE_SPACES, (0x1C, 0x1F)])
-
-_DIGIT: Final = m.byte((48, 57))
-_CONTINUATION: Final = (0x80, 0xBF)
-_DIGIT_LEADS: Final = ((0xD9, 0xE1), (0xEA, 0xEA), (0xEF, 0xF0))
-_WIDE_SPACE_LEADS: Final = (0xE1, 0xE3)
-_SPACE_LEADS: Final = ((0xC2, 0xC2), _WIDE_SPACE_LEADS)
-"""The first bytes of all digits and spaces outside ASCII. Exact lists would make the automata much larger."""
 
 _YEAR_PLACES: Final = [1000, 100, 10, 1]
 _NUMBER_ENDS: Final = m.check("no digit")
@@ -46,7 +32,6 @@ class _Dialect(NamedTuple):
     Attributes:
         least_spaces: how many of the `spaces` a string needs where the format has some.
         margin: before and after the whole format.
-        keywords: whole strings that only the library can read.
     """
 
     directives: dict[str, m.Piece]
@@ -55,14 +40,13 @@ class _Dialect(NamedTuple):
     default_year: int = 1900
     literal: Callable[[str], m.Piece] = m.literal
     margin: m.Piece = m.NOTHING
-    keywords: m.Piece = m.either()
 
     def is_space(self, character: str) -> bool:
         return any(low <= ord(character) <= high for low, high in self.spaces)
 
 
 def time_in_dialect(form: str, name: str) -> ForwardTransducer:
-    """As `parsing.time`. It is not defined for the strings that `LIMIT` describes."""
+    """As `parsing.time`. It reads no time that the library does not, but misses a few such as `today`."""
     if name not in _DIALECTS:
         raise Unsupported(f"The dialect of `read_time` must be one of {', '.join(_DIALECTS)}.")
     tokens = re.findall(r"%.?|.", form, re.DOTALL)
@@ -81,31 +65,20 @@ def time_in_dialect(form: str, name: str) -> ForwardTransducer:
     # No library tries another split of the digits when characters are left over.
     ending = m.either(m.sequence(dialect.margin, m.add(READ)), m.REST)
     time = m.sequence(dialect.margin, *pieces, ending)
-    keyword = m.sequence(dialect.margin, dialect.keywords, dialect.margin)
-    return ForwardTransducer(m.either(keyword, time, m.REST), 6)
+    return ForwardTransducer(m.either(time, m.REST), 6)
 
 
 def _gap(dialect: _Dialect, form: str) -> m.Piece:
-    """Matches the spaces of Latin-1 and those that the format has, and refuses the dialect's others."""
+    """Matches the spaces of Latin-1 and those that the format has. Others would make the automaton much larger."""
     usual = "".join(filter(dialect.is_space, [*map(chr, range(256)), *form]))
     space = m.character(m.code_point_ranges(usual))
-    if dialect.spaces != _ASCII_SPACES:
-        space = m.either(space, _refused_character((_WIDE_SPACE_LEADS,)))
     return m.repeat(space, dialect.least_spaces)
-
-
-def _refused(pattern: str) -> m.Piece:
-    return m.sequence(m.refuse, regular_expression(pattern).piece)
 
 
 def _in_any_case(character: str) -> m.Piece:
     """Only in ASCII and basic Cyrillic, whose cases do not depend on the version of Unicode."""
     has_cases = character.isascii() or 0x400 <= ord(character) < 0x460
     return m.character(m.code_point_ranges(character + character.swapcase() * has_cases))
-
-
-def _refused_character(leads: m.Ranges) -> m.Piece:
-    return m.sequence(m.refuse, m.byte(*leads), m.repeat(m.byte(_CONTINUATION), 1))
 
 
 def _spellings(effects: Mapping[str, m.Piece]) -> m.Piece:
@@ -137,43 +110,20 @@ def _python_dialect(form: str, letters: str) -> _Dialect:
     directives["y"] = _two_digits(*_short_years(1969))
     for letter, field in parsing.TWO_DIGIT_FIELDS.items():
         directives[letter] = m.either(_two_digits(*field), _one_digit(*field))
-    other = _refused_character(_DIGIT_LEADS)
-    year = (m.either(parsing.read_digit(YEAR, place), other) for place in _YEAR_PLACES)
-    directives["Y"] = m.sequence(*year)
-    directives["y"] = m.either(m.sequence(other, m.either(_DIGIT, other)), directives["y"])
-    for letter in "ydHMS":
-        first_digit = m.repeat(_DIGIT, int(letter in "yd"), 1)
-        directives[letter] = m.either(m.sequence(first_digit, other), directives[letter])
     for padded, plain in {"d": "d", "k": "H", "l": "I"}.items():
         digit = _one_digit(*parsing.TWO_DIGIT_FIELDS[plain])
-        if plain == "H":
-            digit = m.either(digit, other)
         directives[padded] = m.either(directives[plain], m.sequence(m.literal(" "), digit))
     return _Dialect(directives, _PYTHON_SPACES, literal=_in_any_case)
 
 
-def _pandas_dialect(form: str, letters: str, *, has_early_years: bool) -> _Dialect:
+def _pandas_dialect(form: str, letters: str) -> _Dialect:
     dialect = _python_dialect(form, letters)
     directives = dialect.directives
     leap_second = _two_digits(range(60, 62), lambda second: m.add(MICROSECONDS, second * 10**6))
     directives["S"] = m.either(leap_second, directives["S"])
-    directives["f"] = m.either(m.sequence(directives["f"], _NUMBER_ENDS), _refused("[0-9]+"))
-    keywords = "now|today"
-    # pandas first tries its parser for ISO 8601.
-    if iso := re.match(r"%Y(?:$|([-/\\. ]?)%m)", form):
-        directives["f"] = m.either(directives["f"], m.sequence(m.refuse, m.check("end")))
-        if has_early_years:
-            keywords += "|" + _early_year_pattern(iso[1])
-    return dialect._replace(keywords=_refused(keywords))
-
-
-def _early_year_pattern(separator: str | None) -> str:
-    """Times up to the year 0, in a format with this separator before the month, or without a month."""
-    if separator is None:
-        return "0000|-[0-9]{1,4}"
-    if not separator:
-        return "(?:0000|-[0-9]{4})(?:0[1-9]|1[0-2])[ -~]*"
-    return f"(?:0000|-[0-9]{{1,4}}){re.escape(separator)}0?[1-9][ -~]*"
+    zero_nanoseconds = m.repeat(m.literal("0"), 0, 3)
+    directives["f"] = m.sequence(directives["f"], zero_nanoseconds, _NUMBER_ENDS)
+    return dialect
 
 
 def _greedy_field(values: range, effect: _Effect) -> m.Piece:
@@ -196,17 +146,7 @@ def _greedy_numbers(first_year: int) -> dict[str, m.Piece]:
     return numbers | {"k": numbers["H"], "l": numbers["I"]}
 
 
-def _with_polars_oddities(form: str, directives: dict[str, m.Piece]) -> dict[str, m.Piece]:
-    """Its parser for strings of full length takes a sign, and for `%y` any two bytes that begin with a number."""
-    negative_year = _refused("-[0-9]{4}" if form.startswith("%Y") else "-[0-9]{3}")
-    partial_year = m.sequence(m.refuse, _DIGIT, m.byte((0, 47), (58, 127)))
-    return directives | {
-        "Y": m.either(negative_year, directives["Y"]),
-        "y": m.either(partial_year, _refused("-[0-9]"), directives["y"]),
-    }
-
-
-def _polars_fixed_dialect(form: str, letters: str) -> _Dialect:
+def _polars_fixed_dialect(letters: str) -> _Dialect:
     """Without a whole date, polars has only its parser for strings of full length."""
     strict = parsing.strptime_directives(letters)
     directives = dict.fromkeys([*strict, "k", "l"], m.either())
@@ -216,16 +156,14 @@ def _polars_fixed_dialect(form: str, letters: str) -> _Dialect:
     months = {name: add_month(number) for number, name in enumerate(parsing.MONTHS, 1)}
     directives["b"] = _spellings({name[:3]: effect for name, effect in months.items()})
     directives["B"] = m.either(_spellings(months), directives["b"])
-    return _Dialect(_with_polars_oddities(form, directives), spaces=(), default_year=1)
+    return _Dialect(directives, spaces=(), default_year=1)
 
 
 def _polars_dialect(form: str, letters: str) -> _Dialect:
     if not all({*letters} & {*field} for field in ("Yy", "mbB", "d")):
-        return _polars_fixed_dialect(form, letters)
-    padding = m.repeat(m.either(m.byte(*_ASCII_SPACES), _refused_character(_SPACE_LEADS)))
-    numbers = _with_polars_oddities(form, _greedy_numbers(1970))
-    numbers["Y"] = m.either(m.sequence(_refused("[-+][0-9]+"), _NUMBER_ENDS), numbers["Y"])
-    numbers["S"] = m.either(_refused("60"), numbers["S"])
+        return _polars_fixed_dialect(letters)
+    padding = m.repeat(m.byte(*_ASCII_SPACES))
+    numbers = _greedy_numbers(1970)
     numbers["f"] = _greedy_number(MICROSECONDS, [10**place // 1000 for place in reversed(range(9))])
     directives = parsing.strptime_directives(letters)
     directives |= {letter: m.sequence(padding, number) for letter, number in numbers.items()}
@@ -243,18 +181,12 @@ def _duckdb_dialect(form: str, letters: str) -> _Dialect:
     directives |= {"k": directives["H"], "l": directives["I"]}
     if re.match(r"\s", form, re.ASCII):  # DuckDB has dropped the string's first blanks by then.
         directives = dict.fromkeys(directives, m.either())
-    return _Dialect(
-        directives,
-        _ASCII_SPACES,
-        margin=m.repeat(m.byte(*_ASCII_SPACES)),
-        keywords=_refused("(?i)-?infinity|epoch"),
-    )
+    return _Dialect(directives, _ASCII_SPACES, margin=m.repeat(m.byte(*_ASCII_SPACES)))
 
 
 _DIALECTS: Final[dict[str, Callable[[str, str], _Dialect]]] = {
     "python": _python_dialect,
-    "pandas 2": partial(_pandas_dialect, has_early_years=False),
-    "pandas 3": partial(_pandas_dialect, has_early_years=True),
+    "pandas": _pandas_dialect,
     "polars": _polars_dialect,
     "duckdb": _duckdb_dialect,
 }
