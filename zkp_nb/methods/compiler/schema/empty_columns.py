@@ -24,7 +24,7 @@ from zkp_nb.methods.compiler.sources import DummyFiles
 
 _TRIAL_ROWS: Final = 1_000
 _MAX_TRIALS: Final = 24
-"""Sets of emptied columns. Each takes a run of the compiler."""
+"""Each trial runs the compiler. After this many, a set of columns is split only if it changes a figure."""
 
 
 class EmptyColumns:
@@ -78,13 +78,13 @@ class EmptyColumns:
         return {path: [*self._guards_of(path)] for path in self._plans}
 
     def _harmless_among(self, path: Path, names: list[str], *, may_grow: bool) -> list[str]:
-        """Halves the columns until those that change a figure are alone, or the runs are used up."""
+        """Halves the columns until those that change a figure are alone."""
         harmless = []
-        groups = [(names, False)]
-        for group, is_suspect in groups:
+        groups = [(names, True)]
+        for group, must_try in groups:
             emptied = frozenset(group)
-            if emptied not in self._tried and len(self._tried) >= _MAX_TRIALS:
-                harmless += [] if is_suspect else group
+            if not must_try and emptied not in self._tried and len(self._tried) >= _MAX_TRIALS:
+                harmless += group
                 continue
             self._tried.add(emptied)
             changes = self._changes_figures(path, emptied, may_grow=may_grow)
@@ -120,7 +120,8 @@ class EmptyColumns:
             except ZkpError:
                 return None
             if any(any(row) for row in rows):
-                return not rows <= expected if may_grow else rows != expected
+                is_kept = rows <= expected if may_grow else rows == expected
+                return not is_kept
             if rows != expected:
                 return True
         return None
