@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import string
 import warnings
 from collections.abc import Sequence
 from contextlib import suppress
@@ -17,11 +18,12 @@ Times: TypeAlias = dict[str, int]
 """The microseconds since `EPOCH` that a library reads, by string."""
 
 EPOCH: Final = datetime(1970, 1, 1)
+_DUCKDB_KEYWORDS: Final = {"epoch": 0, "infinity": 2**63, "-infinity": -(2**63)}
 _UNPADDED: Final = {"%k": "%H", "%l": "%I"}
 
 
 def library_times(texts: Sequence[str], time_format: str, dialect: str) -> Times:
-    """The times of those strings that the installed library reads."""
+    """The times that the library reads in strings for which `read_time` gives null."""
     if not texts:
         return {}
     plain_format = re.sub("%.", lambda match: _UNPADDED.get(match[0], match[0]), time_format)
@@ -46,24 +48,13 @@ def _read_by_pandas(texts: list[str], time_format: str) -> list[int | None]:
 
 
 def _read_by_polars(texts: list[str], time_format: str) -> list[int | None]:
-    strings = pl.Series(texts).str
-    try:
-        times = strings.to_datetime(time_format, strict=False)
-    except pl.exceptions.PolarsError:  # Only `to_date` accepts some formats.
-        times = strings.to_date(time_format, strict=False)
+    times = pl.Series(texts).str.to_datetime(time_format, strict=False)
     return times.dt.epoch().to_list()
 
 
 def _read_by_duckdb(texts: list[str], time_format: str) -> list[int | None]:
-    import duckdb
-
-    # An infinite time has no count of microseconds.
-    query = """
-        SELECT CASE WHEN isinf(time) THEN 9223372036854775807 ELSE epoch_us(time) END
-        FROM (SELECT try_strptime(unnest(?), ?) AS time)
-    """
-    with duckdb.connect() as connection:
-        return [time for (time,) in connection.execute(query, [texts, time_format]).fetchall()]
+    """Only its keywords, which are all that `read_time` misses. The prover must not import DuckDB."""
+    return [_DUCKDB_KEYWORDS.get(text.strip(string.whitespace).lower()) for text in texts]
 
 
 _READERS: Final = {

@@ -10,17 +10,27 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from datetime import timedelta
-from itertools import islice
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
-from zkp_nb.formats.plan.expressions import Call, Expr, Literal, Node, call, columns_of, has_call, rewrite
+from zkp_nb.formats.plan.expressions import (
+    Call,
+    Expr,
+    Literal,
+    Node,
+    all_of,
+    call,
+    columns_of,
+    conjuncts,
+    has_call,
+    rewrite,
+)
 from zkp_nb.frontends.symbolic import literal
 from zkp_nb.methods.doubtful import DoubtfulOutput
-from zkp_nb.methods.evaluation import ConditionFailed, Tables, evaluate_plans
+from zkp_nb.methods.evaluation import ConditionFailed, Tables, evaluate_plans, unwrap
 from zkp_nb.methods.library_times import EPOCH, Times, library_times
 from zkp_nb.methods.shown.rows import distinct_rows
 
@@ -38,7 +48,7 @@ class _Parsing(NamedTuple):
 
 
 def time_errors(plans: Mapping[str, op.Project], tables: Tables) -> dict[str, ConditionFailed]:
-    """An error for each of these outputs that misses a time. It is a `DoubtfulOutput` unless a figure is wrong."""
+    """An error for each of these outputs that misses a time. It is a `DoubtfulOutput` unless a figure changes."""
     if not has_call([*plans.values()], "read_time"):
         return {}
     parsings = {name: [*_parsings(plan, tables)] for name, plan in plans.items()}
@@ -47,7 +57,8 @@ def time_errors(plans: Mapping[str, op.Project], tables: Tables) -> dict[str, Co
     for parsing, result in evaluate_plans(unread, tables).items():
         if not isinstance(result, ZkpError):
             texts = [text for (text,) in result.cells if isinstance(text, str)]
-            times[parsing] = library_times(texts, parsing.time_format, parsing.dialect)
+            with suppress(Exception):  # Each library has its own errors, which may quote a cell.
+                times[parsing] = library_times(texts, parsing.time_format, parsing.dialect)
     errors = {}
     for name, own in parsings.items():
         if missed := {parsing: times[parsing] for parsing in own if times.get(parsing)}:
@@ -70,35 +81,46 @@ def _parsings(plan: op.Project, tables: Tables) -> Iterator[_Parsing]:
 
 
 def _input_with(text: Expr, operator: op.Plan, tables: Tables) -> op.Plan:
-    """The input of an operator that has the columns of one of its expressions."""
-    if isinstance(operator, op.Join):
-        schemas = {name: table.data_names for name, table in tables.items()}
-        if columns_of(text) <= {*op.names_of(operator.right, schemas)}:
-            return operator.right
-    return op.inputs_of(operator)[0]
+    """The rows on which an operator evaluates one of its expressions."""
+    if not isinstance(operator, op.Join):
+        return op.inputs_of(operator)[0]
+    schemas = {name: table.data_names for name, table in tables.items()}
+    for side in (operator.left, operator.right):
+        if columns_of(text) <= {*op.names_of(side, schemas)}:
+            return side
+    # Only the keys, since the other conditions may drop the rows that lack a time.
+    conditions = [part for part in conjuncts(operator.on) if not has_call([part], "read_time")]
+    return op.Join(how="inner", left=operator.left, right=operator.right, on=all_of(conditions))
 
 
 def _error_for(plan: op.Project, missed: Mapping[_Parsing, Times], tables: Tables) -> ConditionFailed:
     first = next(iter(missed))
     sentence = (
-        f"The script reads a time of the format {fence(first.time_format)} that the method treats as missing. "
-        "Correct any word such as `today` or `infinity`, signed or zero year, leap second, unusual digit or space, "
-        "or fraction of a microsecond."
+        f"With the format {fence(first.time_format)}, the script reads a time that the method treats as missing. "
+        "Look for a word such as `today`, a year below 1 or with a sign, a leap second, a digit or space outside "
+        "ASCII, or more than six decimals."
     )
-    results = evaluate_plans({"method": plan, "script": _with_times(plan, missed)}, tables)
-    rows = [Counter(result.cells) for result in results.values() if not isinstance(result, ZkpError)]
-    is_wrong = len(rows) == 2 and rows[0] != rows[1]
-    return ConditionFailed(sentence) if is_wrong else DoubtfulOutput(sentence)
+    return ConditionFailed(sentence) if _is_shown_wrong(plan, missed, tables) else DoubtfulOutput(sentence)
+
+
+def _is_shown_wrong(plan: op.Project, missed: Mapping[_Parsing, Times], tables: Tables) -> bool:
+    """Whether the result changes with all the library's times. A change with some of them would show nothing."""
+    if max(map(len, missed.values())) > _MAX_TRIED_STRINGS:
+        return False
+    try:
+        results = evaluate_plans({"method": plan, "script": _with_times(plan, missed)}, tables)
+        return Counter(unwrap(results["method"]).rows) != Counter(unwrap(results["script"]).rows)
+    except (OverflowError, ZkpError):
+        return False
 
 
 def _with_times(plan: op.Project, missed: Mapping[_Parsing, Times]) -> op.Project:
-    """The plan, in which the first of these strings have the library's times."""
+    """The plan with the library's times. Raises `OverflowError` for a year outside 1 to 9999."""
     corrected: dict[Node, Expr] = {}
     for parsing, times in missed.items():
-        for text, microseconds in islice(times.items(), _MAX_TRIED_STRINGS):
-            with suppress(OverflowError):
-                time = literal(EPOCH + timedelta(microseconds=microseconds))
-                is_missed = call("=", parsing.time.args[0], literal(text))
-                otherwise = corrected.get(parsing.time, parsing.time)
-                corrected[parsing.time] = call("case", is_missed, time, otherwise)
+        for text, microseconds in times.items():
+            time = literal(EPOCH + timedelta(microseconds=microseconds))
+            is_missed = call("=", parsing.time.args[0], literal(text))
+            otherwise = corrected.get(parsing.time, parsing.time)
+            corrected[parsing.time] = call("case", is_missed, time, otherwise)
     return rewrite(plan, lambda node: corrected.get(node, node))

@@ -8,6 +8,7 @@ from contextlib import closing
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final, Literal, overload
+from warnings import warn
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
@@ -181,9 +182,14 @@ def make_handover(
         leave_out=leave_out,
         show_review=print_findings if may_ask(ask) else None,
     )
-    return write_handover(
+    outcome = write_handover(
         tables, agreement, options, progress, outputs_only=outputs_only, out=out, project=project, to=to
     )
+    preview = outcome.preview if isinstance(outcome, HandoverFile) else outcome
+    # Unlike the other notes, these must reach a program that prints none.
+    for doubt in preview._doubts if preview else ():
+        warn(doubt, stacklevel=2)
+    return outcome
 
 
 def write_handover(
@@ -240,7 +246,7 @@ def write_handover(
             setup.name: setup,
         }
         if (review := preview._decision.analysts_warnings()) is not None:
-            members[REVIEW] = "\n".join(review).encode()
+            members[REVIEW] = "\n".join([*review, *preview._doubts]).encode()
         statements: list[HandoverStatement] = []
         for number, (handovers, content) in enumerate(zip(outcome.signed, contents, strict=True)):
             for signed in handovers:

@@ -52,7 +52,7 @@ def test_untidy_dates_are_read_as_by_the_library(job, code):
 
 
 def test_a_missed_time_stops_a_handover_only_if_it_changes_a_figure(job):
-    code = "out = pd.to_datetime(df.day, format='%d/%m/%Y', errors='coerce').dt.year.min()"
+    code = "out = pd.to_datetime(df.day, format='%d/%m/%Y', errors='coerce').min()"
     method = job.make(code, days("unknown")).method
 
     def warnings_for(text):

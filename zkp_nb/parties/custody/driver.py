@@ -134,7 +134,7 @@ def hand_over(
     if trial:
         standing = {name: own for name in sources if (own := signer.standing_statement(name, terms))}
         preview = _decide(trial, sources, notes, standing, options, progress)
-        notes += trial.doubt_warnings(preview._decision.left_out)
+        notes += preview._doubts
         lists = {name: preview._decision.lists_for(name) for name in sources}
     for name in sources:
         signer.check_lists(name, terms, lists[name])
@@ -196,7 +196,7 @@ def _decide(
         decision = ask_about(decision)
         preview = make_preview(trial.method, sources, trial.review, decision, notes)
     trial.check_published(preview._covered)
-    return preview
+    return replace(preview, _doubts=tuple(trial.doubt_warnings(decision.left_out)))
 
 
 def _check_size_and_owner(

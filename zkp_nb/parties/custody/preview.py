@@ -47,6 +47,7 @@ class HandoverPreview:
     _places: Mapping[str, str]
     _review: Review
     _decision: Decision
+    _doubts: tuple[str, ...] = ()
 
     @property
     def findings(self) -> tuple[ReviewFinding, ...]:

@@ -96,11 +96,11 @@ class ForwardTransducer(Transducer):
         sets = [frozenset[int]({0})]
         numbers = {sets[0]: 0}
         next_sets = []
-        arpreferred = {}
+        arrivals = {}
         for number, states in enumerate(sets):
             for group in range(len(self._samples)):
                 steps = dict(step for state in states for step in leaving[state, group])
-                arpreferred.update({(number, group, following): step for following, step in steps.items()})
+                arrivals.update({(number, group, following): step for following, step in steps.items()})
                 reached = frozenset(steps)
                 if reached not in numbers:
                     numbers[reached] = len(sets)
@@ -108,11 +108,11 @@ class ForwardTransducer(Transducer):
                 next_sets.append(numbers[reached])
             if len(sets) > MAX_TRANSITIONS:
                 raise complexity_error()
-        return np.array(next_sets).reshape(len(sets), -1), arpreferred
+        return np.array(next_sets).reshape(len(sets), -1), arrivals
 
     def run(self, texts: Sequence[bytes]) -> Steps | None:
         """Finds the reachable states from the left, and then the one accepting run from the right."""
-        next_sets, arpreferred = self._reachable_sets
+        next_sets, arrivals = self._reachable_sets
         lengths, symbols = symbols_of(texts)
         groups = np.array(self.automaton.groups)[symbols]
         ends = np.cumsum(lengths) - 1
@@ -124,7 +124,7 @@ class ForwardTransducer(Transducer):
         chosen = []
         state = -1
         for reachable, group in zip(sets[::-1].tolist(), groups[::-1].tolist(), strict=True):
-            number = arpreferred.get((reachable, group, state if group else -1))
+            number = arrivals.get((reachable, group, state if group else -1))
             if number is None:
                 return None
             chosen.append(number)

@@ -46,7 +46,7 @@ class _Dialect(NamedTuple):
 
 
 def time_in_dialect(form: str, name: str) -> ForwardTransducer:
-    """As `parsing.time`. It reads no time that the library does not, but misses a few such as `today`."""
+    """As `parsing.time`. It misses a few times that the library reads, such as `today`."""
     if name not in _DIALECTS:
         raise Unsupported(f"The dialect of `read_time` must be one of {', '.join(_DIALECTS)}.")
     tokens = re.findall(r"%.?|.", form, re.DOTALL)
@@ -121,8 +121,7 @@ def _pandas_dialect(form: str, letters: str) -> _Dialect:
     directives = dialect.directives
     leap_second = _two_digits(range(60, 62), lambda second: m.add(MICROSECONDS, second * 10**6))
     directives["S"] = m.either(leap_second, directives["S"])
-    zero_nanoseconds = m.repeat(m.literal("0"), 0, 3)
-    directives["f"] = m.sequence(directives["f"], zero_nanoseconds, _NUMBER_ENDS)
+    directives["f"] = m.sequence(directives["f"], _NUMBER_ENDS)
     return dialect
 
 

@@ -1,0 +1,43 @@
+"""A time that only pandas reads stops no job with a right figure, and both parties hear of it."""
+
+from pathlib import Path
+
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.methods.shown.notebooks import make
+from tests.parties.conftest import party
+from zkp_nb.methods.review.reviewing import review_method
+
+SCRIPT = """\
+import pandas as pd
+days = pd.to_datetime(pd.read_csv("days.csv").day, format="%d/%m/%Y", errors="coerce")
+pd.DataFrame({"first": [days.min().year]}).to_csv("first.csv", index=False)
+"""
+DAYS = "day\n05/03/2020\n06/03/2021\n"
+
+
+@pytest.mark.slow("workflows")
+def test_a_written_table_is_confirmed_with_a_warning(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("first.py").write_text(SCRIPT)
+    Path("days.csv").write_text(DAYS)
+    with party("author"):
+        key = zkp.create_key("days@example.org")
+        agreement = zkp.agree("first.py", by="Union", custodians=key, check=False)
+        Path("days.csv").write_text(DAYS + "today\n")
+        with pytest.warns(UserWarning, match="`first` may differ"):
+            handover = zkp.make_handover("days.csv", agreement)
+        result = zkp.prove_result(handover)
+        assert zkp.check_result(result, agreement).status == "confirmed"
+    assert int(result.tables["first"].values[0][0]) == 2020
+    assert any("`first` may differ" in warning for warning in result.disclosed.warnings)
+
+
+def test_only_the_shown_result_that_parses_it_is_left_out(tmp_path):
+    dummy = pd.DataFrame({"day": ["05/03/2020", "unknown"] * 10})
+    count = "pd.to_datetime(df.day, format='%d/%m/%Y', errors='coerce').count()"
+    method = make(tmp_path, count, "len(df)", dummy=dummy).method
+    review = review_method(method, {"staff": dummy.replace("unknown", "today")})
+    assert [(finding.kind, finding.result) for finding in review.findings] == [("condition", "cell_2")]
