@@ -261,8 +261,8 @@ class Method(Document):
 
     @model_validator(mode="after")
     def _check(self, info: ValidationInfo) -> Self:
+        self._check_size(is_from_json=info.mode == "json")  # First, since the other checks walk the plans.
         self._check_later_fields()
-        self._check_size(is_from_json=info.mode == "json")
         self._check_names()
         self._check_rule()
         self._check_handover_terms()
