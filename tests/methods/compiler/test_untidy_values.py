@@ -203,6 +203,13 @@ def test_an_empty_column_is_tried_on_late_rows_if_a_filter_needs_them(job):
     assert outcome(job, method.outputs["out"], dummy.assign(team=None)) == "refused"
 
 
+def test_a_table_without_dummy_rows_only_notes_that_it_may_gain_some(job):
+    made = job.make("gaps = df.select_dtypes('number').isna().sum(); out = gaps[gaps > 0]", DUMMY.dropna())
+    assert any("`team` is wholly empty" in line for line in made.report)
+    real = DUMMY.dropna().head(2).assign(pay=[1, None], team=None)
+    assert {*evaluate(made.method.outputs["out"], {"staff": real}).iloc[0]} == {"pay", 1}
+
+
 def test_many_text_columns_are_tried_together(job):
     dummy = DUMMY.assign(**{f"note{number}": "x" for number in range(26)})
     method = job.make(STRIPPED + "out = df.dropna(how='all').groupby('sex').pay.sum()", dummy).method

@@ -78,7 +78,7 @@ class EmptyColumns:
         return {path: [*self._guards_of(path)] for path in self._plans}
 
     def _harmless_among(self, path: Path, names: list[str], *, may_grow: bool) -> list[str]:
-        """Halves the columns until those that change a figure are alone."""
+        """The columns that no trial shows to change a figure. The others are found by halving."""
         harmless = []
         groups = [(names, True)]
         for group, must_try in groups:
@@ -119,11 +119,11 @@ class EmptyColumns:
                 rows, expected = map(Counter, self._files.rows_if_empty([plan, narrowed], emptied, limit))
             except ZkpError:
                 return None
-            if any(any(row) for row in rows):
-                is_kept = rows <= expected if may_grow else rows == expected
-                return not is_kept
-            if rows != expected:
+            is_kept = rows <= expected if may_grow else rows == expected
+            if not is_kept:
                 return True
+            if any(any(row) for row in rows):
+                return False
         return None
 
     def _guards_of(self, path: Path) -> Iterator[op.Plan]:
