@@ -1,5 +1,6 @@
 """A time that only pandas reads stops no job with a right figure, and both parties hear of it."""
 
+import warnings
 from pathlib import Path
 
 import pandas as pd
@@ -19,7 +20,7 @@ DAYS = "day\n05/03/2020\n06/03/2021\n"
 
 
 @pytest.mark.slow("workflows")
-def test_a_written_table_is_confirmed_with_a_warning(tmp_path, monkeypatch):
+def test_a_written_table_is_confirmed_with_a_warning(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     Path("first.py").write_text(SCRIPT)
     Path("days.csv").write_text(DAYS)
@@ -27,8 +28,9 @@ def test_a_written_table_is_confirmed_with_a_warning(tmp_path, monkeypatch):
         key = zkp.create_key("days@example.org")
         agreement = zkp.agree("first.py", by="Union", custodians=key, check=False)
         Path("days.csv").write_text(DAYS + "today\n")
-        with pytest.warns(UserWarning, match="`first` may differ"):
+        with warnings.catch_warnings(action="error", category=UserWarning):
             handover = zkp.make_handover("days.csv", agreement)
+        assert "`first` may differ" in capsys.readouterr().err
         result = zkp.prove_result(handover)
         assert zkp.check_result(result, agreement).status == "confirmed"
     assert int(result.tables["first"].values[0][0]) == 2020

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final, Literal, overload
-from warnings import warn
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
@@ -46,6 +46,7 @@ from zkp_nb.proving.project.signed_files import default_name
 from zkp_nb.table.files import data_file
 from zkp_nb.util.connection import current_connection
 from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.util.text import printable
 
 CONFIDENTIAL: Final = (
     "This file is CONFIDENTIAL. It holds the whole data files, with every column and sheet, and the secrets of their "
@@ -187,8 +188,9 @@ def make_handover(
     )
     preview = outcome.preview if isinstance(outcome, HandoverFile) else outcome
     # Unlike the other notes, these must reach a program that prints none.
+    # `warnings.warn` would stop it under `-W error`.
     for doubt in preview._doubts if preview else ():
-        warn(doubt, stacklevel=2)
+        print(printable(f"Warning: {doubt}"), file=sys.stderr)
     return outcome
 
 
