@@ -24,12 +24,11 @@ from zkp_nb.methods.evaluation import (
     result_of,
     unwrap,
 )
+from zkp_nb.methods.library_checks import library_errors
 from zkp_nb.methods.output_files import files_of
 from zkp_nb.methods.output_rules import with_checks
 from zkp_nb.methods.published import published_rows
-from zkp_nb.methods.shown.bin_edges import bin_errors
 from zkp_nb.methods.sources import MethodSources
-from zkp_nb.methods.unread_times import time_errors
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.small_cells import support_plan, warnings_about
 from zkp_nb.proving.project.output_rules import check_overlaps
@@ -79,13 +78,13 @@ def commit_outputs(
     supports = {} if is_reviewed else _support_plans(plans, tables)
     results = _evaluate(plans, supports.values(), tables, progress)
     guards = _guards_across_outputs(method, plans, tables)
-    errors = {} if is_reviewed else bin_errors(method, plans, tables) | time_errors(plans, tables)
+    errors = {} if is_reviewed else library_errors(method, plans, tables)
     outputs = {}
     for name, plan in plans.items():
         result = _unless_failed(results[plan], method, name)
         error = errors.get(name)
         if error and not isinstance(error, DoubtfulOutput):
-            _unless_failed(error, method, name)
+            raise unmet_condition_error(name, error.describe(method.outputs[name]))
         table = steps[name].commit_result(plan, result.table)
         own_guards = guards if name == guarded_output(method) else []
         checked = with_checks(plan, method.rule, own_guards, tables)

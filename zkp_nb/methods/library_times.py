@@ -12,12 +12,12 @@ from typing import Final, TypeAlias
 
 import pandas as pd
 
+from zkp_nb.circuits.plans.values import EPOCH
 from zkp_nb.util.lazy_polars import pl
 
 Times: TypeAlias = dict[str, int]
 """The microseconds since `EPOCH` that a library reads, by string."""
 
-EPOCH: Final = datetime(1970, 1, 1)
 _DUCKDB_KEYWORDS: Final = {"epoch": 0, "infinity": 2**63, "-infinity": -(2**63)}
 _UNPADDED: Final = {"%k": "%H", "%l": "%I"}
 

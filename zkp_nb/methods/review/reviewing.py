@@ -21,6 +21,7 @@ from zkp_nb.methods.evaluation import (
     read_plans,
     result_of,
 )
+from zkp_nb.methods.library_checks import library_errors
 from zkp_nb.methods.review.differences import close_pairs
 from zkp_nb.methods.review.figures import Figures, SmallFigure, trace_figures
 from zkp_nb.methods.review.findings import (
@@ -33,9 +34,7 @@ from zkp_nb.methods.review.findings import (
 from zkp_nb.methods.review.people import People, find_people
 from zkp_nb.methods.review.steps import Tracer
 from zkp_nb.methods.review.witness import TracedLowering
-from zkp_nb.methods.shown.bin_edges import bin_errors
 from zkp_nb.methods.shown.rows import distinct_rows
-from zkp_nb.methods.unread_times import time_errors
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
@@ -127,8 +126,7 @@ class Reviewer:
             else:
                 self.evaluated[name] = reading
         provable = {name: plans[name, ""] for name in self.evaluated}
-        self.errors |= bin_errors(method, provable, tables)
-        self.errors |= time_errors(provable, tables)
+        self.errors |= library_errors(method, provable, tables)
 
     def review(self) -> Review:
         """The findings, in the order of the results."""

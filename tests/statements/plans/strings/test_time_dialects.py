@@ -19,8 +19,7 @@ from zkp_nb.circuits.plans.strings.forward_transducers import ForwardTransducer
 from zkp_nb.formats.plan.expressions import Unsupported, call
 from zkp_nb.frontends.pandas.time_parsers import read_time
 from zkp_nb.methods.evaluation import bind_frames, evaluate_plan
-from zkp_nb.methods.library_times import library_times
-from zkp_nb.methods.unread_times import time_errors
+from zkp_nb.methods.missed_times import time_errors
 from zkp_nb.verification.verifiers import verify_all
 
 EPOCH = datetime(1970, 1, 1)
@@ -38,7 +37,7 @@ SLOW_FORMATS = [
     "%Y-%m-%dT%H:%M:%S.%f",
 ]
 EDITS = ["", "", "", " ", " ", "\t", "\xa0", "0", "1", "3", "6", "-", "+", "t", "\u0663"]
-UNUSUAL = r"[\xa0\u0663]|[-+]\d|60|\.(\d{7}|$)|\d\D$"
+UNUSUAL = r"[\xa0\u0663]|\+\d|60|\.(\d{7}|$)|\d\D$"
 
 
 def untidy_texts(form, count):
@@ -50,6 +49,11 @@ def untidy_texts(form, count):
             place = chance.randrange(len(text) + 1)
             text = text[:place] + chance.choice(EDITS) + text[place + chance.randrange(3) :]
         yield text
+
+
+def is_unusual(text, form):
+    has_minus_sign = text.count("-") > form.count("-")
+    return has_minus_sign or re.search(UNUSUAL, text)
 
 
 def by_python(text, form):
@@ -91,9 +95,11 @@ def test_untidy_times_are_those_of_the_library(library, form):
         found = {text: None if abs(time or 0) * 1000 >= 2**63 else time for text, time in found.items()}
     expected = dict(zip(texts, microseconds_by(library, texts, form), strict=True))
     missed = [text for text in found if found[text] != expected[text]]
-    assert all(found[text] is None and re.search(UNUSUAL, text) for text in missed), missed
+    assert all(found[text] is None and is_unusual(text, form) for text in missed), missed
     assert len(missed) < 100
-    assert library_times(missed, own_form, dialect) == {text: expected[text] for text in missed}
+    for text in missed[:3]:
+        tables = bind_frames({"t": pd.DataFrame({"s": [text]})})
+        assert "treats as missing" in time_errors({"out": select(T, time=time)}, tables)["out"].what
 
 
 def day_in(dialect):

@@ -1,4 +1,4 @@
-"""Finds the outputs that treat a string as a missing time although the script's library reads it, such as `today`.
+"""Finds the outputs that miss a time: they read a string such as `today` as null, but the script's library does not.
 
 The library gets each string for which `read_time` gives null. An output that changes with the library's times is
 wrong. Any other is only doubtful, since a plan cannot hold every time and `today` depends on the day.
@@ -13,6 +13,7 @@ from datetime import timedelta
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.plans.values import EPOCH
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
@@ -31,7 +32,7 @@ from zkp_nb.formats.plan.expressions import (
 from zkp_nb.frontends.symbolic import literal
 from zkp_nb.methods.doubtful import DoubtfulOutput
 from zkp_nb.methods.evaluation import ConditionFailed, Tables, evaluate_plans, unwrap
-from zkp_nb.methods.library_times import EPOCH, Times, library_times
+from zkp_nb.methods.library_times import Times, library_times
 from zkp_nb.methods.shown.rows import distinct_rows
 
 _MAX_TRIED_STRINGS: Final = 16
