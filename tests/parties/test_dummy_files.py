@@ -63,13 +63,13 @@ def test_the_same_reader_gives_the_same_types_and_no_rare_value(file, kind, opti
 
 def test_a_value_on_many_rows_of_one_person_is_no_category():
     months = pd.DataFrame({"month": [f"2026-{month:02}" for month in range(1, 13)]})
-    STAFF[:20][["name", "team", "pay"]].rename(columns={"name": "wer"}).merge(months, how="cross").to_csv(
-        "pay.csv", index=False
-    )
+    # Few enough salaries to pass as categories, in a range wide enough that none is drawn by chance.
+    staff = STAFF[:24][["name", "team", "pay"]].rename(columns={"name": "wer"})
+    staff.merge(months, how="cross").to_csv("pay.csv", index=False)
     assert "`wer`" in str(zkp.make_dummy_files("pay.csv")).partition("Assumed")[2]
     dummy = pd.read_csv("dummy/pay.csv")
     assert "Secret" not in dummy.to_csv()
-    assert {*dummy.pay}.isdisjoint(STAFF.pay[:20])
+    assert {*dummy.pay}.isdisjoint(staff.pay)
     assert {*dummy.month} == {*months.month}
     assert not dummy.duplicated(["wer", "month"]).any()
     assert (dummy.groupby("wer").team.nunique() == 1).all()
