@@ -187,6 +187,20 @@ def test_faults_of_the_log_are_named(sales):
         read_file(sales)
 
 
+@pytest.mark.parametrize("has_checkpoint", [False, True])
+@pytest.mark.parametrize("missing", [[3], [4, 5], [4, 6]])
+def test_a_gap_is_named_by_its_first_version(sales, has_checkpoint, missing):
+    if has_checkpoint:
+        DeltaTable(sales).create_checkpoint()
+    for start in range(30, 35):
+        write_deltalake(sales, rows(start, start + 1), mode="append")
+    for version in missing:
+        (sales / f"_delta_log/{version:020}.json").unlink()
+    with pytest.raises(TableError, match=rf"gap in its log at version {missing[0]}\.") as refusal:
+        read_file(sales)
+    assert str(sales.parent) not in str(refusal.value)
+
+
 def test_a_table_whose_catalog_holds_commits_is_refused(sales):
     (metadata,) = (action for action in delta_actions(sales, 0) if "metaData" in action)
     metadata["metaData"]["configuration"] = {"delta.enableInCommitTimestamps": "true"}

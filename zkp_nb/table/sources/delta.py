@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
+from itertools import pairwise
 from pathlib import Path
 from typing import Any, Final
 from urllib.parse import quote, unquote, urlsplit
@@ -32,9 +33,10 @@ _READER_FEATURES: Final = {
 # deltalake refuses these while it loads the log. The rest of its messages may hold addresses.
 _LOG_FAULTS: Final = (
     (r"Feature '([\w-]+)'", r"the reader feature \1"),
-    (r"(?i)catalog.managed table", "the reader feature catalogManaged"),
+    (r"(?i)catalog.managed (?:table|snapshot)", "the reader feature catalogManaged"),
     (r"minimum reader version (\d+)", r"version \1 of the reader protocol"),
     (r"version (\d+) is missing", r"a gap in its log at version \1"),
+    (r"/0*(\d+)\.json: Unable to reconstruct state", r"a gap in its log at version \1"),
 )
 
 
@@ -48,9 +50,8 @@ def list_delta(file: DataFile, store: Store) -> Listing:
     try:
         table = _loaded(file, store)
     except DeltaError as error:
-        for pattern, cause in _LOG_FAULTS:
-            if match := re.search(pattern, str(error)):
-                raise _unreadable(file, match.expand(cause)) from None
+        if fault := _log_fault(str(error)):
+            raise _unreadable(file, fault) from None
         raise
     _check_features(file, table)
     schema, root = pa.schema(table.schema().to_arrow()), table.table_uri.rstrip("/") + "/"
@@ -92,6 +93,19 @@ def list_delta(file: DataFile, store: Store) -> Listing:
         files.append(StoredFile(open_file, path, size, identity, projection=projection, deleted=positions))
     version = TableVersion(format="delta", id=str(table.version()))
     return Listing(files_with_rows(file.name, files), schema, store.location, version)
+
+
+def _log_fault(message: str) -> str | None:
+    """The fault that a message of deltalake reports, if it is a known one. The wording depends on the release."""
+    for pattern, cause in _LOG_FAULTS:
+        if match := re.search(pattern, message):
+            return match.expand(cause)
+    if match := re.search(r"Versions \((\d+(?:,\d+)*)\) are not contiguous", message):
+        versions = map(int, match[1].split(","))
+        for version, following in pairwise(versions):
+            if following > version + 1:
+                return f"a gap in its log at version {version + 1}"
+    return None
 
 
 def _check_path(file: DataFile, store: Store) -> None:
