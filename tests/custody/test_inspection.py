@@ -191,6 +191,12 @@ def test_bad_cells_of_other_types():
     assert inspect_text(dates, family="time", parse_dates=["pay"]) == {"bad": [3]}
 
 
+def test_the_fix_for_a_title_keeps_the_rows_that_the_script_skips():
+    with pytest.raises(ZkpError, match="until it is in row 2"):
+        inspect_text(f"Staff\nApril\nDraft\n{CLEAN}", skiprows=1)
+    assert inspect_text(f"Staff\n{CLEAN}", skiprows=1) == {}
+
+
 def test_a_missing_column_comes_with_its_cause():
     for text, cause in [
         (f"Staff\n\n{CLEAN}", "header is in row 3"),

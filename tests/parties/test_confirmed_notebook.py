@@ -20,6 +20,7 @@ from zkp_nb.views.author_text import markdown_view
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.page.checking import Confirmations, check_files
 from zkp_nb.views.page.runtime import INCLUDED
+from zkp_nb.views.page.writing import HeldResult, page_html
 from zkp_nb.views.parties import result_bundle
 
 IMITATION = (
@@ -232,3 +233,16 @@ def test_markdown_keeps_its_structure():
     html = to_html(markdown_view("# A\n\n3. *b* `c`\n\n|d|\n|-:|\n|e|"))
     assert '<h1>A</h1> <ol start="3"> <li><em>b</em> <code>c</code></li> </ol> <table>' in html
     assert "deep" in to_html(markdown_view("*" * 3000 + "deep" + "*" * 3000))
+
+
+def test_a_page_in_place_of_its_result_names_the_button_that_saves_it(proven, tmp_path):
+    agreement_id = proven.method.agreement_id
+    content = Path(proven).read_bytes()
+    held = HeldResult(name="pay.result", content=content, title="Pay", agreement_id=agreement_id, preview="")
+    html = page_html(result=held)
+    page = tmp_path / "pay.result.html"
+    page.write_text(html, "utf-8")
+    button = re.search('id="show-form"[^>]*>([^<]+)', html)[1]
+    for method in (None, agreement_id, proven.method):
+        with pytest.raises(zkp.ZkpError, match=f"not the result file.*{button}"):
+            zkp.check_result(page, method)

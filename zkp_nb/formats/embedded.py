@@ -11,7 +11,7 @@ from os import PathLike
 from pathlib import Path
 from typing import Final
 
-from zkp_nb.errors import ReceiptError
+from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES
 from zkp_nb.util.files import beginning
 
@@ -68,11 +68,22 @@ def embedded_receipts(path: str | PathLike[str]) -> list[tuple[str, bytes]]:
             file.seek(start)
             receipts.append((name, _decode_or_empty(file.read(min(end - start, 2 * MAX_RECEIPT_BYTES)))))
     if not receipts:
+        refuse_result_page(path)
         raise ReceiptError(
             f"There are no receipts in {path}.",
             todo="Ask for the HTML file as zkp-nb wrote it, or for the .zkp files.",
         )
     return receipts
+
+
+def refuse_result_page(path: str | PathLike[str], error: type[ZkpError] = ReceiptError) -> None:
+    """Raises `error` for the page of a published result, which a reader may mistake for the result file."""
+    if is_html(path) and _attribute(path, b"data-result") is not None:
+        raise error(
+            f"{path} is a page that contains a result, not the result file.",
+            todo='Open it in a browser, and click "Enter your own id, or save the result file". '
+            "Save that file and check it.",
+        )
 
 
 def embedded_method(path: str | PathLike[str]) -> bytes | None:

@@ -22,7 +22,7 @@ from zkp_nb.formats.bundles import (
     bundle_kind,
     open_bundle,
 )
-from zkp_nb.formats.embedded import embedded_method, is_html
+from zkp_nb.formats.embedded import embedded_method, is_html, refuse_result_page
 from zkp_nb.formats.handovers import METHOD_ID
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.methods.files import with_default_files
@@ -199,6 +199,8 @@ def _audit_files(paths: Sequence[Path], policy: AuditPolicy, given_id: str, veri
                 "The method that came with the result cannot be used.", why=str(error)
             ) from None
         if given_id and not enclosed:
+            for path in paths:
+                refuse_result_page(path, MethodError)
             raise MethodError(
                 "No method came with the result, so an id is not enough.",
                 todo="Add the method file to the result's folder. With the id, it may come from anyone.",

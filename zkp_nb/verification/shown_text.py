@@ -151,7 +151,7 @@ def _unbracketed(text: str) -> str:
 def notebook_lines(shown: ShownNotebook, verdict: str) -> Iterator[str]:
     """Yields the results for a terminal, without the Markdown and the code."""
     yield 'In a line that starts with ">", only the «figures» are proven. The rest is the author\'s text.'
-    yield "A figure means only what the method defines, which zkp method show prints."
+    yield "A figure means only what the method defines. zkp check --report FILE writes the definitions."
     yield ""
     for passage in shown.passages():
         lines = [*passage_lines(passage, verdict, with_name=True)]

@@ -176,7 +176,7 @@ def layout_causes(part: LocatedFile) -> Iterator[tuple[str, str]]:
     if raw.grid.above > expected and not part.options.get("comment comment_prefix"):
         yield (
             f"The header is in row {raw.grid.above + 1}, but the method expects it in row {expected + 1}.",
-            "Delete the title rows above the header.",
+            f"Delete rows above the header until it is in row {expected + 1}.",
         )
     agreed = part.options.delimiter or ("\t" if part.options.reader.endswith("table") else ",")
     if raw.grid.delimiter not in ("", agreed):
