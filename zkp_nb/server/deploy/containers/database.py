@@ -100,7 +100,15 @@ def start(container: Container) -> Start:
 
     # PGPASSWORD is for the backups. It would override the password with which a standby replicates.
     command = ["env", "-u", "PGPASSWORD", "patroni", patroni_file]
+    # After a crash, Patroni tries only once to archive leftover WAL, with a script that the scheduler writes.
+    command = _delay_until_exists(Path(f"{pgbackrest}.archive"), command)
     return Start([command, backups, exporter], backup_environment(container), set_password)
+
+
+def _delay_until_exists(file: Path, command: list[str]) -> list[str]:
+    """Returns a command that waits for `file` and then becomes `command`, so that signals reach it."""
+    script = 'until [ -e "$1" ]; do sleep 0.2; done; shift; exec "$@"'
+    return ["sh", "-c", script, "sh", str(file), *command]
 
 
 def _set_password(container: Container, sockets: str, port: int) -> bool:

@@ -1,0 +1,41 @@
+"""The order in which a database container starts its processes."""
+
+import os
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.containers.test_manifests import COMPOSE, SECRETS, container_of
+from zkp_nb.server.backups.archiving import write_script
+from zkp_nb.server.deploy.containers import database
+
+pytestmark = [
+    pytest.mark.skipif(sys.platform != "linux", reason="the containers run on Linux"),
+    pytest.mark.slow("server"),
+]
+
+
+def test_patroni_starts_only_when_its_archive_script_exists(tmp_path):
+    environment = COMPOSE["postgres-primary"]["environment"]
+    variables = {name: value for name, value in environment.items() if value and "$" not in value}
+    container = container_of(tmp_path, "compose", "postgres", variables | SECRETS)
+    patroni, scheduler, _ = database.start(container).commands
+    config = Path(scheduler[scheduler.index("--pgbackrest-config") + 1])
+    parameters = yaml.safe_load(Path(patroni[-1]).read_text())["postgresql"]["parameters"]
+    script = Path(shlex.split(parameters["archive_command"])[1])
+
+    path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
+    with subprocess.Popen([*patroni, "--version"], env={"PATH": path}, stdout=subprocess.PIPE) as process:
+        try:
+            with pytest.raises(subprocess.TimeoutExpired):
+                process.wait(5)
+            write_script(config, [])
+            assert script.exists()
+            printed, _ = process.communicate(timeout=120)
+        finally:
+            process.kill()
+    assert printed.startswith(b"patroni ")
