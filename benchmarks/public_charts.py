@@ -12,11 +12,11 @@ import argparse
 from collections import Counter
 from pathlib import Path
 
-from zkp_nb.methods.assembling import ScriptRefused
-from zkp_nb.methods.compiler import compile_script
-from zkp_nb.methods.script import Script, ShownOptions
-from zkp_nb.methods.shown.making import ShownMaker
-from zkp_nb.methods.shown.selection import ShownSelection
+from zkp_nb.compiler import compile_script
+from zkp_nb.compiler.source.script import Script, ShownOptions
+from zkp_nb.methods.assembly.assembling import ScriptRefused
+from zkp_nb.methods.assembly.selection import ShownSelection
+from zkp_nb.methods.making.shown import ShownMaker
 from zkp_nb.util.shared_work import sharing_work
 
 

@@ -17,11 +17,11 @@ from importlib.resources import files
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.sharing import to_shared
-from zkp_nb.methods.assembling import assemble_method
-from zkp_nb.methods.making import compilation_of, problem_lines
-from zkp_nb.methods.script import Script
+from zkp_nb.methods.assembly.assembling import assemble_method
+from zkp_nb.methods.making.pipeline import compilation_of, problem_lines
 from zkp_nb.verification.standard.binding import edition_path
 from zkp_nb.verification.standard.catalogue import STANDARDS, Standard
 

@@ -105,7 +105,7 @@ MOVED: Final = {
     "circuits.partitions.repeats": "circuits.partitions.exchanged_facts",
     "notebook.views": "views",
     "notebook.page": "views.page",
-    "methods.checking.evaluation": "methods.evaluation",
+    "methods.checking.evaluation": "proving.evaluation.plans",
     "notebook.custody": "parties.custody.api",
     "table.inspection": "parties.custody.files",
     "proving.project.handover": "parties.custody.handover",
@@ -117,6 +117,12 @@ MOVED: Final = {
     "methods.preflight": "parties.custody.preflight",
     "methods.preview": "parties.custody.preview",
     "methods.violations": "parties.custody.violations",
+    "methods.checking.report": "methods.checks.report",
+    "methods.checking": "methods.checks.self_check",
+    "methods.compilation": "compiler.compilation",
+    "methods.compiler": "compiler",
+    "methods.publishing": "methods.proving.publishing",
+    "methods.script": "compiler.source.script",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

@@ -27,7 +27,7 @@ from tests.compatibility.plan_cases import (
 from tests.compatibility.plan_cases_v4 import MANY, _fit
 from tests.statements.plans.building import joined
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.methods.evaluation import evaluate_plan
+from zkp_nb.proving.evaluation.plans import evaluate_plan
 from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.shared import PlanResult, evaluate_shared

@@ -13,7 +13,7 @@ from tests.compatibility import fixtures
 from tests.compatibility.method_pins import drawn_charts, pin_of, published_in, shown_texts
 from zkp_nb import Method
 from zkp_nb.formats.methods.charts import Chart, Mark, Role, Scale
-from zkp_nb.methods.evaluation import evaluate
+from zkp_nb.proving.evaluation.plans import evaluate
 
 FILES = fixtures.archived(Path(__file__).with_name("methods") / "v4.tar.xz")
 PINS = json.loads(FILES["pins.json"])

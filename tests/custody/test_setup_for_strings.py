@@ -1,8 +1,8 @@
 import pandas as pd
 
 from tests.compatibility.plan_cases import T, select
-from zkp_nb.methods.evaluation import bind_frames, evaluate_plan
 from zkp_nb.proving.bound_table import uncommitted
+from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan
 from zkp_nb.proving.statements.plans.settings import strict_plans
 from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.table import from_frame

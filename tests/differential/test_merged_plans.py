@@ -8,7 +8,7 @@ from tests.differential.choices import TYPES
 from tests.differential.generator import Generator
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.methods.evaluation import bind_frames, evaluate_plan, read_plans, result_of
+from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, read_plans, result_of
 from zkp_nb.proving.planner.rewriting import pruned
 from zkp_nb.proving.planner.templates import whole_plan
 

@@ -12,7 +12,7 @@ from zkp_nb.frontends.pandas.merging import concat
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.relations.correlation import bind, lateral, parameters_in
 from zkp_nb.frontends.symbolic import CONTEXT, Context, Source, literal
-from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate_plan
+from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate_plan
 from zkp_nb.proving.planner.templates import canonical_plan, whole_plan
 
 STAFF = pd.DataFrame(

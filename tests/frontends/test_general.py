@@ -12,7 +12,7 @@ from tests.frontends.general import General
 from tests.frontends.pandas_cases import FRAMES
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.symbolic import Context
-from zkp_nb.methods.evaluation import ConditionFailed, evaluate
+from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
 
 nan = np.nan
 DUMMY = {

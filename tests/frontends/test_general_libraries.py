@@ -7,7 +7,7 @@ import pytest
 
 from tests.frontends.general import General
 from zkp_nb.errors import StatementError
-from zkp_nb.methods.evaluation import ConditionFailed, evaluate
+from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
 
 PREAMBLE = """
 import polars as pl, polars.selectors as cs, duckdb, statsmodels.api as sm

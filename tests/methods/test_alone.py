@@ -13,9 +13,9 @@ from tests.custody.conftest import sign
 from tests.methods.conftest import staff_table
 from tests.methods.running import LENIENT, zkp_in
 from zkp_nb.circuits.plans import circuit
+from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.document import Method, MethodSource
-from zkp_nb.methods.making import ScriptRefused, make_method
-from zkp_nb.methods.script import Script
+from zkp_nb.methods.making.pipeline import ScriptRefused, make_method
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts import run
 
@@ -201,7 +201,7 @@ def test_constraints_are_counted_without_the_check(monkeypatch):
 def test_a_run_fails_if_its_audit_would(monkeypatch):
     method = agree(TOTALS)
     monkeypatch.setattr(
-        "zkp_nb.methods.publishing.write_output_file",
+        "zkp_nb.methods.proving.publishing.write_output_file",
         lambda *_, **__: OUT.write_text("sex,pay\nF,1\nM,1\n"),
     )
     done = attempt(method, "job.py")

@@ -5,10 +5,10 @@ from pathlib import Path
 import pandas as pd
 
 import zkp_nb as zkp
-from zkp_nb.methods.checking.rehearsal import _claim_of
-from zkp_nb.methods.evaluation import bind_frames
-from zkp_nb.methods.review.reviewing import reviewer_of
-from zkp_nb.methods.sizing.evaluated import proof_sizes
+from zkp_nb.methods.checks.rehearsal import _claim_of
+from zkp_nb.methods.checks.review.reviewing import reviewer_of
+from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
+from zkp_nb.proving.evaluation.plans import bind_frames
 from zkp_nb.proving.project.outputs import fit_plan
 from zkp_nb.proving.statements.plans.settings import strict_plans
 

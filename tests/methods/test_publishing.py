@@ -21,7 +21,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.published import MAX_CELLS, PublishedValues
 from zkp_nb.integrations import ci
 from zkp_nb.ledger.keys import create_key
-from zkp_nb.methods.published import published_rows
+from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.code import WholeCode
 from zkp_nb.notebook.publishing.tables import WrittenTable

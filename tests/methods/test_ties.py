@@ -13,7 +13,7 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.expressions import rewrite
 from zkp_nb.formats.plan.tie_breaks import with_tie_breaks, without_tie_breaks
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.methods.evaluation import evaluate
+from zkp_nb.proving.evaluation.plans import evaluate
 from zkp_nb.proving.planner.templates import whole_plan
 
 STAFF = pd.DataFrame({"team": [*"dcbaadcba"], "pay": [5, 7, 7, 1, 2, 3, 3, 4, 7]})

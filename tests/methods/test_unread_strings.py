@@ -6,7 +6,7 @@ import pytest
 from tests.statements.plans.building import K, M, S, T, X, grouped, measure, number, select, string, where
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import call, distinct_nodes
-from zkp_nb.methods.evaluation import bind_frames, evaluate_plan
+from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan
 from zkp_nb.proving.planner.null_tests import without_unread_strings
 
 TRIMMED = call("trim", S, string(" "))

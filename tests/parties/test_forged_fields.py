@@ -13,7 +13,8 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.formats.bundles import MANIFEST, Manifest
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetRecord, ProofEntry
-from zkp_nb.methods import proving, shared_proofs
+from zkp_nb.methods.proving import outputs as proving
+from zkp_nb.methods.proving import shared_proofs
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project import committing, recorder
 

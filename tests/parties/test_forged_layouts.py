@@ -17,7 +17,7 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.methods import committed_outputs, shared_proofs
+from zkp_nb.methods.proving import committed_outputs, shared_proofs
 from zkp_nb.parties import result as analyst
 from zkp_nb.proving.project import outputs
 from zkp_nb.proving.project.outputs import OutputStep

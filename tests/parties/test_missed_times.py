@@ -9,7 +9,7 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.shown.notebooks import make
 from tests.parties.conftest import party
-from zkp_nb.methods.review.reviewing import review_method
+from zkp_nb.methods.checks.review.reviewing import review_method
 
 SCRIPT = """\
 import pandas as pd

@@ -14,7 +14,7 @@ from tests.parties.conftest import members_of, party
 from zkp_nb.cli import run
 from zkp_nb.errors import ProofRejected, ProvingInterrupted
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.methods import shared_proofs
+from zkp_nb.methods.proving import shared_proofs
 from zkp_nb.proving.statements.plans import shared
 from zkp_nb.server.node import verify_with_catalogue
 from zkp_nb.verification.entries import verify_entry

@@ -25,11 +25,11 @@ def check(path: Path, script: str, arguments: Sequence[str], module: bool, quiet
     Its tables go to a scratch folder. A difference shows cells of the dummy data. Options go before METHOD.
     """
     # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
+    from zkp_nb.compiler.source.script import Script, ShownOptions
     from zkp_nb.formats.methods.document import Method
-    from zkp_nb.methods.checking import check_method
-    from zkp_nb.methods.making import compilation_of
-    from zkp_nb.methods.public_files import with_public_files_of
-    from zkp_nb.methods.script import Script, ShownOptions
+    from zkp_nb.methods.assembly.public_files import with_public_files_of
+    from zkp_nb.methods.checks.self_check import check_method
+    from zkp_nb.methods.making.pipeline import compilation_of
     from zkp_nb.progress import progress_bar
 
     method, job = Method.read(path), Script(script, Path.cwd(), tuple(arguments), module)

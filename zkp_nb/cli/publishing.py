@@ -62,7 +62,7 @@ def publish_notebook(
     notebook: Path, options: NotebookOptions, out: Path | None, *, dry_run: bool, quiet: bool
 ) -> None:
     """Shows what becomes public, and then writes the result and its page."""
-    from zkp_nb.methods.script import ShownOptions
+    from zkp_nb.compiler.source.script import ShownOptions
     from zkp_nb.parties.publication.asking import publish_after_asking
     from zkp_nb.parties.publication.preparing import prepare
     from zkp_nb.parties.publication.proposing import propose

@@ -334,7 +334,7 @@ CONTEXT: ContextVar[Context] = ContextVar("translation")
 
 
 def is_version_3() -> bool:
-    """Whether this translation only decides the sources of a method; see `methods.shown.stable_sources`.
+    """Whether this translation only decides the sources of a method; see `methods.making.stable_sources`.
 
     It must accept and refuse the same code as method version 3, so each later operation or refusal asks this.
     """

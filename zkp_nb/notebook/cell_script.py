@@ -12,10 +12,10 @@ from textwrap import dedent
 from types import FunctionType, ModuleType
 from typing import Any, Final
 
+from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.table_calls import OUTPUT_WRITERS
 from zkp_nb.frontends.python.files import statements_of
-from zkp_nb.methods.script import without_magics
 from zkp_nb.notebook.cell_history import Cell, cells_so_far
 from zkp_nb.notebook.shell import variables
 

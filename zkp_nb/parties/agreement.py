@@ -8,15 +8,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import METHOD, bundle_kind, bundle_path, write_bundle
 from zkp_nb.formats.methods.document import SUFFIX, AnyMethod, Method, file_stem, output_name
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.methods.evaluation import Tables
-from zkp_nb.methods.making import make_method
-from zkp_nb.methods.script import ShownOptions
-from zkp_nb.methods.sizing.setup import fits_narrow_setup, setup_size, source_capacity
+from zkp_nb.methods.checks.sizing.setup import fits_narrow_setup, setup_size, source_capacity
+from zkp_nb.methods.making.pipeline import make_method
 from zkp_nb.notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.example_page import check_has_example, write_example_page
 from zkp_nb.parties.keyword_advice import advising_keywords, with_keywords
@@ -25,6 +24,7 @@ from zkp_nb.parties.proposals import approved_ledger, unconfirmed_keys_warning, 
 from zkp_nb.parties.register import file_agreement
 from zkp_nb.parties.setups import write_setup
 from zkp_nb.progress import Progress, with_progress_bar
+from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing.policy import PUBLIC
 

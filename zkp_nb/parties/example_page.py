@@ -7,12 +7,12 @@ from os import PathLike
 from pathlib import Path
 from typing import Final
 
+from zkp_nb.compiler.source.script import Script, read_source
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.methods.checking.cells import Cell
-from zkp_nb.methods.evaluation import Tables
-from zkp_nb.methods.example import Excerpt, worked_example
-from zkp_nb.methods.script import Script, read_source
+from zkp_nb.methods.checks.example import Excerpt, worked_example
+from zkp_nb.proving.evaluation.cells import Cell
+from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.util.files import save
 from zkp_nb.views.markup import Content, element, table, to_html
 from zkp_nb.views.method import method_view, sentence_view

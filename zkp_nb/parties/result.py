@@ -23,10 +23,10 @@ from zkp_nb.formats.bundles import (
 )
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.methods.proving import prove_outputs
-from zkp_nb.methods.resuming import FinishedReceipts
-from zkp_nb.methods.shared_proofs import MIN_OUTPUTS
-from zkp_nb.methods.sources import adopted_frames, handed_over_part, save_unread_sources
+from zkp_nb.methods.proving.outputs import prove_outputs
+from zkp_nb.methods.proving.resuming import FinishedReceipts
+from zkp_nb.methods.proving.shared_proofs import MIN_OUTPUTS
+from zkp_nb.methods.proving.sources import adopted_frames, handed_over_part, save_unread_sources
 from zkp_nb.parties.custody.handover import adopt_file
 from zkp_nb.parties.encryption import open_handover
 from zkp_nb.parties.register import file_result, filed_state

@@ -15,15 +15,15 @@ import pandas as pd
 
 from tests.methods.charts.calls import PRELUDE, draw_call, staff
 from tests.methods.shown.notebooks import write_notebook
+from zkp_nb.compiler import compile_script
+from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import ZkpError
-from zkp_nb.methods.checking.method_run import MethodRun
-from zkp_nb.methods.checking.shown import ShownFrames, ShownResults
-from zkp_nb.methods.checking.shown_frames import NotComparable, ShownDifferently
-from zkp_nb.methods.compiler import compile_script
+from zkp_nb.methods.assembly.selection import ShownSelection
+from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
+from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
+from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.making.shown import ShownMaker
 from zkp_nb.methods.running.runs import Request, Worker
-from zkp_nb.methods.script import Script, ShownOptions
-from zkp_nb.methods.shown.making import ShownMaker
-from zkp_nb.methods.shown.selection import ShownSelection
 from zkp_nb.util.shared_work import sharing_work
 
 BATCH = 40

@@ -7,7 +7,7 @@ import vl_convert
 from plotly.offline import get_plotlyjs
 
 from tests.methods.charts.calls import staff
-from zkp_nb.methods.checking.charts.labels import text_of
+from zkp_nb.methods.checks.self_check.charts.labels import text_of
 from zkp_nb.methods.running.drawings.traces import read_traces
 from zkp_nb.methods.running.drawings.vega_lite import read_specification
 

@@ -8,12 +8,12 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.shown.notebooks import make, staff, statuses, write_notebook
-from zkp_nb.methods.checking import check_method
-from zkp_nb.methods.evaluation import bind_frames, evaluate_plan
-from zkp_nb.methods.review.reviewing import review_method
-from zkp_nb.methods.script import Script
-from zkp_nb.methods.shown.bin_edges import bin_errors
+from zkp_nb.compiler.source.script import Script
+from zkp_nb.methods.checks.review.reviewing import review_method
+from zkp_nb.methods.checks.self_check import check_method
+from zkp_nb.methods.evaluation.bin_edges import bin_errors
 from zkp_nb.parties.custody.preflight import Trial
+from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan
 
 TENTHS = staff(132).assign(pay=np.arange(132) % 11 / 10)
 """numpy puts 0.3, 0.6 and 0.7 below their edges."""

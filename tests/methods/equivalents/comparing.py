@@ -10,10 +10,10 @@ import pandas as pd
 import pytest
 
 from tests.frontends.following import Followed
-from zkp_nb.methods.checking.comparison import compare
-from zkp_nb.methods.compiler.passes import compile_script
-from zkp_nb.methods.evaluation import ConditionFailed, evaluate
-from zkp_nb.methods.script import Script
+from zkp_nb.compiler.passes import compile_script
+from zkp_nb.compiler.source.script import Script
+from zkp_nb.methods.evaluation.comparison import compare
+from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
 
 IMPORTS = {
     "sk": "from sklearn import metrics as sk",

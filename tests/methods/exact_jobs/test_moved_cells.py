@@ -15,7 +15,7 @@ from tests.statements.frames import committed
 from tests.statements.plans import forger as forging
 from tests.statements.plans.test_strict import check_only_honest_witness_passes
 from zkp_nb.circuits.plans import output
-from zkp_nb.methods.evaluation import bind_frames, evaluate_plan, instantiate
+from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate
 from zkp_nb.proving.statements.plans.settings import strict_plans
 from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.proving.statements.plans.strict_types import with_strict_types

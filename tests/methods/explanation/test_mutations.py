@@ -11,7 +11,7 @@ from tests.methods.explanation.conftest import SCHEMAS, method_of, query_plan, s
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, Call, Column, Literal, call, distinct_nodes, rewrite
-from zkp_nb.methods.evaluation import ConditionFailed, bind_frames, evaluate_plan
+from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate_plan
 
 STAFF = pd.DataFrame(
     {

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.methods.compiler.conftest import job  # noqa: F401
+from tests.compiler.conftest import job  # noqa: F401
 from zkp_nb.formats.methods.explanation.outline import explain_outputs, sections_of
 
 LABEL = r"\[\w+(?: \{\w+\})*\]"

@@ -8,13 +8,13 @@ import pytest
 from pydantic import ValidationError
 
 from tests.methods.shown.notebooks import cell_texts, make, published_for, staff, statuses, write_notebook
+from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ValuePart
-from zkp_nb.methods.checking import check_method, search
-from zkp_nb.methods.evaluation import ConditionFailed
-from zkp_nb.methods.making import compilation_of, make_method
-from zkp_nb.methods.script import Script, ShownOptions
+from zkp_nb.methods.checks.self_check import check_method, search
+from zkp_nb.methods.making.pipeline import compilation_of, make_method
+from zkp_nb.proving.evaluation.plans import ConditionFailed
 from zkp_nb.verification.output_files.content import file_bytes
 
 REAL = staff(211, seed=2)

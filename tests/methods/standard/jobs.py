@@ -7,7 +7,7 @@ import numpy as np
 import pandas as pd
 
 import zkp_nb as zkp
-from zkp_nb.methods.evaluation import evaluate
+from zkp_nb.proving.evaluation.plans import evaluate
 from zkp_nb.table.recorded.libraries import read_source
 
 UK, EU, NYC = "uk-gender-pay-gap", "eu-pay-transparency", "nyc-bias-audit"

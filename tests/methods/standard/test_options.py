@@ -5,7 +5,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.standard.jobs import EU, NYC, UK, people, results, standard_method
-from zkp_nb.methods.evaluation import ConditionFailed
+from zkp_nb.proving.evaluation.plans import ConditionFailed
 from zkp_nb.verification.standard.recognition import recognise
 
 PAY = {"hourly_pay": None, "ordinary_pay": "Pay", "weekly_hours": "Week"}

@@ -34,8 +34,14 @@ from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, call
-from zkp_nb.methods.evaluation import ConditionFailed, evaluate_plan, evaluate_plans, read_plans, result_of
 from zkp_nb.proving.bound_table import records_of
+from zkp_nb.proving.evaluation.plans import (
+    ConditionFailed,
+    evaluate_plan,
+    evaluate_plans,
+    read_plans,
+    result_of,
+)
 from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.statements.plans.settings import sharing_proofs
 from zkp_nb.proving.statements.plans.shared import PlanResult, evaluate_shared, share_circuits

@@ -20,8 +20,8 @@ from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.errors import ProofRejected, StatementError, StatementFalse
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, call
-from zkp_nb.methods.evaluation import evaluate_plan
 from zkp_nb.proving.bound_table import records_of
+from zkp_nb.proving.evaluation.plans import evaluate_plan
 from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.statements.plans.settings import strict_plans, withholding_choices
 from zkp_nb.proving.statements.plans.statement import evaluated

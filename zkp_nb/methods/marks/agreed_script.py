@@ -8,18 +8,18 @@ from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of
+from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.placeholders import NOTHING_CONFIRMED, is_empty_method, without_placeholders
-from zkp_nb.methods.assembling import ScriptRefused
-from zkp_nb.methods.checking.method_run import MethodRun
-from zkp_nb.methods.checking.shown import ShownResults
-from zkp_nb.methods.checking.trials import Trials
-from zkp_nb.methods.making import compilation_of
+from zkp_nb.methods.assembly.assembling import ScriptRefused
+from zkp_nb.methods.assembly.public_files import with_public_files_of
+from zkp_nb.methods.checks.self_check.shown import ShownResults
+from zkp_nb.methods.checks.self_check.trials import Trials
+from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.making.pipeline import compilation_of
 from zkp_nb.methods.marks.rerun import compare_run, tie_sentence
-from zkp_nb.methods.public_files import with_public_files_of
 from zkp_nb.methods.running.runs import Worker
-from zkp_nb.methods.script import Script, ShownOptions
 from zkp_nb.table.recorded.libraries import frame_in
 from zkp_nb.util.scratch import confidential_folder
 

@@ -14,9 +14,9 @@ from typing import Final, NamedTuple
 
 from pyarrow import parquet
 
-from zkp_nb.methods.marks.document import Document
+from zkp_nb.compiler.source.document import Document
+from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.methods.marks.mark import Mark
-from zkp_nb.methods.script import without_magics
 
 _PACKAGE: Final = "zkp_nb"
 _MAGIC: Final = re.compile(r"^([ \t]*(?:[\w, ]+=[ \t]*)?)%zkp(?:_|[ \t]+|$)(\w*)(.*)")

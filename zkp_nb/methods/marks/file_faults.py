@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from zkp_nb.compiler.compilation import Compilation, CompiledOutput
 from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.methods.document import Method, output_name
-from zkp_nb.methods.assembling import assemble_method
-from zkp_nb.methods.compilation import Compilation, CompiledOutput
+from zkp_nb.methods.assembly.assembling import assemble_method
 from zkp_nb.proving.project.source_files import read_checked_source
 from zkp_nb.table.files import data_file
 

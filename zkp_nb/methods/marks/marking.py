@@ -8,27 +8,27 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from zkp_nb.compiler import compile_script
+from zkp_nb.compiler.compilation import ADD_DUMMY_DATA, Compilation, CompiledResult, Problem
+from zkp_nb.compiler.source.document import Document, read_document
+from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.methods.notebook import Status
-from zkp_nb.methods.assembling import ScriptRefused, method_notes
-from zkp_nb.methods.checking.rehearsal import dummy_tables
-from zkp_nb.methods.compilation import ADD_DUMMY_DATA, Compilation, CompiledResult, Problem
-from zkp_nb.methods.compiler import compile_script
-from zkp_nb.methods.evaluation import Tables
+from zkp_nb.methods.assembly.assembling import ScriptRefused, method_notes
+from zkp_nb.methods.assembly.cells import notebook_of, removed_cells
+from zkp_nb.methods.assembly.public_files import read_public_files, require_public_files_read
+from zkp_nb.methods.assembly.selection import ShownSelection
+from zkp_nb.methods.checks.rehearsal import dummy_tables
+from zkp_nb.methods.checks.review import Review
+from zkp_nb.methods.checks.review.reviewing import Evaluated, reviewer_of
+from zkp_nb.methods.making.shown import ShownMaker
 from zkp_nb.methods.marks.analysis import extract_analysis
-from zkp_nb.methods.marks.document import Document, read_document
 from zkp_nb.methods.marks.file_faults import find_file_faults
 from zkp_nb.methods.marks.mark import Mark, State, tally
 from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_results
-from zkp_nb.methods.public_files import read_public_files, require_public_files_read
-from zkp_nb.methods.review import Review
-from zkp_nb.methods.review.reviewing import Evaluated, reviewer_of
 from zkp_nb.methods.running.runs import Worker
-from zkp_nb.methods.script import Script, ShownOptions
-from zkp_nb.methods.shown.cells import notebook_of, removed_cells
-from zkp_nb.methods.shown.making import ShownMaker
-from zkp_nb.methods.shown.selection import ShownSelection
 from zkp_nb.progress import Progress
+from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
 

@@ -6,21 +6,21 @@ import sys
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from zkp_nb.compiler.compilation import Compilation, CompiledResult
+from zkp_nb.compiler.source.document import Document, Output
+from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.methods.notebook import ShownResult
-from zkp_nb.methods.checking.method_run import MethodRun
-from zkp_nb.methods.checking.shown import ShownResults
-from zkp_nb.methods.compilation import Compilation, CompiledResult
-from zkp_nb.methods.marks.document import Document, Output
+from zkp_nb.methods.checks.review import Review
+from zkp_nb.methods.checks.self_check.shown import ShownResults
+from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_run, run_again, tie_sentence
 from zkp_nb.methods.marks.saved_outputs import SavedOutputs
 from zkp_nb.methods.marks.saved_pictures import OTHER_PICTURE, picture_difference, saved_pictures
-from zkp_nb.methods.published import published_rows
-from zkp_nb.methods.review import Review
 from zkp_nb.methods.running.runs import Worker
-from zkp_nb.methods.script import Script
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.table import from_frame
 from zkp_nb.verification.output_files.shown import showings_of

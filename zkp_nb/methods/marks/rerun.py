@@ -7,17 +7,17 @@ from collections.abc import Iterable, Iterator, Sequence
 from decimal import Decimal, InvalidOperation
 from typing import Final, NamedTuple
 
+from zkp_nb.compiler.source.script import Location, Script, read_source
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
-from zkp_nb.methods.checking.comparison import Mismatch, find_mismatches, with_text_like
-from zkp_nb.methods.checking.method_run import MethodRun
-from zkp_nb.methods.checking.shown import ShownFrames, ShownResults
-from zkp_nb.methods.checking.shown_frames import NotComparable, ShownDifferently
+from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
+from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
+from zkp_nb.methods.evaluation.comparison import Mismatch, find_mismatches, with_text_like
+from zkp_nb.methods.evaluation.method_run import MethodRun
 from zkp_nb.methods.running.runs import Request, Run, Worker
 from zkp_nb.methods.running.shown_records import ShownRequest
-from zkp_nb.methods.running.written import Frame
-from zkp_nb.methods.script import Location, Script, read_source
 from zkp_nb.table import from_frame
+from zkp_nb.table.recorded.libraries import Frame
 
 _TIME_LIMIT: Final = 600
 """Seconds for the plain run."""

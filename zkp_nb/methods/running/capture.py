@@ -22,7 +22,8 @@ from zkp_nb.formats.methods.table_calls import OUTPUT_WRITERS, TABLE_WRITERS
 from zkp_nb.methods.running.reads import ReadCall as ReadCall
 from zkp_nb.methods.running.reads import describe_call, reader_targets, replay, tables_read
 from zkp_nb.methods.running.reports import Reports
-from zkp_nb.methods.running.written import Frame, frame_as_written
+from zkp_nb.methods.running.written import frame_as_written
+from zkp_nb.table.recorded.libraries import Frame
 from zkp_nb.util.lazy_polars import pl
 
 _WRITERS: Final = re.compile("|".join(TABLE_WRITERS))

@@ -17,11 +17,12 @@ from weakref import WeakSet
 
 import pandas as pd
 
+from zkp_nb.compiler.conventions.variables import model_table
+from zkp_nb.compiler.conventions.write_options import FILE_ARGUMENTS
 from zkp_nb.formats.methods.files import FileTable, OutputFile
 from zkp_nb.formats.methods.table_calls import TABLE_FORMATS
-from zkp_nb.methods.running.written import Frame, frame_as_written
-from zkp_nb.methods.variables import model_table
-from zkp_nb.methods.write_options import FILE_ARGUMENTS
+from zkp_nb.methods.running.written import frame_as_written
+from zkp_nb.table.recorded.libraries import Frame
 from zkp_nb.util.lazy_polars import pl
 
 

@@ -13,11 +13,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final, Literal
 
+from zkp_nb.compiler.source.script import Location, Script
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.methods.running.capture import Captured, ReadCall
 from zkp_nb.methods.running.shown_records import ShownRequest, ShownRun
-from zkp_nb.methods.running.written import Frame
-from zkp_nb.methods.script import Location, Script
+from zkp_nb.table.recorded.libraries import Frame
 
 _ENVIRONMENT: Final = {
     "MPLBACKEND": "agg", "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8", "ZKP_NB_SERVER": "",

@@ -22,19 +22,19 @@ from unittest.mock import patch
 
 import pandas as pd
 
+from zkp_nb.compiler.compilation import ShownSite
+from zkp_nb.compiler.conventions.chart_calls import ALTAIR_OUTPUTS, CHART_FUNCTIONS, PLOT_METHODS
+from zkp_nb.compiler.conventions.containers import joined
+from zkp_nb.compiler.conventions.statement_marks import MARKS, mark, mark_statements, on_line
+from zkp_nb.compiler.conventions.summaries import summary_table
+from zkp_nb.compiler.source.script import Location, SourceText, read_source
 from zkp_nb.formats.methods.notebook import Kind
-from zkp_nb.methods.compilation import ShownSite
 from zkp_nb.methods.running.drawings.recorder import DrawingRecorder, altair_drawing
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.running.pictures import PictureRecorder
 from zkp_nb.methods.running.runs import Failure
 from zkp_nb.methods.running.shown_records import TABLE, RealShowing, ShownRequest, ShownRun
 from zkp_nb.methods.running.shown_values import TableTexts, as_data
-from zkp_nb.methods.script import Location, SourceText, read_source
-from zkp_nb.methods.shown.chart_calls import ALTAIR_OUTPUTS, CHART_FUNCTIONS, PLOT_METHODS
-from zkp_nb.methods.shown.containers import joined
-from zkp_nb.methods.shown.marks import MARKS, mark, mark_statements, on_line
-from zkp_nb.methods.shown.summaries import summary_table
 
 _PLOTTING: Final = ("matplotlib", "seaborn", "plotly", "altair", "plotnine", "missingno", "pandas.plotting")
 _MAY_CHANGE: Final = re.compile(r"inplace|\.(append|extend|insert|pop|remove|update|sort|add|fit\w*)\(|:=")

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import pandas as pd
 
-from zkp_nb.methods.compilation import ShownSite
+from zkp_nb.compiler.compilation import ShownSite
+from zkp_nb.compiler.source.script import Location
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.running.pictures import PictureRecorder
-from zkp_nb.methods.script import Location
 
 if TYPE_CHECKING:
     from zkp_nb.methods.running.runs import Failure

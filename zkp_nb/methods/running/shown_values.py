@@ -11,8 +11,8 @@ from unittest.mock import patch
 import numpy as np
 import pandas as pd
 
-from zkp_nb.methods.shown.containers import container_pieces
-from zkp_nb.methods.variables import model_table
+from zkp_nb.compiler.conventions.containers import container_pieces
+from zkp_nb.compiler.conventions.variables import model_table
 
 Data: TypeAlias = "pd.DataFrame | pd.Series[float]"
 

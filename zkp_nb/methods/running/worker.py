@@ -26,6 +26,7 @@ from unittest.mock import patch
 from pandas.errors import IntCastingNaNError, MergeError
 from polars.exceptions import ColumnNotFoundError
 
+from zkp_nb.compiler.source.script import Location, Script, notebook_names, read_source
 from zkp_nb.methods.running.capture import Capture
 from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
 from zkp_nb.methods.running.offline import go_offline
@@ -36,7 +37,6 @@ from zkp_nb.methods.running.showing import only_shows
 from zkp_nb.methods.running.shown_capture import ShownCapture, display
 from zkp_nb.methods.running.shown_records import ShownRun
 from zkp_nb.methods.running.sorting import stable_sorts
-from zkp_nb.methods.script import Location, Script, notebook_names, read_source
 from zkp_nb.util.installed import is_installed
 
 _LIBRARIES: Final = tuple(

@@ -5,15 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import TypeAlias
 
 import pandas as pd
 
-from zkp_nb.methods.write_options import fixed_point, json_arguments
+from zkp_nb.compiler.conventions.write_options import fixed_point, json_arguments
 from zkp_nb.table.frames import as_frame
+from zkp_nb.table.recorded.libraries import Frame
 from zkp_nb.util.lazy_polars import pl
-
-Frame: TypeAlias = "pd.DataFrame | pl.DataFrame"
 
 
 def frame_as_written(writer: str, path: Path, arguments: Mapping[str, object]) -> Frame:

@@ -9,9 +9,9 @@ from collections.abc import Callable, Sequence
 from math import ceil
 from typing import Final
 
+from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import ZkpError
 from zkp_nb.methods.marks.mark import tally
-from zkp_nb.methods.script import ShownOptions
 from zkp_nb.notebook import session
 from zkp_nb.notebook.marks.comm import notebook_path, page
 from zkp_nb.notebook.marks.frames import frame_files

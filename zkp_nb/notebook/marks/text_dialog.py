@@ -7,8 +7,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import ZkpError
-from zkp_nb.methods.script import ShownOptions
 from zkp_nb.notebook import session
 from zkp_nb.notebook.marks.frames import frame_files
 from zkp_nb.notebook.marks.front_end import saved_notebook

@@ -11,12 +11,12 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
+from zkp_nb.compiler.compilation import Compilation
+from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python.translation import Anchor, Code, steps_to
 from zkp_nb.frontends.symbolic import Source
-from zkp_nb.methods.compilation import Compilation
-from zkp_nb.methods.script import Script
 from zkp_nb.notebook.code.literals import RUN_TIME
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.outputs import OutputStep
@@ -24,8 +24,8 @@ from zkp_nb.proving.project.outputs import OutputStep
 
 def compiled_templates(code: Code, variable: str, written: Written, step: OutputStep) -> Iterator[Template]:
     """Yields the template of a variable, if its code compiles and has only public constants."""
-    from zkp_nb.methods.compiler import given_tables  # Most calls need no compiler.
-    from zkp_nb.methods.compiler.passes import compile_on
+    from zkp_nb.compiler.file_access import given_tables  # Most calls need no compiler.
+    from zkp_nb.compiler.passes import compile_on
 
     sources: dict[str, Source] = {}
     lines = [f"from {given_tables.__name__} import given_table as _given_table"]

@@ -14,7 +14,7 @@ import polars as pl
 import pyarrow as pa
 
 from zkp_nb.errors import MethodError, StatementError, TableError
-from zkp_nb.methods.evaluation import evaluate_plan
+from zkp_nb.proving.evaluation.plans import evaluate_plan
 from zkp_nb.proving.project.outputs import OutputStep
 from zkp_nb.table.frames import as_frame
 

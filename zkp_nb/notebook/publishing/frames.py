@@ -14,8 +14,8 @@ from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.published import output_name
 from zkp_nb.formats.receipt import SUFFIX
-from zkp_nb.methods.output_files import files_of
-from zkp_nb.methods.publishing import publish_file
+from zkp_nb.methods.evaluation.output_files import files_of
+from zkp_nb.methods.proving.publishing import publish_file
 from zkp_nb.notebook import session
 from zkp_nb.notebook.publishing.code import WholeCode
 from zkp_nb.notebook.publishing.plain_files import prove_file

@@ -9,9 +9,9 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.published import Rows
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.methods.output_files import write_output_file
-from zkp_nb.methods.published import check_published_file, published_rows
-from zkp_nb.methods.publishing import PublishedFile
+from zkp_nb.methods.evaluation.output_files import write_output_file
+from zkp_nb.methods.evaluation.published import check_published_file, published_rows
+from zkp_nb.methods.proving.publishing import PublishedFile
 from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.progress import Progress
 from zkp_nb.table import Table

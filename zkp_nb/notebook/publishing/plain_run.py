@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.methods.proving.sources import MethodSources
 from zkp_nb.methods.running.capture import Capture, Captured
 from zkp_nb.methods.running.reads import calls_by_source, merge_patterns
-from zkp_nb.methods.sources import MethodSources
 
 
 @dataclass(frozen=True)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from zkp_nb.methods.script import Script
+from zkp_nb.compiler.source.script import Script
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts.outputs import Input, published_receipt, saved
 from zkp_nb.notebook.scripts.recording import Followed as Followed
@@ -47,8 +47,8 @@ def run(
     if not program or method or publish or rule is not None or program.is_query or session.is_outputs_only():
         # Imported on first use: the front ends and the SQL parser take a second to load.
         from zkp_nb.formats.methods.document import Method
-        from zkp_nb.methods.public_files import with_public_files_of
-        from zkp_nb.methods.sources import handed_over_part, save_unread_sources
+        from zkp_nb.methods.assembly.public_files import with_public_files_of
+        from zkp_nb.methods.proving.sources import handed_over_part, save_unread_sources
         from zkp_nb.notebook.publishing.tables import under_rule
         from zkp_nb.notebook.scripts.publishing import Job, audit_run, run_outputs
 

@@ -12,7 +12,7 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.handovers import HandoverStatement, LeftOut, LeftOutReason
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import left_out_by, outputs_by_result, results_reading, shown_outputs
-from zkp_nb.methods.review.findings import ACCEPTABLE, ReviewFinding, difference_finding
+from zkp_nb.methods.checks.review.findings import ACCEPTABLE, ReviewFinding, difference_finding
 from zkp_nb.parties.custody.corrections import ResultLists
 
 

@@ -11,7 +11,7 @@ from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.methods.review import Review
+from zkp_nb.methods.checks.review import Review
 from zkp_nb.parties.custody.corrections import DIFFERENCING_RISK, ResultLists, StatementSigner
 from zkp_nb.parties.custody.decision import Decision, as_names, is_review_finding, optional_results
 from zkp_nb.parties.custody.files.findings import Finding

@@ -18,18 +18,13 @@ from zkp_nb.formats.output_rules.rule import OutputRuleError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expressions import TRUE
-from zkp_nb.methods.doubtful import DoubtfulOutput
-from zkp_nb.methods.evaluation import (
-    ConditionFailed,
-    Tables,
-    bind_frames,
-    evaluate_plan,
-)
-from zkp_nb.methods.output_rules import check_rule, check_together
-from zkp_nb.methods.review.reviewing import Evaluated, Review, Reviewer, hides_groups, people_in
-from zkp_nb.methods.sizing.evaluated import proof_sizes
+from zkp_nb.methods.assembly.output_rules import check_rule, check_together
+from zkp_nb.methods.checks.review.reviewing import Evaluated, Review, Reviewer, hides_groups, people_in
+from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
+from zkp_nb.methods.evaluation.doubtful import DoubtfulOutput
 from zkp_nb.parties.custody.inspection import UnmetConditions, Violation
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
+from zkp_nb.proving.evaluation.plans import ConditionFailed, Tables, bind_frames, evaluate_plan
 from zkp_nb.srs import check_grid, check_mixed_sizes, chosen, current_srs, override, table_depth, usable_rows
 from zkp_nb.table.padding import bucket_of, pad
 from zkp_nb.util.shared_work import shared_by, sharing_work

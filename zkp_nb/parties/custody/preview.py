@@ -16,12 +16,12 @@ from zkp_nb.formats.methods.files import with_default_files
 from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.formats.published import MAX_CELLS, Rows
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.methods.evaluation import Result
-from zkp_nb.methods.review import Review, ReviewFinding
-from zkp_nb.methods.review.figures import SmallFigure as SmallFigure
+from zkp_nb.methods.checks.review import Review, ReviewFinding
+from zkp_nb.methods.checks.review.figures import SmallFigure as SmallFigure
 from zkp_nb.parties.custody.decision import Decision
 from zkp_nb.parties.custody.inspection import InspectedSource, reading_notes
 from zkp_nb.proving.bound_table import uncommitted
+from zkp_nb.proving.evaluation.plans import Result
 from zkp_nb.table import from_frame
 from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.util.text import printable

@@ -15,7 +15,7 @@ import pyarrow as pa
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import TableError
-from zkp_nb.methods.review.people import find_people
+from zkp_nb.methods.checks.review.people import find_people
 from zkp_nb.parties.dummies.columns import MIN_PEOPLE, is_empty
 from zkp_nb.parties.dummies.files import Cells, OpenedFile, Sheet, open_file
 from zkp_nb.parties.dummies.tables import TableModel, link_keys

@@ -10,7 +10,7 @@ from dataclasses import replace
 from itertools import combinations, cycle, islice
 from typing import Final, NamedTuple
 
-from zkp_nb.methods.review.people import People
+from zkp_nb.methods.checks.review.people import People
 from zkp_nb.parties.dummies.columns import MIN_PEOPLE, ColumnModel
 from zkp_nb.parties.dummies.files import Cells, Sheet
 

@@ -9,8 +9,8 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan.expressions import Literal, distinct_nodes
-from zkp_nb.methods.evaluation import Tables
-from zkp_nb.methods.review.people import find_people
+from zkp_nb.methods.checks.review.people import find_people
+from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.table.cell_texts import cell_texts
 
 _MAX_NAMES: Final = 12

@@ -9,13 +9,13 @@ from functools import cached_property, partial
 from math import ceil
 from pathlib import Path
 
+from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.methods.assembling import ScriptRefused
+from zkp_nb.methods.assembly.assembling import ScriptRefused
+from zkp_nb.methods.checks.review import Review
+from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
 from zkp_nb.methods.marks.mark import tally
 from zkp_nb.methods.marks.marking import MarkedNotebook, mark_notebook
-from zkp_nb.methods.review import Review
-from zkp_nb.methods.script import ShownOptions
-from zkp_nb.methods.sizing.evaluated import proof_sizes
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.author import default_author
 from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings

@@ -19,7 +19,7 @@ from zkp_nb.circuits.plans.scans.published_order import ascends_strictly
 from zkp_nb.errors import ProofRejected, StatementError
 from zkp_nb.formats.published import PublishedValues
 from zkp_nb.ledger import Ledger
-from zkp_nb.methods.published import published_rows
+from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.notebook import session
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned

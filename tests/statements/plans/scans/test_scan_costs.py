@@ -12,8 +12,8 @@ from tests.statements.plans import building as b
 from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative
 from zkp_nb.circuits.plans.statement import PlanStatement, table_fields
 from zkp_nb.formats.plan.operators import Union
-from zkp_nb.methods.evaluation import bind_frames, evaluate_plan
 from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
+from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan
 from zkp_nb.proving.project.outputs import _with_public_types
 from zkp_nb.proving.statements.plans.settings import (
     max_proof,

@@ -18,9 +18,9 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import Condition, is_check, without_checks
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, call, conjuncts
-from zkp_nb.methods.evaluation import Tables, instantiate
 from zkp_nb.parties.custody.inspection import SourceCells, Violation
 from zkp_nb.parties.custody.violations.tracing import Tracer, fails
+from zkp_nb.proving.evaluation.plans import Tables, instantiate
 from zkp_nb.verification.standard.recognition import recognise
 
 

@@ -30,7 +30,6 @@ from zkp_nb.formats.plan.expressions import (
     columns_of,
     substitute,
 )
-from zkp_nb.methods.evaluation import ConditionFailed, Tables, evaluate_plan
 from zkp_nb.parties.custody.inspection import SourceCells
 from zkp_nb.parties.custody.violations.positions import (
     Cells,
@@ -40,6 +39,7 @@ from zkp_nb.parties.custody.violations.positions import (
     project,
     whole_table_measures,
 )
+from zkp_nb.proving.evaluation.plans import ConditionFailed, Tables, evaluate_plan
 
 _FALSE: Final = Literal(type="bool", value="false")
 _ZERO: Final = Literal(type="number", value="0")

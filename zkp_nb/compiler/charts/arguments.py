@@ -1,0 +1,114 @@
+"""The arguments of a plotting call. Each must be taken or ignored by name, or the call is refused."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final, NoReturn, TypeVar
+
+import numpy as np
+
+from zkp_nb.compiler.objects.values import is_constant
+from zkp_nb.formats.plan.expressions import Unsupported
+
+_T = TypeVar("_T")
+
+COMPUTE_FIRST: Final = "Compute its table first, and draw that with `.plot.bar()` or `.plot.line()`."
+ARTIST_STYLES: Final = """
+    alpha antialiased clip_on cmap color colors dashes ec edgecolor edgecolors facecolor fc fill hatch linestyle
+    linestyles linewidth linewidths ls lw markeredgecolor markeredgewidth markerfacecolor markersize mec mew mfc ms
+    rasterized solid_capstyle zorder"""
+"""The options of matplotlib's artists that change no number and no label."""
+
+_EACH_COLUMN: Final = "Leave it out, or draw each column in a call of its own."
+_LIST_OF_LABELS: Final = "Give a list of the labels, or leave it out."
+_REWRITES: Final = {
+    "aggregate": "Compute the groups with `groupby(...)` and `reset_index()`, and draw that table.",
+    "by": "Draw the groups in a loop over `groupby(...)`.",
+    "encode": "Give each channel a column whose name has no `.`, `:` or brackets, and no `alt.condition`.",
+    "hue_order": _LIST_OF_LABELS,
+    "order": _LIST_OF_LABELS,
+    "secondary_y": _EACH_COLUMN,
+    "subplots": _EACH_COLUMN,
+}
+
+
+def refuse_option(name: str) -> NoReturn:
+    """Raises `Unsupported`. The reason is published, so it does not quote the value."""
+    raise Unsupported(
+        f"A chart with this `{name}` is not supported.",
+        todo=_REWRITES.get(name, "Leave it out, or compute the table first."),
+    )
+
+
+class Arguments:
+    """The arguments that have not been handled yet. None stands for an argument's default."""
+
+    def __init__(self, args: Sequence[object], options: Mapping[str, object]) -> None:
+        self.args = [*args]
+        self.options = {**options}
+
+    def bind(self, names: str) -> None:
+        """Names the first positional arguments."""
+        parameters = names.split()
+        self.options |= zip(parameters, self.args, strict=False)
+        del self.args[: len(parameters)]
+
+    def has(self, name: str) -> bool:
+        """Whether an argument is given."""
+        return self.options.get(name) is not None
+
+    def take(self, name: str, default: object = None) -> object:
+        """An argument of any kind."""
+        value = self.options.pop(name, None)
+        return default if value is None else value
+
+    def choice(self, name: str, default: _T, *others: _T) -> _T:
+        """An argument that must be one of some constants."""
+        value = self.take(name, default)
+        for option in (default, *others):
+            if isinstance(value, str | int | float | None) and value == option:
+                return option
+        refuse_option(name)
+
+    def flag(self, name: str, *, default: bool = False) -> bool:
+        """An argument that is true or false."""
+        return self.choice(name, default, not default)
+
+    def require(self, **defaults: object) -> None:
+        """Accepts arguments only with these values."""
+        for name, default in defaults.items():
+            self.choice(name, default)
+
+    def mapping(self, name: str) -> dict[str, object]:
+        """An argument that is a dictionary of constants."""
+        value = self.take(name, {})
+        if not (isinstance(value, dict) and is_constant(value)):
+            refuse_option(name)
+        return value
+
+    def ignore(self, *groups: str) -> bool:
+        """Drops the arguments with these names, and returns whether any was turned on."""
+        values = [self.take(name) for names in groups for name in names.split()]
+        return any(value is not None and value is not False for value in values)
+
+    def finish(self) -> None:
+        """Raises `Unsupported` if an argument is left."""
+        if self.args:
+            raise Unsupported(
+                "A chart with so many positional arguments is not supported.",
+                todo="Name them, and draw each series in a call of its own.",
+            )
+        for name in filter(self.has, self.options):
+            refuse_option(name)
+
+
+def constant_list(value: object) -> list[object] | None:
+    """The items of a list, a range or an array of constants. None for any other value."""
+    if not is_constant(value) or isinstance(value, str | dict | set) or not hasattr(value, "__len__"):
+        return None
+    items = value.tolist() if hasattr(value, "tolist") else value
+    return (
+        [item.item() if isinstance(item, np.generic) else item for item in items]
+        if np.iterable(items)
+        else None
+    )

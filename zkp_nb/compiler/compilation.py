@@ -1,0 +1,152 @@
+"""What compiling a script gives."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import NamedTuple
+
+from zkp_nb.compiler.source.script import Location
+from zkp_nb.formats.methods.files import OutputFile
+from zkp_nb.formats.methods.notebook import Kind, ShownResult
+from zkp_nb.formats.methods.reading import SourceReading
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.table.recorded.libraries import Frame
+
+OMITTED_LINE = "(a line that is not confirmed)"
+"""Stands in a printed text for a line with a value that cannot be compiled."""
+
+ADD_DUMMY_DATA = "Put dummy data with the same columns there."
+"""The advice for a source file that does not exist."""
+
+
+@dataclass(frozen=True)
+class Problem:
+    """Why an output has no method, and how to change the script."""
+
+    location: Location
+    cause: str
+    rewrite: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.location}: {self.cause} {self.rewrite}".rstrip()
+
+
+@dataclass(frozen=True)
+class SourceFile:
+    """A table that a script reads.
+
+    Attributes:
+        reading: None for a table of a query.
+        columns: the type family of every column.
+        frame: the dummy data, for the rehearsal.
+        has_fixed_header: the script may give other results if the real table has other columns, or another order.
+        reserved_names: it may do so if the real table has a further column with one of these names.
+        is_read_by_rows: it takes whole rows of the table.
+        is_edited: `frame` has other keys than the file; see `self_check.dummy_keys`.
+    """
+
+    path: Path
+    reading: SourceReading | None
+    columns: Mapping[str, str]
+    frame: Frame | None = field(default=None, compare=False, repr=False)
+    has_fixed_header: bool = False
+    reserved_names: frozenset[str] = frozenset()
+    is_read_by_rows: bool = False
+    is_edited: bool = False
+
+    def reading_of(self, columns: Container[str]) -> SourceReading | None:
+        """The reading for a method that reads these columns."""
+        return self.reading and self.reading.for_columns(columns)
+
+
+@dataclass(frozen=True)
+class CompiledOutput:
+    """A table that a script writes. It has a template or problems.
+
+    Attributes:
+        path: as in `OutputFile.table_paths`.
+        file: the record of its file, without the other tables in it.
+        report: that file, if it may be a by-product: any but CSV, Parquet or Arrow that is written to a constant path.
+        lists_rare_category: it is shown, and requires the dummy data's categories, which are probably incomplete.
+    """
+
+    path: Path
+    location: Location
+    template: Template | None
+    problems: tuple[Problem, ...] = ()
+    file: OutputFile | None = None
+    report: Path | None = None
+    lists_rare_category: bool = False
+
+
+class ShownSite(NamedTuple):
+    """Where something is shown: the top-level statement that is running, and the line of the call."""
+
+    statement: Location
+    location: Location
+    kind: Kind
+
+
+@dataclass(frozen=True)
+class CompiledResult:
+    """Something that a script shows.
+
+    Attributes:
+        is_once: it is shown exactly once on any data.
+        outputs: their paths in `Compilation.outputs`, where each may have problems of its own.
+        file: the text file that it is written to. That has an `encoding` if the script writes it in one go.
+        omitted: the problems of the lines of its text that are left out. The other lines are confirmed.
+        changed_at: the last later statement that changes its chart.
+        is_new_chart: a method of version 3 may have no result for it.
+    """
+
+    result: ShownResult
+    site: ShownSite
+    is_once: bool
+    outputs: tuple[Path, ...] = ()
+    problems: tuple[Problem, ...] = ()
+    file: Path | None = None
+    encoding: str | None = None
+    omitted: tuple[Problem, ...] = ()
+    changed_at: Location | None = None
+    is_new_chart: bool = False
+
+
+@dataclass(frozen=True)
+class Compilation:
+    """A compiled script.
+
+    Attributes:
+        sources: by their names in the templates.
+        problems: those of the whole script.
+        constants: the numbers and strings in its code and arguments.
+        branches: the first line of each side of each `if` statement on the data.
+        fallible: lines that may raise without making an output wrong: plots, unknown code, and operations
+            whose failure is a condition of just the outputs that use their result.
+        assumptions: sentences on what else the method takes from this folder, or leaves out.
+        opened_files: the public files that it reads, and the files that it tries to read as tables.
+        typed_columns: those whose types it asks for. A method requires these types even if it reads no value.
+        exactly_typed_columns: those for which it also tells integers from floats.
+        answers: what the user typed when the script asked.
+        variables: the global ones that may depend on the data.
+        table_count: how many tables it reads, including those that no output uses.
+        splits_patterns: each listed file is a source of its own, as some output depends on their number.
+    """
+
+    sources: Mapping[str, SourceFile] = field(default_factory=dict)
+    outputs: tuple[CompiledOutput, ...] = ()
+    problems: tuple[Problem, ...] = ()
+    constants: frozenset[object] = frozenset()
+    branches: frozenset[Location] = frozenset()
+    fallible: frozenset[Location] = frozenset()
+    assumptions: tuple[str, ...] = ()
+    answers: tuple[str, ...] = ()
+    variables: tuple[str, ...] = ()
+    typed_columns: frozenset[str] = frozenset()
+    exactly_typed_columns: frozenset[str] = frozenset()
+    table_count: int = 0
+    splits_patterns: bool = False
+    opened_files: frozenset[Path] = frozenset()
+    shown: tuple[CompiledResult, ...] = ()

@@ -1,0 +1,1 @@
+"""Branches, loops, functions and exceptions whose course depends on the data."""

@@ -1,0 +1,413 @@
+"""The runs of one compilation.
+
+One run is enough unless the script needs `restrictions`, or spreads values into columns. For the latter, a run with
+placeholders for the labels shows whether it treats all categories alike. If it does not, the method requires
+those of the dummy data.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from functools import cache, cached_property, partial
+from pathlib import Path
+from typing import Final
+
+from pydantic import ValidationError
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
+from zkp_nb.compiler.advice import with_advice
+from zkp_nb.compiler.compilation import Compilation, CompiledOutput, CompiledResult, Problem
+from zkp_nb.compiler.control_flow.guards import TooManyPaths
+from zkp_nb.compiler.execution import executed
+from zkp_nb.compiler.file_access.sources import DummyFiles, compile_with_sources
+from zkp_nb.compiler.libraries.pure_libraries import libraries_to_compile, with_library_cause
+from zkp_nb.compiler.outputs import Draft, draft_outputs
+from zkp_nb.compiler.probing import relevant_pivots
+from zkp_nb.compiler.restriction_search import least_restricted
+from zkp_nb.compiler.schema.empty_columns import EmptyColumns
+from zkp_nb.compiler.session import MAX_OPERATIONS, Session
+from zkp_nb.compiler.shown.results import draft_shown, without_dummy_texts
+from zkp_nb.compiler.source.script import Script, read_source
+from zkp_nb.compiler.state import Doubts, EnvironmentState, Libraries, Restrictions, Site, Skipping
+from zkp_nb.compiler.variables import computed_variables
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of
+from zkp_nb.formats.plan.guards import with_guards
+from zkp_nb.frontends.categories import Spread, Spreads
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.symbolic import Emptied, TypeUses
+from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template
+
+_MAX_PROBING: Final = 2 * MAX_OPERATIONS
+"""Operations of the runs that find the spreads which an output ignores. Beyond that, all are taken to matter."""
+
+_MAX_SKIPPED: Final = 5
+"""Statements that a compilation may skip. Each takes another run."""
+
+_MAX_PROBED_PIVOTS: Final = 1_000
+"""The most pivots in all probing runs together. A pivot takes much longer than most other operations."""
+
+
+def compile_script(script: Script, *, splits_patterns: bool | None = None) -> Compilation:
+    """The templates of a Python script or a notebook. No file is written.
+
+    Raises:
+        ZkpError: the script cannot be read.
+    """
+    if not script.is_module:
+        read_source(script.folder / script.path, script.folder)
+    return compile_with_sources(script, compile_on, splits_patterns=splits_patterns)
+
+
+def compile_on(script: Script, files: DummyFiles) -> Compilation:
+    """As `compile_script`. The sources keep the names that they have in `files`."""
+    return _Passes(script, files).compilation()
+
+
+@dataclass(frozen=True)
+class _Run:
+    session: Session
+    spreads: Sequence[Spread]
+    drafts: Mapping[Path, Draft]
+    variables: tuple[str, ...]
+    shown: Sequence[CompiledResult] = ()
+
+    @property
+    def problems(self) -> list[Problem]:
+        """Without those of reports, which a method can leave out."""
+        tables = [
+            draft for path, draft in self.drafts.items() if not self.session.disk.layouts[path].is_optional
+        ]
+        # A restriction for one shown result could fail the handover of all.
+        drafts = tables if tables or self.shown else self.drafts.values()
+        return [*self.session.problems, *(problem for draft in drafts for problem in draft.problems)]
+
+    @property
+    def all_problems(self) -> list[Problem]:
+        """The problems that refuse the script, and the problems of its shown results."""
+        shown = [problem for compiled in self.shown for problem in (*compiled.problems, *compiled.omitted)]
+        drafts = [self.drafts[path] for compiled in self.shown for path in compiled.outputs]
+        return [*self.problems, *shown, *(problem for draft in drafts for problem in draft.problems)]
+
+    @property
+    def written(self) -> set[Path]:
+        """The outputs that belong to no shown result."""
+        return self.drafts.keys() - {path for compiled in self.shown for path in compiled.outputs}
+
+    @property
+    def blocking_doubts(self) -> set[str]:
+        """The causes of the doubts that may end the run, or cost a written table or all results."""
+        doubts = self.session.doubts.causes
+        fatal = [problem for path in self.written for problem in self.drafts[path].problems]
+        if not self.whole_outputs:
+            fatal += self.all_problems
+        named = doubts & {problem.cause for problem in (*fatal, *self.problems)}
+        # An unknown value can also lead to a problem that does not name its cause.
+        return doubts if fatal and not named else named
+
+    @property
+    def whole_outputs(self) -> set[Path]:
+        """Those that compile, without texts that lack a line."""
+        partial_texts = {path for compiled in self.shown if compiled.omitted for path in compiled.outputs}
+        return {*filter(self.plan_of, self.drafts)} - partial_texts
+
+    def plan_of(self, path: Path) -> op.Project | None:
+        is_valid = self.shown or not self.session.problems
+        return self.drafts[path].plan if path in self.drafts and is_valid else None
+
+
+class _Passes:
+    def __init__(self, script: Script, files: DummyFiles) -> None:
+        self._script, self._files = script, files
+        self._answers = [*script.answers]
+        self._canonical = cache(lambda plan: canonical_plan(plan, files.schemas))
+        self._libraries = frozenset[str]()
+        self._guards: dict[Path, list[op.Plan]] = {}
+        self._skipped: dict[int, Problem] = {}
+        self._library_problems: list[Problem] = []
+        self._assumed: frozenset[str] = frozenset()
+        self._first = self._with_libraries(self._past_stops(least_restricted(self._run)))
+        while doubts := self._first.blocking_doubts:
+            self._assumed |= doubts
+            self._skipped = {}
+            self._first = self._with_libraries(self._past_stops(least_restricted(self._run)))
+        self._restrictions = self._first.session.restrictions.applied
+        self._guard_against_empty_columns()
+        self._with_rare_categories: set[Path] = set()
+        self._probes: dict[frozenset[int], _Run] = {}
+
+    def compilation(self) -> Compilation:
+        session = self._first.session
+        outputs = tuple(map(self._output, self._first.drafts))
+        shown = self._first.shown
+        if shown and self._first.spreads:
+            shown = [*without_dummy_texts(shown, self._general.shown)]
+        outputs = tuple(replace(output, problems=self._explained(output.problems)) for output in outputs)
+        shown = [
+            replace(
+                result, problems=self._explained(result.problems), omitted=self._explained(result.omitted)
+            )
+            for result in shown
+        ]
+        code = "\n".join([*(text.code for text in session.code.texts.values()), *self._script.arguments])
+        sources = {
+            name: session.headers.describe(name, file, code) for name, file in self._files.files.items()
+        }
+        return Compilation(
+            sources, outputs, self._explained(session.problems), frozenset(session.notes.constants),
+            frozenset(session.notes.branches), frozenset(session.notes.fallible),
+            tuple(dict.fromkeys(self._assumptions())), tuple(self._answers), self._first.variables,
+            shown=tuple(shown),
+            typed_columns=frozenset(session.types.families),
+            exactly_typed_columns=frozenset(session.types.exact),
+        )  # fmt: skip
+
+    def _explained(self, problems: Sequence[Problem]) -> tuple[Problem, ...]:
+        session = self._first.session
+        return tuple(
+            with_library_cause(with_advice(problem), session, self._library_problems) for problem in problems
+        )
+
+    def _past_stops(self, best: _Run) -> _Run:
+        """The run that skips the statements at which the compiler gave up, where that is safe."""
+        if self._script.shown.is_version_3:
+            return best
+        for _ in range(_MAX_SKIPPED):
+            line = best.session.skipping.unfinished_line
+            problems = best.session.problems
+            if not (line and problems):
+                break
+            self._skipped = {**self._skipped, line: problems[-1]}
+            trial = least_restricted(self._run)
+            if trial.session.skipping.unfinished_line == line:
+                break
+            best = trial
+        self._skipped = {**best.session.skipping.statements}
+        return best
+
+    def _with_libraries(self, best: _Run) -> _Run:
+        """The run that also compiles the pure-Python libraries that caused problems, if that gives more outputs."""
+        trial = best
+        while more := libraries_to_compile(trial.session, trial.all_problems):
+            self._libraries |= more
+            trial = least_restricted(self._run)
+            if trial.whole_outputs > best.whole_outputs:
+                best = trial
+        own = {*best.all_problems}
+        self._library_problems = [problem for problem in trial.all_problems if problem not in own]
+        self._libraries = best.session.libraries.compiled
+        return best
+
+    def _guard_against_empty_columns(self) -> None:
+        """See `schema.empty_columns`."""
+        asked = self._first.session.types.texts
+        if not asked:
+            return
+        columns = EmptyColumns(self._plans_if_empty, frozenset(asked), self._files)
+        for path, names in columns.release_harmless(self._first.written).items():
+            self._first.session.notes.assumptions.append(
+                f"{self._first.drafts[path].location}: If {listed(map(fence, names), 'or')} is wholly empty, pandas "
+                "reads it as numbers, but the method still treats it as text. The script may then give further rows or "
+                "columns, or other figures. Select the columns by name to avoid that."
+            )
+        self._guards = columns.guards()
+        self._first = replace(self._first, drafts=self._with_guards(self._first.drafts))
+
+    def _plans_if_empty(self, emptied: Emptied) -> dict[Path, op.Project]:
+        run = self._run(self._restrictions, emptied=emptied) if emptied.names else self._first
+        plans = {}
+        for path in run.drafts:
+            if plan := run.plan_of(path):
+                with suppress(ZkpError):  # `_compiled` reports a plan that is not valid.
+                    plans[path] = self._canonical(plan)
+        return plans
+
+    def _with_guards(self, drafts: Mapping[Path, Draft]) -> dict[Path, Draft]:
+        guarded = {**drafts}
+        for path, draft in drafts.items():
+            if draft.plan and self._guards.get(path):
+                guarded[path] = replace(draft, plan=with_guards(draft.plan, self._guards[path]))
+        return guarded
+
+    def _run(
+        self,
+        restrictions: frozenset[Site],
+        is_written: Callable[[object], bool] | None = None,
+        only: frozenset[int] | None = None,
+        *,
+        emptied: Emptied | None = None,
+    ) -> _Run:
+        session = Session(
+            self._script,
+            self._files,
+            environment=EnvironmentState(answers=self._answers),
+            has_placeholders=is_written is not None,
+            restrictions=Restrictions(applied=restrictions),
+            libraries=Libraries(compiled=self._libraries),
+            skipping=Skipping(statements=self._skipped),
+            doubts=Doubts(assumed=self._assumed),
+            types=TypeUses(emptied=emptied or Emptied()),
+        )
+
+        def values_of(_: int | None, plan: op.Project) -> list[Literal]:
+            exprs = (expr for operator in op.operators_of(plan) for expr in op.expressions_of(operator))
+            if columns_of(*exprs) & session.control.parameters:
+                raise Unsupported(
+                    "Values become columns inside a loop over the data.",
+                    todo="Pivot once, with the loop's key in the index.",
+                )
+            return self._files.distinct_values(self._canonical(plan))
+
+        spreads = Spreads(values_of, is_written, only)
+        try:
+            with executed(session, spreads):
+                shown, drafts = draft_shown() if self._script.shown.is_on else ([], draft_outputs())
+                return _Run(
+                    session, spreads.all, self._with_guards(drafts), tuple(computed_variables()), shown
+                )
+        except TooManyPaths as error:
+            cause = "The tests of the data up to here have too many combinations."
+            rewrite = "List the columns or values by name, or filter a table instead of a list."
+            session.problems.append(Problem(session.location_of(error), cause, rewrite))
+            session.operations += MAX_OPERATIONS // 4  # Counts against the budgets for further runs.
+            return _Run(session, spreads.all, {}, ())
+
+    @cached_property
+    def _general(self) -> _Run:
+        constants = {*self._first.session.notes.constants, *self._script.arguments}
+        texts = [str(constant) for constant in constants]
+        words = {*texts, *(word for text in texts for word in re.findall(r"[^\W_]+", text))}
+        return self._run(self._restrictions, lambda label: label in constants or str(label) in words)
+
+    def _output(self, path: Path) -> CompiledOutput:
+        session, draft = self._first.session, self._first.drafts[path]
+        layout = session.disk.layouts[path]
+        output = replace(self._compiled(path), report=layout.file if layout.is_optional else None)
+        if not (output.template and draft.plan):
+            return output
+        if layout.is_renumbered:
+            session.notes.assumptions.append(
+                f"{draft.location}: The unnamed integer index is not part of the output, whose rows count from 0. "
+                "If it holds data, name it with `rename_axis`."
+            )
+        try:
+            if not isinstance(draft.table, DataFrame):
+                raise Unsupported("The value is no frame or series.", todo="Make a frame of it.")
+            plan = output.template.plan
+            file = layout.record(draft.table, draft.plan, plan, self._script.folder)
+            output = replace(output, file=file)
+            if layout.places and any(column.name not in layout.places for column in plan.columns):
+                raise Unsupported("The keys of the JSON are the columns of a pivot.", todo="Use `to_json`.")
+            if layout.ignored:
+                raise Unsupported(
+                    f"A method cannot write with this `{layout.ignored[0]}`.", todo="Leave it out."
+                )
+        except ZkpError as error:
+            # The default format of dates could show what the script hides.
+            if output.report or any("_format" in name for name in layout.ignored):
+                return replace(
+                    output, template=None, problems=(Problem(draft.location, error.what, error.todo),)
+                )
+            session.notes.assumptions.append(
+                f"{draft.location}: {error.what} The method uses its default instead."
+            )
+        return output
+
+    def _compiled(self, path: Path) -> CompiledOutput:
+        draft = self._first.drafts[path]
+        if draft.plan is None:
+            return CompiledOutput(path, draft.location, None, draft.problems)
+        try:
+            op.names_of(draft.plan, self._files.schemas)
+            run, plan, template = self._template(path, draft.plan)
+            template.check()
+        except ZkpError as error:
+            problem = Problem(draft.location, error.what, error.todo)
+        except ValidationError:
+            problem = Problem(draft.location, "The table depends on too many pivots.", "Use a group-by.")
+        else:
+            annotated = run.session.notes.origins.annotate(
+                template, plan, self._canonical(plan), draft.location
+            )
+            return CompiledOutput(
+                path, draft.location, annotated, lists_rare_category=path in self._with_rare_categories
+            )
+        return CompiledOutput(path, draft.location, None, (problem,))
+
+    def _template(self, path: Path, plan: op.Project) -> tuple[_Run, op.Project, Template]:
+        schemas, listing = self._files.schemas, Template(plan=self._canonical(plan))
+        if self._first.spreads and (general := self._general.plan_of(path)):
+            template = general_template(general, self._general.spreads, listing, schemas)
+            if template:
+                return self._general, general, template
+        numbers = relevant_pivots(len(self._first.spreads), partial(self._ignored_among, path, listing.plan))
+        spreads = [self._first.spreads[number] for number in numbers]
+        if not all(spread.is_ordered for spread in spreads):
+            raise Unsupported(
+                "The script takes the columns of a pivot or transpose one by one, and their order is not known.",
+                todo="Select them by name first.",
+            )
+        self._first.session.notes.assumptions.extend(
+            f"The method sorts the columns that `unstack` makes of {fence(spread.name)}. pandas may not, if a filter "
+            "or an empty key drops a whole category. If their order matters, select them by name."
+            for spread in spreads
+            if spread.is_unstacked
+        )
+        is_shown = any(path in result.outputs for result in self._first.shown)
+        if is_shown and any(
+            spread.has_empty_category or self._files.has_rare_value(self._canonical(spread.rows))
+            for spread in spreads
+        ):
+            self._with_rare_categories.add(path)
+        return self._first, plan, listing_template(plan, spreads, schemas)
+
+    def _ignored_among(self, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:
+        """The spreads among these that an output ignores, as far as one run with placeholders for them shows."""
+        spreads = self._first.spreads
+        if numbers not in self._probes:
+            spent = sum(run.session.operations for run in self._probes.values())
+            is_ordered = all(spreads[number].is_ordered for number in numbers)
+            probed_pivots = len(spreads) * (len(self._probes) + 1)
+            if (spent > _MAX_PROBING and is_ordered) or probed_pivots > _MAX_PROBED_PIVOTS:
+                return set()
+            self._probes[numbers] = self._run(self._restrictions, lambda _: False, numbers)
+        probe = self._probes[numbers]
+        probed_plan = probe.plan_of(path)
+        if probed_plan is None or self._canonical(probed_plan) != plan:
+            return set()
+        # Placeholders can make the script skip or repeat a pivot, and later numbers then mean other pivots.
+        aligned = set()
+        for number, (first, probed) in enumerate(zip(spreads, probe.spreads, strict=False)):
+            if self._canonical(first.rows) != self._canonical(probed.rows):
+                break
+            aligned.add(number)
+        return aligned & numbers
+
+    def _assumptions(self) -> Iterator[str]:
+        session, sources = self._first.session, {file.path for file in self._files.files.values()}
+        yield from session.notes.assumptions
+        columns = {name for file in self._files.files.values() for name in file.columns}
+        if coded := sorted(columns & (session.types.labelled - session.types.exact)):
+            yield (
+                f"If the real file spells all codes of {listed(map(fence, coded), 'or')} like `9.0`, a code that "
+                "`replace` gives no label is shown as `9`, unlike in pandas. Give every code a label to avoid that."
+            )
+        for compiled in self._first.shown:
+            for problem in self._explained(compiled.omitted):
+                yield f"A line of {compiled.result.name} is not confirmed. {problem}"
+        for library in sorted(self._libraries):
+            yield f"The method holds the steps of the library `{library}`, as it is installed here."
+        for path, location in session.disk.tested_files.items():
+            if path not in sources | session.disk.folders:
+                name, state = (
+                    os.path.relpath(path, self._script.folder),
+                    "does" if path.exists() else "does not",
+                )
+                yield f"{location} asks whether {name} exists. The method takes it that it {state}."

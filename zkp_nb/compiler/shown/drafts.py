@@ -1,0 +1,241 @@
+"""Turns what a statement has shown into results, and into the frames of their outputs.
+
+The session's list `shown` is part of the script's state. So branches have put choices into it, and each loop over the
+data one `Many`, exactly as if the script had appended to a list.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Final, NamedTuple
+
+from pydantic import ValidationError
+
+from zkp_nb.compiler.charts.description import chart_pieces
+from zkp_nb.compiler.compilation import CompiledResult, Problem, ShownSite
+from zkp_nb.compiler.control_flow import flow
+from zkp_nb.compiler.control_flow.guards import Guard, any_of, both, column_of, without_failures
+from zkp_nb.compiler.control_flow.merging import merge
+from zkp_nb.compiler.conventions.names import next_name
+from zkp_nb.compiler.file_access.layouts import Layout
+from zkp_nb.compiler.libraries.library_calls import in_library
+from zkp_nb.compiler.objects.records import (
+    add_parameter,
+    bind,
+    holds_in_some_iteration,
+    live_options,
+    stack_records,
+    tables_of_list,
+)
+from zkp_nb.compiler.objects.values import ABSENT, Gap, Loop, Many
+from zkp_nb.compiler.outputs import draft_table
+from zkp_nb.compiler.session import current
+from zkp_nb.compiler.shown.lines import without_unknown_lines
+from zkp_nb.compiler.shown.log import LOG, Formatted, Shown, ShownFrame, Tabulated
+from zkp_nb.compiler.shown.pieces import attempt
+from zkp_nb.compiler.shown.tables import shown_rows
+from zkp_nb.formats.methods.notebook import Part, ShownResult, ValuePart, iteration_column
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.table import Level
+from zkp_nb.frontends.symbolic import Unknown, is_version_3
+
+FOLDER: Final = "shown"
+
+
+class _Iterations(NamedTuple):
+    """A loop around a result.
+
+    Attributes:
+        guard: where the loop runs.
+        counter: the number of the current iteration.
+    """
+
+    number: int
+    guard: Guard
+    loop: Loop
+    counter: Col
+
+
+class _Placed(NamedTuple):
+    """A call, with the loops around it and the branch that it is in."""
+
+    shown: Shown
+    loops: tuple[_Iterations, ...]
+    guard: Guard
+
+    def entries(self, item: object) -> list[object]:
+        """A list that has the item once for each time that the call is made."""
+        entries = [merge(self.guard, item, ABSENT)]
+        for around in reversed(self.loops):
+            entries = [merge(around.guard, Many(around.loop, entries), ABSENT)]
+        return entries
+
+
+def finish_statement() -> None:
+    """Moves what the running statement has shown on the current path into the log."""
+    session = current()
+    log = LOG.get()
+    placed = [*_place(session.shown, ()), *(_Placed(shown, (), False) for shown in log.uncounted.values())]
+    session.shown.clear()
+    log.uncounted.clear()
+    placed.sort(key=lambda call: call.shown.number)
+    is_reached = without_failures(flow.current_guard())
+    for call in placed:
+        compile_call = partial(_compile, call, next_name(call.shown.site, log.names), is_reached)
+        if call.shown.layer:
+            log.charts[len(log.results)] = call.shown.layer, compile_call
+            call.shown.layer.is_changed = False
+        log.results.append(compile_call())
+
+
+def update_charts() -> None:
+    """Compiles the earlier charts again whose axes the running statement has changed, as by setting a title."""
+    log = LOG.get()
+    changed = {place: chart for place, chart in log.charts.items() if chart[0].is_changed}
+    for place, (layer, compile_call) in changed.items():
+        log.results[place] = replace(compile_call(), changed_at=log.statement)
+        layer.is_changed = False
+
+
+def _place(entries: Sequence[object], loops: tuple[_Iterations, ...]) -> Iterator[_Placed]:
+    log = LOG.get()
+    for guard, option in _options_in(entries):
+        if isinstance(option, Many):
+            yield from _place(option.entries, (*loops, _number_iterations(guard, option)))
+        elif isinstance(option, Shown):
+            yield _Placed(option, loops, guard)
+        else:
+            unknown = option.unknown if isinstance(option, Gap) else option
+            assert isinstance(unknown, Unknown)
+            site = ShownSite(log.statement, log.statement, "text")
+            yield _Placed(Shown(next(log.numbers), site, [unknown], None), (), False)
+
+
+def _options_in(entries: Sequence[object]) -> Iterator[tuple[Guard, object]]:
+    for entry in entries:
+        for guard, option in live_options(entry):
+            if option is not ABSENT and (reached := without_failures(guard)) is not False:
+                yield reached, option
+
+
+def _number_iterations(guard: Guard, many: Many) -> _Iterations:
+    """Only iterations that show something count. A gap in the numbers would tell of a suppressed group."""
+    is_shown = c.guarded(bind, many.loop, column_of(_shows_anything(many.entries)))
+    loop = many.loop.over(many.loop.rows.filter(is_shown.expr))
+    counter = add_parameter(loop, Col(loop.rows.position(), "int", nullable=False))
+    return _Iterations(next(LOG.get().loop_numbers), guard, loop, counter)
+
+
+def _shows_anything(entries: Sequence[object]) -> Guard:
+    guards = []
+    for guard, option in _options_in(entries):
+        if isinstance(option, Many):
+            guard = both(guard, holds_in_some_iteration(option.loop, _shows_anything(option.entries)))
+        guards.append(guard)
+    return any_of(guards)
+
+
+def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
+    session = current()
+    shown = call.shown
+    if shown.layer:
+        shown = replace(shown, pieces=attempt(partial(chart_pieces, shown.layer)))
+        call = call._replace(shown=shown)
+    is_once = call.guard is True and is_reached is True and not call.loops
+    file = shown.file.name if shown.file else ""
+    result = ShownResult(name=name, kind=shown.site.kind, status="unconfirmed", file=file)
+    compiled = CompiledResult(result, shown.site, is_once, file=shown.file)
+    if shown.layer:
+        compiled = replace(compiled, is_new_chart=shown.layer.is_new)
+    if shown.site.kind in ("text", "value") and not is_version_3():
+        pieces, omitted = without_unknown_lines(shown.pieces, partial(_problems_of, call))
+        shown = replace(shown, pieces=pieces)
+        call = call._replace(shown=shown)
+        compiled = replace(compiled, omitted=omitted)
+    unknowns = [piece for piece in shown.pieces if isinstance(piece, Unknown)]
+    try:
+        if not unknowns:
+            return _with_outputs(compiled, call, is_reached)
+    except ValidationError:
+        unknowns = [
+            session.unknown("Its text is too long, or its loops are nested too deeply.", "Show a table.")
+        ]
+    return replace(compiled, problems=session.causes[session.joint_reason(unknowns)])
+
+
+def _problems_of(call: _Placed, fields: Sequence[Formatted]) -> Sequence[Problem]:
+    frame = in_library("Showing this value", lambda: _values_frame(call, fields)[0], is_text=True)
+    return draft_table([(True, frame)], call.shown.site.location, ()).problems
+
+
+def _with_outputs(compiled: CompiledResult, call: _Placed, is_reached: Guard) -> CompiledResult:
+    session = current()
+    name = compiled.result.name
+    pieces = call.shown.pieces
+    fields = [piece for piece in pieces if isinstance(piece, Formatted)]
+    has_values = bool(fields) or not compiled.is_once
+    builders: dict[str, Callable[[], tuple[DataFrame, bool]]] = {}
+    if has_values:
+        builders[name] = partial(_values_frame, call, fields)
+    parts: list[Part] = []
+    columns = iter(_value_names(len(fields)))
+    for piece in pieces:
+        if isinstance(piece, Formatted):
+            parts.append(ValuePart(column=next(columns), spec=piece.spec, is_quoted=piece.is_quoted))
+        elif isinstance(piece, Tabulated):
+            output = f"{name}_table_{len(builders)}" if builders else name
+            builders[output] = partial(_table_frame, call, piece)
+            parts.append(piece.part.model_copy(update={"output": output}))
+        elif parts and isinstance(parts[-1], str):
+            parts[-1] += str(piece)
+        elif piece:
+            parts.append(str(piece))
+    result = ShownResult(
+        name=name,
+        kind=compiled.result.kind,
+        status="confirmed" if builders else "constant",
+        file=compiled.result.file,
+        parts=tuple(parts),
+        values=name if has_values else None,
+        loops=tuple(around.number for around in call.loops),
+    )
+    # Runs are compared by these paths. If the text depends on the categories, another run has no such output.
+    digest = hashlib.sha256(repr((compiled.site, result)).encode(errors="replace")).hexdigest()
+    folder = session.script.folder.resolve() / FOLDER
+    paths = [folder / digest / f"{output}.csv" for output in builders]
+    for path, build in zip(paths, builders.values(), strict=True):
+        built = in_library("Showing this value", build, is_text=True)
+        frame = built if isinstance(built, Unknown) else built[0].kept(column_of(is_reached))
+        is_numbered = not isinstance(built, Unknown) and built[1]
+        LOG.get().frames[path] = ShownFrame(frame, compiled.site.location, len(session.control.failures))
+        session.disk.layouts[path] = Layout(
+            "csv", file=folder / path.name, is_numbered=is_numbered, is_optional=True
+        )
+    return replace(compiled, result=result, outputs=tuple(paths))
+
+
+def _value_names(count: int) -> list[str]:
+    return ["value"] if count == 1 else [f"value {number + 1}" for number in range(count)]
+
+
+def _values_frame(call: _Placed, fields: Sequence[Formatted]) -> tuple[DataFrame, bool]:
+    named = {iteration_column(depth): around.counter for depth, around in enumerate(call.loops)}
+    named |= zip(_value_names(len(fields)), (field.col for field in fields), strict=True)
+    named = named or {"is shown": c.constant(True)}
+    rows, cols = stack_records(call.entries(call.shown), lambda _: [*named.values()], [*named])
+    return DataFrame(rows, None, named, cols), False
+
+
+def _table_frame(call: _Placed, table: Tabulated) -> tuple[DataFrame, bool]:
+    frame, labels, is_numbered = shown_rows(table)
+    levels = [Level(iteration_column(depth), around.counter) for depth, around in enumerate(call.loops)]
+    levels += labels
+    frame = frame.but(levels=levels) if levels else frame.renumbered()
+    (stacked,) = tables_of_list(call.entries(frame))
+    assert isinstance(stacked, DataFrame)
+    return stacked, is_numbered

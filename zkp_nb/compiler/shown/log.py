@@ -1,0 +1,126 @@
+"""What a run has shown so far."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from itertools import count
+from pathlib import Path
+from typing import Final, NamedTuple, TypeAlias
+
+from zkp_nb.compiler.charts.canvas import Canvas, Layer
+from zkp_nb.compiler.compilation import CompiledResult, ShownSite
+from zkp_nb.compiler.session import current
+from zkp_nb.compiler.source.script import Location
+from zkp_nb.formats.methods.notebook import Kind, TablePart
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.symbolic import Unknown
+
+
+class Formatted(NamedTuple):
+    """A single value, rounded as its format shows it."""
+
+    col: Col
+    spec: str = ""
+    is_quoted: bool = False
+
+
+class Tabulated(NamedTuple):
+    """A table, rounded as it is shown. The `output` of its part has no name yet."""
+
+    frame: DataFrame
+    part: TablePart
+    has_index: bool
+
+
+Piece: TypeAlias = str | Formatted | Tabulated | Unknown
+
+
+@dataclass(frozen=True, eq=False)
+class Shown:
+    """One call that shows something.
+
+    Attributes:
+        number: increases from call to call.
+        layer: that of a chart, whose pieces later calls can change.
+    """
+
+    number: int
+    site: ShownSite
+    pieces: Sequence[Piece]
+    file: Path | None
+    layer: Layer | None = None
+
+
+class ShownFrame(NamedTuple):
+    """The frame of an output.
+
+    Attributes:
+        failures: how many of the session's failures came before it.
+    """
+
+    frame: DataFrame | Unknown
+    location: Location
+    failures: int
+
+
+@dataclass(eq=False)
+class Log:
+    """The state of one run, beside the session's `shown`.
+
+    Attributes:
+        statement: the first line of the running top-level statement.
+        is_hidden: that statement is in a cell with `%%capture`.
+        uncounted: its calls that run an unknown number of times.
+        settings: the display options of pandas that the script has set.
+        meanings: by its id, a value with what showing it would mean, such as the pieces of an f-string.
+        encodings: for each text file, that of each time it was opened; None for appending.
+        charts: for the place of a chart among the results, its layer and what compiles it again.
+    """
+
+    statement: Location = field(default_factory=lambda: Location("", 0))
+    is_hidden: bool = False
+    uncounted: dict[ShownSite, Shown] = field(default_factory=dict)
+    cleared_cells: set[int] = field(default_factory=set)
+    settings: dict[str, object] = field(default_factory=dict)
+    meanings: dict[int, tuple[object, object]] = field(default_factory=dict)
+    encodings: dict[Path, dict[int, str | None]] = field(default_factory=dict)
+    results: list[CompiledResult] = field(default_factory=list)
+    frames: dict[Path, ShownFrame] = field(default_factory=dict)
+    canvas: Canvas = field(default_factory=Canvas)
+    charts: dict[int, tuple[Layer, Callable[[], CompiledResult]]] = field(default_factory=dict)
+    names: Counter[str] = field(default_factory=Counter)
+    numbers: Iterator[int] = field(default_factory=count)
+    loop_numbers: Iterator[int] = field(default_factory=count)
+
+    def meaning_of(self, value: object) -> object:
+        """What `remember` was given for it, or None."""
+        return self.meanings.get(id(value), (None, None))[1]
+
+    def remember(self, value: object, meaning: object) -> None:
+        """Keeps the value too, so that its id is not used again."""
+        self.meanings[id(value)] = value, meaning
+
+    def show(
+        self, kind: Kind, pieces: Sequence[Piece], file: Path | None = None, layer: Layer | None = None
+    ) -> None:
+        """Notes that the running line shows these pieces."""
+        session = current()
+        if self.is_hidden and not file:
+            return
+        site = ShownSite(self.statement, session.location(), kind)
+        if any(join.is_barrier and not join.loop for join in session.control.stack):
+            unknown = session.unknown(
+                "It is shown in a function that a library calls, or in a loop that cannot be compiled.",
+                "Show it in a loop over groups or constants.",
+            )
+            causes = [piece for piece in pieces if isinstance(piece, Unknown)] or [unknown]
+            self.uncounted.setdefault(site, Shown(next(self.numbers), site, causes, file))
+        else:
+            session.shown.append(Shown(next(self.numbers), site, pieces, file, layer))
+
+
+LOG: Final = ContextVar[Log]("shown results")

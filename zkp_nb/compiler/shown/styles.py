@@ -1,0 +1,84 @@
+"""Calls that only format a table: its `style`, writers that return text, and `tabulate`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from zkp_nb.compiler.objects.values import is_constant
+from zkp_nb.compiler.shown.log import Tabulated
+from zkp_nb.compiler.shown.tables import DEFAULTS, WHOLE, tabulate
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.symbolic import ignore
+
+_COSMETIC: Final = re.compile(r"(background|text)_gradient|bar|highlight_\w+|set_\w+")
+_MAY_HIDE: Final = re.compile(r"props|display|visibility|opacity|transparent|content|font-size.{0,5}\b0")
+_LAYOUT_OPTIONS: Final = "headers tablefmt numalign stralign justify col_space border classes escape"
+
+
+@dataclass(eq=False)
+class Styled:
+    """`frame.style`, whose methods change it in place.
+
+    Attributes:
+        calls: the name and the arguments of each.
+    """
+
+    frame: DataFrame
+    calls: list[tuple[str, Sequence[object], Mapping[str, object]]] = field(default_factory=list)
+
+    def tabulated(self) -> Tabulated:
+        """The table that it shows. A call that may hide cells in an unknown way raises `Unsupported`."""
+        formats: dict[object, object] = {}
+        choices = {**DEFAULTS, **WHOLE, "formats": formats}
+        for name, args, options in self.calls:
+            if name == "format":
+                formats |= self._formats(
+                    {**dict(zip(("formatter", "subset"), args, strict=False)), **options}
+                )
+            elif name == "hide" and not args and options in ({}, {"axis": "index"}, {"axis": 0}):
+                choices["index"] = False
+            elif not _COSMETIC.fullmatch(name) or _may_hide(name, args, options):
+                raise Unsupported(f"`style.{name}` is not supported.", todo="Select from the frame itself.")
+        return tabulate(self.frame, choices)
+
+    def _formats(self, options: Mapping[str, object]) -> dict[object, object]:
+        ignore(options, "formatter subset precision na_rep thousands")
+        subset = options.get("subset")
+        chosen = (
+            self.frame if subset is None else self.frame[subset if isinstance(subset, list) else [subset]]
+        )
+        formatter = options.get("formatter")
+        formats: dict[object, object] = {}
+        for label, col in zip(chosen.columns, chosen.cols, strict=True):
+            own = formatter.get(label) if isinstance(formatter, Mapping) else formatter
+            if own is not None:
+                formats[label] = own
+            elif col.kind == "float":
+                formats[label] = f"{{:.{options.get('precision', 6)}f}}"
+            else:
+                formats[label] = "{}"
+        return formats
+
+
+def _may_hide(name: str, args: Sequence[object], options: Mapping[str, object]) -> bool:
+    """Whether a call has CSS that could suppress cells, such as those of small groups."""
+    if name == "set_caption":
+        return False
+    return not is_constant([args, options]) or bool(_MAY_HIDE.search(repr([args, options])))
+
+
+def table_text(writer: str, table: object, options: Mapping[str, object]) -> Tabulated:
+    """The table in the text that a call such as `to_string` returns."""
+    ignore(options, f"index showindex float_format floatfmt {_LAYOUT_OPTIONS}")
+    choices = {**WHOLE, "index": options.get("index", options.get("showindex", True)) not in (False, "never")}
+    if writer in ("to_markdown", "tabulate"):
+        choices |= {**DEFAULTS, **WHOLE, "style": "markdown"}
+    if "floatfmt" in options:
+        choices["float_format"] = f"{{:{options['floatfmt']}}}"
+    if "float_format" in options:
+        choices["float_format"] = options["float_format"]
+    return tabulate(table, choices)

@@ -1,0 +1,1 @@
+"""Compiles a SQL file into the same `Compilation` as a Python script."""

@@ -1,0 +1,1 @@
+"""Selects among the compiled outputs, and puts them together as a method."""

@@ -1,0 +1,310 @@
+"""Decides whom each row of a source is about.
+
+The custodian's word comes first. Otherwise the first of these that applies is assumed:
+
+1. A column with a heading such as `employee_id` or `name`, or with e-mail addresses, identifies the person.
+2. So does a column whose values each occur once in most periods, as in a monthly payroll.
+3. So does a column that holds the people of another source.
+4. A list of groups, such as regions, is not about people.
+5. Each row is one person.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Final, cast
+
+import numpy as np
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.plans.integers import Places, ranks
+from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.errors import MethodError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.vectors import Mask
+from zkp_nb.methods.checks.review.headings import Heading, classify_heading
+from zkp_nb.table import Table
+from zkp_nb.table.cell_texts import cell_texts
+
+EACH_ROW: Final = "each-row"
+NO_PEOPLE: Final = "none"
+
+_MIN_PEOPLE: Final = 4
+"""A column with fewer values, such as `student` with yes and no, is a category."""
+
+_MIN_PANEL: Final = 10
+_MIN_ROWS_PER_GROUP: Final = 10
+_SAMPLE: Final = 50
+_EMAIL: Final = re.compile(r"[^@\s]+@[^@\s]+\.\w+")
+_PLACEHOLDER: Final = re.compile(
+    r"(?i)\W*(name )?(redacted|withheld|suppressed|anonymous|confidential|unknown|not (given|provided))\W*"
+)
+_DATE_OR_AMOUNT: Final = re.compile(r"\d{1,4}[-/.]\d\d?([-/.]\d{1,4})?([T ].*)?|[-$£€]?\d+[.,:][\d.,:]+%?")
+
+
+@dataclass(frozen=True)
+class People:
+    """The people of one source.
+
+    Attributes:
+        column: identifies a person; "" if each row is one, or if the table is not about people.
+        numbers: the person of each row, or -1 for none. A person has the same number in all sources.
+        names: the columns of which every value identifies a person.
+        name_parts: the columns of which a rare value does, such as surnames.
+        sentence: what was given or assumed. It holds no value.
+    """
+
+    column: str
+    numbers: Places = field(repr=False)
+    names: frozenset[str]
+    name_parts: frozenset[str]
+    sentence: str
+
+
+class _Profile:
+    """The distinct values of a column."""
+
+    def __init__(self, column: Column) -> None:
+        self.column = column
+        self.heading = classify_heading(column.name)
+        self.is_text = column.type.kind == "text"
+        self.is_code = self.is_text or column.type.kind in ("int", "decimal")
+
+    @cached_property
+    def codes(self) -> Places:
+        """The number of each row's value, or -1 for null."""
+        cells = self.column.parts[0].cells
+        is_present = np.ones(len(cells), np.bool_) if self.column.null is None else ~self.column.null
+        words = cells.view(np.uint64).T if cells.ndim > 1 else [cells]
+        codes = np.full(len(cells), -1)
+        codes[is_present] = ranks([word[is_present] for word in words], int(is_present.sum()))
+        return codes
+
+    @cached_property
+    def count(self) -> int:
+        return int(self.codes.max(initial=-1)) + 1
+
+    @cached_property
+    def texts(self) -> list[str]:
+        """The text of each value, by its number."""
+        return self._first_texts(self.count)
+
+    @cached_property
+    def sample(self) -> list[str]:
+        return self._first_texts(min(self.count, _SAMPLE))
+
+    @cached_property
+    def is_placeholder(self) -> Mask:
+        """The rows with a word such as REDACTED, if they are far too many for one person."""
+        sizes = np.bincount(self.codes + 1)[1:]
+        if self.is_text and len(sizes) > 1 and sizes.max() > _MIN_ROWS_PER_GROUP * np.sort(sizes)[-2]:
+            is_commonest: Mask = self.codes == sizes.argmax()
+            (text,) = cell_texts(self.column.take(np.flatnonzero(is_commonest)[:1]))
+            if _PLACEHOLDER.fullmatch(text or ""):
+                return is_commonest
+        return np.zeros(len(self.codes), np.bool_)
+
+    @cached_property
+    def is_missing(self) -> Mask:
+        return np.asarray((self.codes < 0) | self.is_placeholder)
+
+    def looks_like(self, pattern: re.Pattern[str]) -> bool:
+        return self.is_text and _is_majority([bool(pattern.fullmatch(text)) for text in self.sample])
+
+    def refers_to(self, other: _Profile) -> bool:
+        """Whether it holds values of the other column. Small numbers are everywhere, so those need a heading too."""
+        if not (self.is_code and other.is_code) or self.is_text != other.is_text:
+            return False
+        if not self.is_text and self.column.name.casefold() != other.column.name.casefold():
+            return False
+        return _is_majority([*map(other._has, self.sample)])
+
+    def _has(self, text: str) -> bool:
+        if not self.is_text:
+            return text in self.texts
+        # Encoding a few strings takes far less time than decoding a million.
+        type_ = self.column.type
+        if type_.length and len(text.encode()) > type_.length:
+            return False
+        head, *_ = cast("tuple[int, ...]", type_.encode_scalar(text))
+        return bool((self.column.parts[0].cells == np.uint64(head)).any())
+
+    def _first_texts(self, count: int) -> list[str]:
+        rows = np.zeros(self.count + 1, np.int64)
+        rows[self.codes] = np.arange(len(self.codes))
+        return [text or "" for text in cell_texts(self.column.take(rows[:count]))]
+
+
+def find_people(
+    tables: Mapping[str, Table], person: str | Iterable[str] = (), lookups: Collection[str] = ()
+) -> dict[str, People]:
+    """The people of each table.
+
+    Args:
+        person: the values of `--person`.
+        lookups: the tables that an output rule declares to need no protection.
+
+    Raises:
+        MethodError: `person` names no column.
+    """
+    profiles = {
+        name: {column.name: _Profile(column) for column in table.columns} for name, table in tables.items()
+    }
+    given = dict.fromkeys(lookups, NO_PEOPLE) | _parse_person(person, tables)
+    keys: dict[str, _Profile] = {}
+    for name, columns in profiles.items():
+        if key := columns.get(given[name]) if name in given else _person_column([*columns.values()]):
+            keys[name] = key
+    for name, columns in profiles.items():
+        if name not in (*given, *keys) and (key := _reference_to(keys.values(), columns.values())):
+            keys[name] = key
+
+    people = {}
+    known: dict[str, int] = {}
+    start = 0
+    for name, table in tables.items():
+        key = keys.get(name)
+        numbers = np.arange(start, start + table.n_rows)
+        if key:
+            numbers = _person_numbers(key, numbers, known if len(keys) > 1 else None)
+            clause = f"each {fence(key.column.name)} in {fence(name)} is a person"
+            if key.is_placeholder.any():
+                clause += ", and so is each row that has a placeholder there"
+        elif given[name] == NO_PEOPLE if name in given else _lists_groups(name, profiles):
+            numbers[:] = -1
+            clause = f"{fence(name)} is not about people"
+        else:
+            clause = f"each row of {fence(name)} is a person"
+        names, parts = _naming_columns([*profiles[name].values()], key)
+        sentence = f"{'Given' if name in given else 'Assumed'}: {clause}."
+        people[name] = People(key.column.name if key else "", numbers, names, parts, sentence)
+        start += table.n_rows
+    return people
+
+
+def _parse_person(person: str | Iterable[str], tables: Mapping[str, Table]) -> dict[str, str]:
+    given: dict[str, str] = {}
+    for text in [person] if isinstance(person, str) else person:
+        source, separator, column = str(text).partition("=")
+        is_specific = bool(separator) and source in tables
+        column = column if is_specific else str(text)
+        sources = [source] if is_specific else [*tables]
+        fitting = [name for name in sources if column in (*tables[name].names, EACH_ROW, NO_PEOPLE)]
+        if not fitting:
+            columns = dict.fromkeys(fence(own) for name in sources for own in tables[name].names)
+            raise MethodError(
+                f"No column {fence(column)} is read from {listed(map(fence, sources), 'or')}.",
+                why=f"The columns are {listed(first_few([*columns], 20))}.",
+                todo=f"Give the person as COLUMN or SOURCE=COLUMN, where COLUMN may be {EACH_ROW} or {NO_PEOPLE}.",
+            )
+        given |= {name: column for name in fitting if is_specific or name not in given}
+    return given
+
+
+def _is_majority(flags: Sequence[bool]) -> bool:
+    return 2 * sum(flags) > len(flags)
+
+
+def _identifiers(columns: Iterable[_Profile]) -> list[_Profile]:
+    return [
+        profile
+        for profile in columns
+        if (profile.heading is Heading.PERSON or profile.looks_like(_EMAIL))
+        and profile.count >= min(_MIN_PEOPLE, profile.column.rows)
+    ]
+
+
+def _person_column(columns: Sequence[_Profile]) -> _Profile | None:
+    """The candidate that gives the fewest people, since a column such as `id` may only number the rows."""
+
+    def count_people(profile: _Profile) -> int:
+        return profile.count + int(profile.is_missing.sum())
+
+    candidates = _identifiers(columns)
+    if all(profile.column.name.casefold() == "id" for profile in candidates):
+        candidates += [*_panel_keys(columns)][:1]
+    return min(candidates, key=count_people, default=None)
+
+
+def _panel_keys(columns: Sequence[_Profile]) -> Iterator[_Profile]:
+    """Yields the columns of which each value has one row in most periods, the strings first."""
+    periods = [
+        profile
+        for profile in columns
+        if profile.heading is Heading.PERIOD
+        or profile.column.type.kind in ("date", "timestamp")
+        or profile.looks_like(_DATE_OR_AMOUNT)
+    ]
+    for key in sorted(columns, key=lambda profile: not profile.is_text):
+        if key in periods or key.heading is Heading.GROUP or not (key.is_text or (key.is_code and periods)):
+            continue
+        if not _MIN_PANEL <= key.count <= key.column.rows * 2 // 3:
+            continue
+        # The heading of the period may be in any language.
+        singles = periods or [profile for profile in columns if profile.is_code and profile.count < key.count]
+        if any(_is_panel(key, period) for period in (periods, *([single] for single in singles)) if period):
+            yield key
+
+
+def _is_panel(key: _Profile, period: Sequence[_Profile]) -> bool:
+    rows = key.column.rows
+    periods = ranks([profile.codes for profile in period], rows)
+    if not 0.95 * rows <= key.count * (periods.max() + 1) <= 3 * rows:
+        return False
+    # A few people may have a second row in a period, such as a back payment.
+    return bool(ranks([key.codes, periods], rows).max() + 1 >= 0.95 * rows)
+
+
+def _reference_to(keys: Collection[_Profile], columns: Iterable[_Profile]) -> _Profile | None:
+    return next((profile for profile in columns if any(map(profile.refers_to, keys))), None)
+
+
+def _lists_groups(name: str, profiles: Mapping[str, Mapping[str, _Profile]]) -> bool:
+    """Whether a table has a row for each of some places or classes."""
+    columns = [*profiles[name].values()]
+    if any(profile.heading is Heading.NAME_PART for profile in columns):
+        return False
+    others = [profile for source, own in profiles.items() if source != name for profile in own.values()]
+    for key in columns:
+        if key.heading is not Heading.GROUP or key.count < key.column.rows:
+            continue
+        larger = (other for other in others if other.column.rows >= _MIN_ROWS_PER_GROUP * key.count)
+        if (key is columns[0] and key.count >= _MIN_PEOPLE) or any(other.refers_to(key) for other in larger):
+            return True
+    return False
+
+
+def _person_numbers(key: _Profile, row_numbers: Places, known: dict[str, int] | None) -> Places:
+    """Each person gets the number of one of their rows. A row without a key is a person of its own."""
+    by_code = np.zeros(key.count + 1, np.int64)
+    by_code[key.codes] = row_numbers
+    if known is not None:
+        by_code[:-1] = [*map(known.setdefault, key.texts, by_code.tolist())]
+    return np.where(key.is_missing, row_numbers, by_code[key.codes])
+
+
+def _naming_columns(
+    columns: Sequence[_Profile], key: _Profile | None
+) -> tuple[frozenset[str], frozenset[str]]:
+    names = [*_identifiers(columns), *filter(None, [key])]
+    others = [profile for profile in columns if profile.is_text and profile not in names]
+    # Such as the name of each person's manager.
+    names += [profile for profile in others if any(map(profile.refers_to, names))]
+    parts = [
+        profile
+        for profile in others
+        if profile.heading is Heading.NAME_PART
+        or (
+            profile.heading is Heading.OTHER
+            and profile.count >= _MIN_PEOPLE
+            and 2 * profile.count > (key.count if key else profile.column.rows)
+            and not profile.looks_like(_DATE_OR_AMOUNT)
+        )
+    ]
+    return (
+        frozenset(profile.column.name for profile in names),
+        frozenset(profile.column.name for profile in parts),
+    )

@@ -1,0 +1,1 @@
+"""Proves the outputs of a method, and writes them with their receipts."""

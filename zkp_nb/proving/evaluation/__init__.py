@@ -1,0 +1,1 @@
+"""Computes the results of plans without a setup or a proof."""
