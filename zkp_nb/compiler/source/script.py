@@ -37,6 +37,7 @@ class ShownOptions(NamedTuple):
         without: the names of results to leave out.
         has_rule: an output rule guards every row, and cannot follow the shortening of a long table.
         is_reviewed: a handover will review them on the real data, so only rows by construction are withheld.
+        is_own_data: the method is only for the files that it is compiled on, where a plain run checks each result.
         is_version_3: they are compiled as for a method of that version; see `making.stable_sources`.
     """
 
@@ -47,6 +48,7 @@ class ShownOptions(NamedTuple):
     has_rule: bool = False
     is_reviewed: bool = False
     is_version_3: bool = False
+    is_own_data: bool = False
 
     @staticmethod
     def of(shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str]) -> ShownOptions:

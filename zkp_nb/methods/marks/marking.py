@@ -127,7 +127,7 @@ def mark_notebook(
             str(copy),
             notebook.parent.resolve(),
             public=(*public, *analysis.public),
-            shown=(shown or ShownOptions())._replace(is_on=True, is_reviewed=True),
+            shown=(shown or ShownOptions())._replace(is_on=True, is_reviewed=True, is_own_data=not check),
             is_copy=True,
         )
         marker = _Marker(script, document, analysis.problems, progress)
