@@ -1,7 +1,9 @@
-"""The parts of a notebook file that marks read."""
+"""Reads a notebook file: its cells, their tags, and the outputs that they have saved."""
 
 from __future__ import annotations
 
+import json
+from functools import cached_property
 from pathlib import Path
 from typing import Annotated, Literal, TypeAlias
 
@@ -45,10 +47,29 @@ class Cell(BaseModel):
     """A cell of any type."""
 
     cell_type: Literal["code", "markdown", "raw"]
-    source: _Text
+    source: _Text = ""
     metadata: dict[str, object] = {}
     execution_count: int | None = None
-    outputs: list[Output] = Field([], exclude=True)
+    saved: list[object] = Field([], alias="outputs", exclude=True)
+
+    @cached_property
+    def outputs(self) -> list[Output]:
+        """What the cell shows. Only marks ask, so an unusual output does not keep a method from being made."""
+        try:
+            return [Output.model_validate(output) for output in self.saved]
+        except ValidationError:
+            raise ZkpError(
+                "A cell has an output that Jupyter cannot have saved.",
+                todo="Run the notebook again, and save it with Jupyter.",
+            ) from None
+
+    @property
+    def tags(self) -> set[str]:
+        """The cell's tags, with hyphens in place of underscores."""
+        tags = self.metadata.get("tags")
+        if not isinstance(tags, list):
+            return set()
+        return {str(tag).replace("_", "-") for tag in tags}
 
 
 class Document(BaseModel):
@@ -76,12 +97,12 @@ def read_document(path: Path, content: bytes | None = None) -> Document:
     """Reads a notebook, or `content` in the place of its file. Raises `ZkpError` if it is none."""
     try:
         text = path.read_bytes() if content is None else content
-        return Document.model_validate_json(text.removeprefix(b"\xef\xbb\xbf"))
+        return Document.model_validate(json.loads(text))
     except OSError as error:
         raise ZkpError(
             f"{path.name} cannot be read.", why=f"{error.strerror}.", todo="Check the path."
         ) from None
-    except ValidationError:
+    except (ValueError, RecursionError):
         raise ZkpError(
             f"{path.name} is not a notebook of format 4.",
             todo="Check that it is whole, and save it with Jupyter.",

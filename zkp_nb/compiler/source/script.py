@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import json
 import os
 import re
 from bisect import bisect_right
@@ -14,6 +13,7 @@ from importlib.util import decode_source
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from zkp_nb.compiler.source.document import read_document
 from zkp_nb.errors import ZkpError
 from zkp_nb.verification.standard.catalogue import STANDARDS
 
@@ -157,16 +157,9 @@ def read_source(path: Path, folder: Path) -> SourceText:
         ZkpError: it cannot be read.
     """
     name = (path.relative_to(folder) if path.is_relative_to(folder) else Path(path.name)).as_posix()
-    try:
-        data = path.read_bytes()
-        if path.suffix != ".ipynb":
-            return SourceText(name, decode_source(data))
-        cells = ["".join(cell["source"]) for cell in json.loads(data)["cells"] if cell["cell_type"] == "code"]
-    except OSError as error:
-        raise ZkpError(f"{name} cannot be read.", why=f"{error.strerror}.", todo="Check the path.") from None
-    except (ValueError, LookupError, TypeError, SyntaxError):
-        kind = "a notebook" if path.suffix == ".ipynb" else "Python text"
-        raise ZkpError(f"{name} is not {kind}.", todo="Check that it is whole, and saved as UTF-8.") from None
+    if path.suffix != ".ipynb":
+        return SourceText(name, _read_python(path, name))
+    cells = [cell.source for cell in read_document(path).code_cells.values()]
     lines: list[str] = []
     starts, unknown = list[int](), list[int]()
     for cell in cells:
@@ -175,6 +168,17 @@ def read_source(path: Path, folder: Path) -> SourceText:
         unknown += [starts[-1] + offset for offset in magics]
         lines += _as_valid_python(code)
     return SourceText(name, "\n".join(lines) + "\n", tuple(starts), tuple(unknown), tuple(cells))
+
+
+def _read_python(path: Path, name: str) -> str:
+    try:
+        return decode_source(path.read_bytes())
+    except OSError as error:
+        raise ZkpError(f"{name} cannot be read.", why=f"{error.strerror}.", todo="Check the path.") from None
+    except (ValueError, LookupError, SyntaxError):
+        raise ZkpError(
+            f"{name} is not Python text.", todo="Check that it is whole, and saved as UTF-8."
+        ) from None
 
 
 def without_magics(cell: str) -> tuple[list[str], list[int]]:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import json
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Final
 
 from zkp_nb.compiler.compilation import CompiledResult
+from zkp_nb.compiler.source.document import read_document
 from zkp_nb.compiler.source.script import Script, read_source
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.notebook import MAX_CELLS, MAX_TEXT, Notebook, NotebookCell
@@ -50,11 +50,11 @@ def _cell_sources(script: Script) -> list[tuple[str, str]]:
     if path.suffix != ".ipynb":
         return [("code", read_source(path, script.folder).code)]
     sources = []
-    for cell in json.loads(path.read_bytes())["cells"]:
-        text = "" if _tags_of(cell) & {"remove-cell", "remove-input"} else "".join(cell.get("source", ""))
-        if cell["cell_type"] == "code":
+    for cell in read_document(path).cells:
+        text = "" if cell.tags & {"remove-cell", "remove-input"} else cell.source
+        if cell.cell_type == "code":
             sources.append(("code", text))
-        elif cell["cell_type"] == "markdown" and text:
+        elif cell.cell_type == "markdown" and text:
             sources.append(("markdown", _INVISIBLE.sub("", text)))
     return sources
 
@@ -63,17 +63,5 @@ def removed_cells(script: Script) -> set[int]:
     """The numbers of the code cells whose tags keep their outputs out of a published page."""
     if script.is_module or not script.path.endswith(".ipynb"):
         return set()
-    cells = json.loads((script.folder / script.path).read_bytes())["cells"]
-    code_cells = (cell for cell in cells if cell["cell_type"] == "code")
-    return {
-        number
-        for number, cell in enumerate(code_cells, 1)
-        if _tags_of(cell) & {"remove-cell", "remove-output"}
-    }
-
-
-def _tags_of(cell: Mapping[str, object]) -> set[str]:
-    match cell:
-        case {"metadata": {"tags": list() as tags}}:
-            return {str(tag).replace("_", "-") for tag in tags}
-    return set()
+    cells = read_document(script.folder / script.path).code_cells
+    return {number for number, cell in cells.items() if cell.tags & {"remove-cell", "remove-output"}}

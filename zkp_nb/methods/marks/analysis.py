@@ -16,9 +16,9 @@ from pyarrow import parquet
 
 from zkp_nb.compiler.source.document import Document
 from zkp_nb.compiler.source.script import without_magics
+from zkp_nb.compiler.source.zkp_calls import PACKAGE, ZkpCalls
 from zkp_nb.methods.marks.mark import Mark
 
-_PACKAGE: Final = "zkp_nb"
 _MAGIC: Final = re.compile(r"^([ \t]*(?:[\w, ]+=[ \t]*)?)%zkp(?:_|[ \t]+|$)(\w*)(.*)")
 _SETTING: Final = re.compile(r"""--(public|person)[ =]+(?:"([^"]+)"|'([^']+)'|(\S+))""")
 _OPTION: Final = re.compile(r"--(name|scale|width)[ =]+\S+|#.*")
@@ -46,7 +46,7 @@ def extract_analysis(document: Document, frames: Mapping[str, Path]) -> Analysis
     last_commits: dict[str, tuple[int, int]] = {}
     for number, offset, magic in _find_magics(lines):
         start, name, arguments = magic.groups()
-        lines[number][offset] = start + _PACKAGE
+        lines[number][offset] = start + PACKAGE
         if name == "commit":
             variables = _OPTION.sub("", arguments).replace(",", " ").split()
             last_commits |= {variable: (number, offset) for variable in variables if variable in frames}
@@ -55,10 +55,10 @@ def extract_analysis(document: Document, frames: Mapping[str, Path]) -> Analysis
                 (analysis.public if option == "public" else analysis.person).append("".join(spellings))
     for variable, (number, offset) in last_commits.items():
         lines[number][offset] += f"; {_reading_code(variable, frames[variable])}"
-    names = {_PACKAGE}
+    calls = ZkpCalls(keeps_queries=True)
     for number, cell in cells.items():
         try:
-            cell.source = _without_zkp_calls(lines[number], names)
+            cell.source = _without_zkp_calls(lines[number], calls)
         except SyntaxError as error:
             cell.source = ""
             detail = f"This is not valid Python: {error.msg}."
@@ -84,9 +84,10 @@ def _reading_code(variable: str, file: Path) -> str:
     return f"import {library}; {variable} = {library}.read_parquet({str(file.absolute())!r})"
 
 
-def _without_zkp_calls(typed: list[str], names: set[str]) -> str:
+def _without_zkp_calls(typed: list[str], calls: ZkpCalls) -> str:
     code, _ = without_magics("\n".join(typed))
-    for statement in reversed([*_zkp_statements(ast.parse("\n".join(code)), names)]):
+    statements = [statement.node for statement in calls.find(ast.parse("\n".join(code)))]
+    for statement in reversed(statements):
         first = statement.lineno - 1
         last = (statement.end_lineno or statement.lineno) - 1
         before = code[first].encode()[: statement.col_offset].decode()
@@ -95,39 +96,3 @@ def _without_zkp_calls(typed: list[str], names: set[str]) -> str:
         code[first : last + 1] = replacement
         typed[first : last + 1] = replacement
     return "\n".join(typed)
-
-
-def _zkp_statements(block: ast.AST, names: set[str]) -> Iterator[ast.stmt]:
-    """Yields the statements that use zkp or its results, and keeps `names` as the variables that hold those."""
-    for node in ast.iter_child_nodes(block):
-        if isinstance(node, ast.Import | ast.ImportFrom):
-            for alias in node.names:
-                if (getattr(node, "module", None) or alias.name).partition(".")[0] == _PACKAGE:
-                    names.add(alias.asname or alias.name)
-        elif isinstance(node, ast.FunctionDef):
-            names.discard(node.name)
-            parameters = {part.arg for part in ast.walk(node.args) if isinstance(part, ast.arg)}
-            yield from _zkp_statements(node, names - parameters)
-        elif isinstance(node, ast.stmt):
-            heads = [head for head in ast.iter_child_nodes(node) if isinstance(head, ast.expr | ast.withitem)]
-            parts = [part for head in heads for part in ast.walk(head)]
-            assigned = {
-                part.id for part in parts if isinstance(part, ast.Name) and isinstance(part.ctx, ast.Store)
-            }
-            if _uses_zkp(parts, names - assigned):
-                names |= assigned
-                yield node
-            else:
-                names -= assigned
-                yield from _zkp_statements(node, names)
-        elif not isinstance(node, ast.expr):
-            yield from _zkp_statements(node, names)
-
-
-def _uses_zkp(parts: list[ast.AST], names: set[str]) -> bool:
-    attributes = {part.attr for part in parts if isinstance(part, ast.Attribute)}
-    if "sql" in attributes:  # `zkp.sql` computes a frame, so it belongs to the analysis.
-        return False
-    parameters = {part.arg for part in parts if isinstance(part, ast.arg)}
-    variables = {part.id for part in parts if isinstance(part, ast.Name)} - parameters
-    return "zkp" in attributes or bool(variables & names)
