@@ -6,7 +6,7 @@ import pandas as pd
 
 import zkp_nb as zkp
 from zkp_nb.methods.checks.rehearsal import _claim_of
-from zkp_nb.methods.checks.review.reviewing import reviewer_of
+from zkp_nb.methods.checks.review.reviewing import traced_evaluation
 from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
 from zkp_nb.proving.evaluation.plans import bind_frames
 from zkp_nb.proving.project.outputs import fit_plan
@@ -32,10 +32,10 @@ def test_a_plan_that_is_proven_alone_counts_its_repeated_steps(tmp_path, monkeyp
     Path("job.py").write_text(SCRIPT)
     method = zkp.make_method("job.py", check=False)
     tables = bind_frames({"staff": staff})
-    evaluated = reviewer_of(method, {"staff": staff}, ()).evaluated["both"]
+    evaluated = traced_evaluation(method, tables).evaluated(method.outputs)["both"]
     plan, sources, output = _claim_of("both", evaluated.result, tables)
     with strict_plans():
         witnesses = fit_plan(plan, sources, output.table).evaluate(output.table).witnesses
     needed = max(table.n_rows for table in witnesses)
-    assert max(evaluated.lowering.table_sizes()) < needed
+    assert max(evaluated.lowered.lowering.table_sizes()) < needed
     assert max(proof_sizes(method, evaluated, tables)) == needed

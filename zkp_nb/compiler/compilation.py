@@ -40,7 +40,7 @@ class SourceFile:
     Attributes:
         reading: None for a table of a query.
         columns: the type family of every column.
-        frame: the dummy data, for the rehearsal.
+        frame: its data, which are made up unless the method is for an author.
         has_fixed_header: the script may give other results if the real table has other columns, or another order.
         reserved_names: it may do so if the real table has a further column with one of these names.
         is_read_by_rows: it takes whole rows of the table.

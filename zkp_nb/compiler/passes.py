@@ -24,7 +24,7 @@ from zkp_nb.compiler.advice import with_advice
 from zkp_nb.compiler.compilation import Compilation, CompiledOutput, CompiledResult, Problem
 from zkp_nb.compiler.control_flow.guards import TooManyPaths
 from zkp_nb.compiler.execution import executed
-from zkp_nb.compiler.file_access.sources import DummyFiles, compile_with_sources
+from zkp_nb.compiler.file_access.sources import SourceFiles, compile_with_sources
 from zkp_nb.compiler.libraries.pure_libraries import libraries_to_compile, with_library_cause
 from zkp_nb.compiler.outputs import Draft, draft_outputs
 from zkp_nb.compiler.probing import relevant_pivots
@@ -66,7 +66,7 @@ def compile_script(script: Script, *, splits_patterns: bool | None = None) -> Co
     return compile_with_sources(script, compile_on, splits_patterns=splits_patterns)
 
 
-def compile_on(script: Script, files: DummyFiles) -> Compilation:
+def compile_on(script: Script, files: SourceFiles) -> Compilation:
     """As `compile_script`. The sources keep the names that they have in `files`."""
     return _Passes(script, files).compilation()
 
@@ -124,7 +124,7 @@ class _Run:
 
 
 class _Passes:
-    def __init__(self, script: Script, files: DummyFiles) -> None:
+    def __init__(self, script: Script, files: SourceFiles) -> None:
         self._script, self._files = script, files
         self._answers = [*script.answers]
         self._canonical = cache(lambda plan: canonical_plan(plan, files.schemas))

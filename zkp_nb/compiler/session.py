@@ -23,7 +23,7 @@ from zkp_nb.frontends.relations.rows import FALSE
 from zkp_nb.frontends.symbolic import TypeUses, Unknown
 
 if TYPE_CHECKING:
-    from zkp_nb.compiler.file_access.sources import DummyFiles
+    from zkp_nb.compiler.file_access.sources import SourceFiles
 
 
 MAX_OPERATIONS: Final = 30_000
@@ -44,7 +44,7 @@ class Session:
     """
 
     script: Script
-    files: DummyFiles
+    files: SourceFiles
     has_placeholders: bool = False
 
     control: state.Control = field(default_factory=state.Control)

@@ -21,7 +21,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.methods.assembly.selection import ShownSelection
 from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
 from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
-from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.shown import ShownMaker
 from zkp_nb.methods.running.runs import Request, Worker
 from zkp_nb.util.shared_work import sharing_work
@@ -42,7 +42,7 @@ def compare_cells(folder, worker, cells, seed=0):
     shown = ShownResults(method, compilation)
     request = shown.request()._replace(draws=True, is_repeat=True)
     run = worker.run(Request(script, {}, frozenset(), method.files, request), 600).shown
-    method_run = MethodRun(method, {"staff": pd.read_csv(folder / "staff.csv")})
+    evaluation = Evaluation(method, {"staff": pd.read_csv(folder / "staff.csv")})
     outcomes = []
     for number, cell in enumerate(method.notebook.cells[FIRST_CELL - 1 : -1], FIRST_CELL):
         charts = [result for result in cell.results if result.kind == "chart"]
@@ -59,16 +59,16 @@ def compare_cells(folder, worker, cells, seed=0):
                 for result in charts
                 for output in result.outputs
             }
-            outcomes.append(_compare(ShownFrames(shown, run, method_run), method_run, shown.by_output))
+            outcomes.append(_compare(ShownFrames(shown, run, evaluation), evaluation, shown.by_output))
     return outcomes
 
 
-def _compare(frames, method_run, outputs):
+def _compare(frames, evaluation, outputs):
     try:
         for output in outputs:
             first, *others = frames.frames_of(output)
             for frame in (first, *others):
-                if mismatch := method_run.mismatch_with(output, frame):
+                if mismatch := evaluation.mismatch_with(output, frame):
                     return "tie" if mismatch.is_tie else "DIFFERENT", str(mismatch)
     except NotComparable as error:
         return "tie", str(error)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import NoReturn
 
-from zkp_nb.compiler.file_access.sources import DummyFiles
+from zkp_nb.compiler.file_access.sources import SourceFiles
 from zkp_nb.compiler.session import current
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, Unsupported
@@ -14,7 +14,7 @@ from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Source, Symbolic
 
 
-class GivenTables(DummyFiles):
+class GivenTables(SourceFiles):
     """They are real data, so the compiler sees no value but the labels of pivots."""
 
     def __init__(
@@ -26,15 +26,15 @@ class GivenTables(DummyFiles):
 
     @property
     def schemas(self) -> op.Schemas:
-        """See `DummyFiles`."""
+        """See `SourceFiles`."""
         return {name: source.names for name, source in self.sources.items()}
 
     def any_rows(self) -> Rows:
-        """See `DummyFiles`."""
+        """See `SourceFiles`."""
         return Rows.scan(next(iter(self.sources.values())))
 
     def distinct_values(self, plan: op.Project) -> list[Literal]:
-        """See `DummyFiles`."""
+        """See `SourceFiles`."""
         return self._values_of(plan)
 
     def _refuse(self, *_: object, **__: object) -> NoReturn:

@@ -1,4 +1,4 @@
-"""The sources of a compilation. Of a dummy file, the script gets the names and types of the columns."""
+"""The sources of a compilation. Of a file, the script gets the names and types of the columns."""
 
 from __future__ import annotations
 
@@ -37,14 +37,14 @@ _FOLDS: Final = 4
 
 
 @dataclass(frozen=True, eq=False)
-class _Dummy:
+class _ReadTable:
     file: SourceFile
     reading: SourceReading
     frame: Frame
     source: Source
 
 
-class DummyFiles:
+class SourceFiles:
     """The tables that a script has read, by their names as sources. All runs of a compilation share them.
 
     Args:
@@ -64,7 +64,7 @@ class DummyFiles:
         self._names: dict[Path, list[str]] = {}
         self._inspected: set[Path] = set()
         self.untouched: dict[int, tuple[object, dict[str, object], str]] = {}
-        self._tables: dict[str, _Dummy] = {}
+        self._tables: dict[str, _ReadTable] = {}
         self._rows: dict[op.Project, list[tuple[Cell, ...]]] = {}
         self._has_rare_value: dict[op.Project, bool] = {}
         self._bound: dict[tuple[tuple[str, ...], int | None], Tables] = {}
@@ -73,27 +73,27 @@ class DummyFiles:
     @property
     def files(self) -> dict[str, SourceFile]:
         """How each was read."""
-        return {name: replace(dummy.file, frame=dummy.frame) for name, dummy in self._tables.items()}
+        return {name: replace(table.file, frame=table.frame) for name, table in self._tables.items()}
 
     @property
     def schemas(self) -> op.Schemas:
         """The names of their columns."""
-        return {name: dummy.source.names for name, dummy in self._tables.items()}
+        return {name: table.source.names for name, table in self._tables.items()}
 
     def any_rows(self) -> Rows:
         """Those of the first source. A plan needs a table even to make rows of constants."""
-        for dummy in self._tables.values():
-            return Rows.scan(dummy.source)
+        for table in self._tables.values():
+            return Rows.scan(table.source)
         raise Unsupported("The values come from no table.", todo="Read a source first.")
 
     def distinct_values(self, plan: op.Project) -> list[Literal]:
-        """The values of a plan's only column on the dummy data."""
+        """The values of a plan's only column on the data in the files."""
         if plan not in self._values:
             self._values[plan] = distinct_values(plan, self._tables_for(plan))
         return self._values[plan]
 
     def has_rare_value(self, plan: op.Project) -> bool:
-        """Whether one of the `distinct_values` is lost when a quarter of the dummy rows is left out.
+        """Whether one of the `distinct_values` is lost when a quarter of the rows is left out.
 
         A sample in which some value occurs only once has probably missed others.
         """
@@ -110,14 +110,14 @@ class DummyFiles:
         return []
 
     def _tables_for(self, plan: op.Project, fold: int | None = None) -> Tables:
-        """The dummy data that a plan reads, without a fold of the largest table. A script may ask hundreds of times."""
+        """The data that a plan reads, without a fold of the largest table. A script may ask hundreds of times."""
         names = op.tables_of(plan)
         if (names, fold) not in self._bound:
             frames = {name: self._tables[name].frame for name in names}
             if fold is not None:
                 name = max(sorted(frames), key=lambda name: len(frames[name]))
                 largest = frames[name]
-                # Shuffled, since dummy data are often sorted or periodic.
+                # Shuffled, since data are often sorted or periodic.
                 is_kept = np.random.RandomState(0).permutation(len(largest)) % _FOLDS != fold
                 frames[name] = (
                     largest[is_kept] if isinstance(largest, pd.DataFrame) else largest.filter(is_kept)
@@ -126,7 +126,7 @@ class DummyFiles:
         return self._bound[names, fold]
 
     def rows_of(self, plan: op.Project) -> list[tuple[Cell, ...]]:
-        """The result of a plan on the dummy data."""
+        """The result of a plan on the data in the files."""
         if (plan := canonical_plan(plan, self.schemas)) not in self._rows:
             self._rows[plan] = evaluate_plan(plan, self._tables_for(plan)).rows
         return self._rows[plan]
@@ -134,7 +134,7 @@ class DummyFiles:
     def rows_if_empty(
         self, plans: Sequence[op.Project], columns: Collection[str], limit: int | None
     ) -> list[list[tuple[Cell, ...]]]:
-        """As `rows_of` for canonical plans, on the first dummy rows without any value in these text columns."""
+        """As `rows_of` for canonical plans, on the first rows without any value in these text columns."""
         frames = {}
         for name in dict.fromkeys(name for plan in plans for name in op.tables_of(plan)):
             frame = self._tables[name].frame
@@ -156,7 +156,7 @@ class DummyFiles:
         return [name for name in names for _ in range(self._copies)]
 
     def note_test(self, *operands: Value) -> None:
-        """Notes a test on constants. One on a part of a listed name may leave out other files than the dummy ones."""
+        """Notes a test on constants. One on a part of a listed name may leave out other files than these."""
         parts = parts_of(operands) if self._names else ()
         texts = {Path(part).name.lower() for part in parts if isinstance(part, str | Path)} - {""}
         for pattern, names in self._names.items():
@@ -198,9 +198,9 @@ class DummyFiles:
         return None
 
     def _source(self, path: Path, reading: SourceReading) -> Source:
-        for dummy in self._tables.values():
-            if (dummy.file.path, dummy.reading) == (path, reading):
-                return dummy.source
+        for table in self._tables.values():
+            if (table.file.path, table.reading) == (path, reading):
+                return table.source
         frame = read_source(reading, path)
         name = f"{path.name} ({len(self._tables) + 1})" if path.name in self._tables else path.name
         source = general_source(name, from_frame(frame), Layout.of(frame))
@@ -209,13 +209,13 @@ class DummyFiles:
         columns = {column: type_family(kind) for column, kind in source.kinds.items()}
         orders = {column: stated_order(labels) for column, labels in label_orders(frame).items()}
         file = SourceFile(path, reading.model_copy(update={"orders": orders}), columns)
-        self._tables[name] = _Dummy(file, reading, frame, source)
+        self._tables[name] = _ReadTable(file, reading, frame, source)
         return source
 
 
 def compile_with_sources(
     script: Script,
-    compile_on: Callable[[Script, DummyFiles], Compilation],
+    compile_on: Callable[[Script, SourceFiles], Compilation],
     *,
     splits_patterns: bool | None = None,
 ) -> Compilation:
@@ -224,16 +224,16 @@ def compile_with_sources(
     Args:
         splits_patterns: see `Compilation`. By default the outputs decide. If false, those that need it are refused.
     """
-    compilation = compile_on(script, files := DummyFiles(has_patterns=not splits_patterns))
+    compilation = compile_on(script, files := SourceFiles(has_patterns=not splits_patterns))
     if not splits_patterns and files.listings and any(is_pattern(file.path) for file in files.files.values()):
         # A pattern stands for any number of files, so no output may depend on their number.
         script = replace(script, answers=compilation.answers)
-        doubled = compile_on(script, DummyFiles(copies=2))
+        doubled = compile_on(script, SourceFiles(copies=2))
         if splits_patterns is False and doubled.problems == compilation.problems:
             compilation = _without_differing_outputs(compilation, doubled)
         elif _plans_of(doubled) != _plans_of(compilation):
             splits_patterns = True
-            compilation = compile_on(script, files := DummyFiles(has_patterns=False))
+            compilation = compile_on(script, files := SourceFiles(has_patterns=False))
     patterns = [file.path for file in files.files.values() if is_pattern(file.path)]
     notes = (
         f"{location} lists files. The method takes "

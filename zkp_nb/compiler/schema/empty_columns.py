@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.compiler.compilation import SourceFile
-from zkp_nb.compiler.file_access.sources import DummyFiles
+from zkp_nb.compiler.file_access.sources import SourceFiles
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, call, distinct_nodes
@@ -39,7 +39,7 @@ class EmptyColumns:
         self,
         plans_if_empty: Callable[[Emptied], Mapping[Path, op.Project]],
         asked: frozenset[str],
-        files: DummyFiles,
+        files: SourceFiles,
     ) -> None:
         self._plans_if_empty = cache(plans_if_empty)
         self._files = files

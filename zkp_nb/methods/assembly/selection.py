@@ -38,7 +38,6 @@ _MAX_REASON: Final = 600
 _ERROR_MESSAGE: Final = re.compile(r"(?s)(?<=Error): .*")
 """It may quote a path or a literal of the code, and a reason is published."""
 _RARE_CATEGORY: Final = "It needs a fixed list of categories, and one is rare or missing in the dummy data."
-FAILS_ON_DUMMY: Final = "It cannot be proven for the dummy data."
 
 
 class ShownSelection:
@@ -48,6 +47,7 @@ class ShownSelection:
         patterns: name the table files to publish, even if they hold rows. Without any, all others are published.
 
     Attributes:
+        tables: the data of all sources, with all their columns.
         details: for the name of an unconfirmed result, what only the maker of the method may see.
         problems: for the name of a result that does not compile, the first cause.
 
@@ -69,8 +69,8 @@ class ShownSelection:
                 f"{script.path} shows no result called {listed(sorted(unknown), 'or')}.",
                 todo="Run the command without --with-rows and --without to see the names, such as cell_4.",
             )
-        self._tables = bind_frames({name: source.frame for name, source in compilation.sources.items()})
-        self._identifiers = Identifiers(self._tables)
+        self.tables = bind_frames({name: source.frame for name, source in compilation.sources.items()})
+        self._identifiers = Identifiers(self.tables)
         self._removed_cells = removed_cells(script)
         for name in self._results:
             self._screen(name)
@@ -92,6 +92,12 @@ class ShownSelection:
     def all_results(self) -> list[CompiledResult]:
         """`results`, and one for each table file that is published."""
         return [*self._results.values()]
+
+    @property
+    def unprovable_reason(self) -> str:
+        """The public reason for a result that fails on the files that it was compiled on."""
+        data = "these data" if self._script.is_copy else "the dummy data"
+        return f"It cannot be proven for {data}."
 
     @property
     def refused_files(self) -> list[str]:
@@ -163,7 +169,7 @@ class ShownSelection:
                     result = compiled.result.model_copy(update={"needs_review": True})
                     self._results[name] = replace(compiled, result=result)
             except ZkpError as error:
-                self.leave_out(name, "unconfirmed", FAILS_ON_DUMMY)
+                self.leave_out(name, "unconfirmed", self.unprovable_reason)
                 self.details[name] = str(error)
 
     def _can_defer(self, compiled: CompiledResult, plans: Sequence[op.Project]) -> bool:
@@ -180,7 +186,7 @@ class ShownSelection:
         assert output.template
         # The categories of a pivot are published as the names of its columns.
         categories = [distinct_rows(rule.rows) for rule in output.template.categories]
-        plans = [*categories, instantiate(output.template, self._tables)]
+        plans = [*categories, instantiate(output.template, self.tables)]
         return [plan for plan in plans if shows_rows(plan, self._identifiers)]
 
     def leave_out(self, name: str, status: Status, reason: str = "") -> None:

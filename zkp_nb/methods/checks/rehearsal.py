@@ -6,7 +6,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import replace
 
-from zkp_nb.compiler.compilation import Compilation
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.output_rules import guarded_output
@@ -19,8 +18,8 @@ from zkp_nb.methods.assembly.blanking.templates import NOT_BLANKED, cannot_be_bl
 from zkp_nb.methods.assembly.output_rules import check_together, with_checks
 from zkp_nb.methods.checks.report import DUMMY, CheckReport, Difference, condition_cause
 from zkp_nb.methods.evaluation.comparison import typed_like_sources
-from zkp_nb.methods.evaluation.frames import select_columns
 from zkp_nb.methods.evaluation.output_files import files_of, rehearse_writing
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.methods.proving.shared_proofs import can_share_proofs
 from zkp_nb.proving.bound_table import uncommitted
@@ -28,8 +27,6 @@ from zkp_nb.proving.evaluation.plans import (
     ConditionFailed,
     Result,
     Tables,
-    bind_frames,
-    evaluate_outputs,
     unwrap,
 )
 from zkp_nb.proving.project.output_rules import fit_with_rule
@@ -40,37 +37,31 @@ from zkp_nb.proving.statements.plans.strict_types import with_strict_types
 from zkp_nb.table import from_frame
 
 
-def dummy_tables(method: Method, compilation: Compilation, renames: Mapping[str, str]) -> Tables:
-    """The dummy data of each source, with the columns that the method reads."""
-    dummies = {name: file.frame for name, file in compilation.sources.items() if file.frame is not None}
-    dummies |= {new: dummies[old] for old, new in renames.items()}
-    return bind_frames(
-        {name: select_columns(dummies[name], [*source.columns]) for name, source in method.sources.items()}
-    )
-
-
-def rehearse(method: Method, tables: Tables, report: CheckReport) -> CheckReport:
-    """The report with why outputs cannot be published from the dummy data, and with notes on those that overlap."""
+def rehearse(evaluation: Evaluation, report: CheckReport) -> CheckReport:
+    """The report with why outputs cannot be published from these data, and with notes on those that overlap."""
+    method = evaluation.method
     if unblanked := [name for name in method.outputs if cannot_be_blanked(method, name)]:
         return report.with_differences([Difference(name, DUMMY, NOT_BLANKED) for name in unblanked])
     overlaps: list[Overlap] = []
     refusals: list[Difference] = []
     try:
-        overlaps = check_together(method, tables) if method.rule else []
+        overlaps = check_together(method, evaluation.tables) if method.rule else []
     except ZkpError as error:
         refusals = [Difference("", DUMMY, str(error))]
     notes = (
         f"{overlap.subject}. The run proves that no small group follows from them, or publishes nothing."
         for overlap in overlaps
     )
-    differences = [*_rehearse_files(method, tables, [overlap.guard for overlap in overlaps])]
+    differences = [*_rehearse_files(evaluation, [overlap.guard for overlap in overlaps])]
     return replace(report, notes=(*report.notes, *notes)).with_differences(differences or refusals)
 
 
-def _rehearse_files(method: Method, tables: Tables, guards: Sequence[Plan]) -> Iterator[Difference]:
+def _rehearse_files(evaluation: Evaluation, guards: Sequence[Plan]) -> Iterator[Difference]:
+    method = evaluation.method
+    tables = evaluation.tables
     claims = {
-        name: _claim_of(name, result, tables)
-        for name, result in evaluate_outputs(method.outputs, tables).items()
+        name: evaluated if isinstance(evaluated, ZkpError) else _claim_of(name, evaluated.result, tables)
+        for name, evaluated in evaluation.evaluated(method.outputs).items()
     }
     guards_by_output = {guarded_output(method): guards}
     shared = _rehearse_together(method, claims, tables, guards_by_output)
@@ -92,10 +83,8 @@ def _rehearse_files(method: Method, tables: Tables, guards: Sequence[Plan]) -> I
                 yield Difference(name, DUMMY, f"it cannot be published. {error}")
 
 
-def _claim_of(name: str, result: Result | ZkpError, tables: Tables) -> PlanResult | ZkpError:
+def _claim_of(name: str, result: Result, tables: Tables) -> PlanResult | ZkpError:
     """An output with the types that it would be committed with."""
-    if isinstance(result, ZkpError):
-        return result
     assert result.plan
     sources = {source: tables[source] for source in tables_of(result.plan)}
     try:

@@ -32,11 +32,12 @@ from zkp_nb.methods.assembly.public_files import (
     require_public_files_read,
 )
 from zkp_nb.methods.assembly.selection import ShownSelection
-from zkp_nb.methods.checks.rehearsal import dummy_tables, rehearse
+from zkp_nb.methods.checks.rehearsal import rehearse
 from zkp_nb.methods.checks.report import CheckReport
 from zkp_nb.methods.checks.self_check import check_method
 from zkp_nb.methods.checks.self_check.dummy_keys import with_matching_keys
 from zkp_nb.methods.checks.sizing.setup import oversized_outputs
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.shown import ShownMaker
 from zkp_nb.methods.making.stable_reports import reports_of_further_sources
 from zkp_nb.methods.making.stable_sources import StableSources
@@ -108,18 +109,21 @@ def make_method(
     ]:
         method = assemble_method(title, compilation, compiled, renames, signers)
         if output_rule and not problems:
-            method = with_rule(method, output_rule, dummy_tables(method, compilation, renames or {}))
+            tables = Evaluation.of_compilation(method, compilation, renames or {}).tables
+            method = with_rule(method, output_rule, tables)
         report = check_method(method, script, compilation, renames, progress) if check else CheckReport()
-        dummies = dummy_tables(method, compilation, renames or {})
-        report = rehearse(method, dummies, report)
+        evaluation = Evaluation.of_compilation(method, compilation, renames or {})
+        report = rehearse(evaluation, report)
         if rows and check:
-            report = report.with_differences(oversized_outputs(method, dummies, rows))
+            report = report.with_differences(oversized_outputs(method, evaluation.tables, rows))
         if not (problems or report.differences):
             notes = (*selection.notes, *method_notes(method, compilation))
             if public_files:
                 require_public_files_read(script, compilation)
                 method = method.with_public_files(public_files)
-            return MadeMethod(method, [*report.lines(), *(f"Note: {note}" for note in notes)], dummies)
+            return MadeMethod(
+                method, [*report.lines(), *(f"Note: {note}" for note in notes)], evaluation.tables
+            )
         causes = {difference.output: next(difference.lines()) for difference in report.differences}
         if not selection.drop_reports(
             {it.path: cause for it in compiled if (cause := causes.get(output_name(it.path)))}

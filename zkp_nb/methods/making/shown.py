@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Final
 
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.compiler.compilation import Compilation
@@ -16,13 +17,16 @@ from zkp_nb.methods.assembly.assembling import MadeMethod, ScriptRefused, assemb
 from zkp_nb.methods.assembly.cells import notebook_of
 from zkp_nb.methods.assembly.output_rules import with_rule
 from zkp_nb.methods.assembly.public_files import public_file_advice
-from zkp_nb.methods.assembly.selection import FAILS_ON_DUMMY, ShownSelection
-from zkp_nb.methods.checks.rehearsal import dummy_tables, rehearse
+from zkp_nb.methods.assembly.selection import ShownSelection
+from zkp_nb.methods.checks.rehearsal import rehearse
 from zkp_nb.methods.checks.report import CheckReport, Outcome
 from zkp_nb.methods.checks.self_check import check_method
 from zkp_nb.methods.checks.sizing.setup import oversized_outputs
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.stable_sources import StableSources
 from zkp_nb.progress import Progress
+
+FAILS_SELF_CHECK: Final = "Its compiled steps did not match the script on test data."
 
 
 @dataclass
@@ -42,23 +46,21 @@ class ShownMaker:
         """Raises `ScriptRefused` if no output is left."""
         method = self.assemble()
         if rows and check:
-            oversized = oversized_outputs(method, dummy_tables(method, self.compilation, self.renames), rows)
-            method = self._without(method, CheckReport(tuple(oversized)), "Its proof would be too large.")
+            oversized = oversized_outputs(method, self._evaluate(method).tables, rows)
+            method = self.without(method, CheckReport(tuple(oversized)), "Its proof would be too large.")
         while True:
-            rehearsal = rehearse(method, dummy_tables(method, self.compilation, self.renames), CheckReport())
-            method = self._without(method, rehearsal, FAILS_ON_DUMMY)
+            rehearsal = rehearse(self._evaluate(method), CheckReport())
+            method = self.without(method, rehearsal, self.selection.unprovable_reason)
             # Under a rule, one of the outputs carries the checks of all, so the rest is rehearsed again.
             if not (self.rule and rehearsal.differences):
                 break
         report = CheckReport()
         if check and self.selection.outputs:
             report = check_method(method, self.script, self.compilation, self.renames, progress)
-            method = self._without(
-                method, report, "Its compiled steps did not match the script on test data."
-            )
+            method = self.without(method, report, FAILS_SELF_CHECK)
         notes = (*report.notes, *rehearsal.notes, *method_notes(method, self.compilation))
         lines = [*(f"Note: {note}" for note in notes), *self._left_out_lines(), *self._summary(report)]
-        return MadeMethod(method, lines, dummy_tables(method, self.compilation, self.renames))
+        return MadeMethod(method, lines, self._evaluate(method).tables)
 
     def assemble(self) -> Method:
         """The method of the results that are selected now. Raises as `make`."""
@@ -80,9 +82,10 @@ class ShownMaker:
         method = Method.model_validate(fields | {"version": max(method.version, least_version(fields))})
         if self.rule is None:
             return method
-        return with_rule(method, self.rule, dummy_tables(method, self.compilation, self.renames))
+        return with_rule(method, self.rule, self._evaluate(method).tables)
 
-    def _without(self, method: Method, report: CheckReport, reason: str) -> Method:
+    def without(self, method: Method, report: CheckReport, reason: str) -> Method:
+        """The method without the results that fail a check, whose public reason is given. Raises as `make`."""
         causes = {difference.output: next(difference.lines()) for difference in report.differences}
         if "" in causes or (causes and not self.selection.outputs):
             raise ScriptRefused(
@@ -92,6 +95,9 @@ class ShownMaker:
             )
         self.selection.drop(causes, reason)
         return self.assemble() if causes else method
+
+    def _evaluate(self, method: Method) -> Evaluation:
+        return Evaluation.of_compilation(method, self.compilation, self.renames)
 
     def _left_out_lines(self) -> Iterator[str]:
         by_cause: dict[str, list[str]] = {}

@@ -19,10 +19,11 @@ from zkp_nb.methods.assembly.assembling import assemble_method
 from zkp_nb.methods.assembly.cells import notebook_of
 from zkp_nb.methods.assembly.output_rules import with_rule
 from zkp_nb.methods.assembly.selection import ShownSelection
-from zkp_nb.methods.checks.rehearsal import dummy_tables, rehearse
+from zkp_nb.methods.checks.rehearsal import rehearse
 from zkp_nb.methods.checks.report import CheckReport
 from zkp_nb.methods.checks.self_check import check_method
 from zkp_nb.methods.checks.sizing.setup import oversized_outputs
+from zkp_nb.methods.evaluation.outputs import Evaluation
 
 
 class MakingOptions(NamedTuple):
@@ -112,10 +113,10 @@ class Version3Method:
 
     def _unprovable_outputs(self, names: set[str]) -> set[str]:
         method = self._method_of(names)
-        dummies = dummy_tables(method, self.compilation, {})
-        differences = [*rehearse(method, dummies, CheckReport()).differences]
+        evaluation = Evaluation.of_compilation(method, self.compilation, {})
+        differences = [*rehearse(evaluation, CheckReport()).differences]
         if self._options.rows and self._options.check:
-            differences += oversized_outputs(method, dummies, self._options.rows)
+            differences += oversized_outputs(method, evaluation.tables, self._options.rows)
         return {difference.output for difference in differences}
 
     def _differing_outputs(self, names: set[str]) -> set[str]:

@@ -16,7 +16,7 @@ from zkp_nb.methods.assembly.assembling import ScriptRefused
 from zkp_nb.methods.assembly.public_files import with_public_files_of
 from zkp_nb.methods.checks.self_check.shown import ShownResults
 from zkp_nb.methods.checks.self_check.trials import Trials
-from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.pipeline import compilation_of
 from zkp_nb.methods.marks.rerun import compare_run, tie_sentence
 from zkp_nb.methods.running.runs import Worker
@@ -52,7 +52,7 @@ def compare_script(method: Method, path: str, tables: Mapping[str, object]) -> l
                 f"{path} cannot be compared: {trials.dummy_run.failure or error.what.rstrip('.')}.",
                 todo="Run the command in a folder where the script finds its files. Dummy files will do.",
             ) from None
-    comparisons = compare_run(method, ShownResults(method, compilation), run, MethodRun(method, frames))
+    comparisons = compare_run(method, ShownResults(method, compilation), run, Evaluation(method, frames))
     problems = [
         f"✗ {fence(output)}: {comparison.difference or f'It cannot be compared, because {comparison.failure}.'}"
         for output, comparison in comparisons.items()

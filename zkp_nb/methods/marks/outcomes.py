@@ -14,7 +14,7 @@ from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.methods.notebook import ShownResult
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.checks.self_check.shown import ShownResults
-from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_run, run_again, tie_sentence
@@ -46,7 +46,7 @@ class Outcome(NamedTuple):
 
 
 def compare_results(
-    method: Method,
+    evaluation: Evaluation,
     script: Script,
     compilation: Compilation,
     results: Sequence[CompiledResult],
@@ -55,8 +55,7 @@ def compare_results(
     edited: Collection[int] = (),
 ) -> dict[str, Outcome]:
     """The outcome of each result that has outputs, by its name. The run ends before the first edited cell."""
-    frames = {name: source.frame for name, source in compilation.sources.items() if source.frame is not None}
-    method_run = MethodRun(method, frames)
+    method = evaluation.method
     first_edited = min(edited, default=sys.maxsize)
     charts: dict[int, list[ShownResult]] = {}
     for compiled in results:
@@ -72,7 +71,7 @@ def compare_results(
     pictured = [*filter(pictures.get, pictures)]
     shown = ShownResults(method, compilation)
     run = run_again(script, shown, worker, first_edited - 1, pictured)
-    by_output = compare_run(method, shown, run, method_run)
+    by_output = compare_run(method, shown, run, evaluation)
     comparisons = {
         compiled.result.name: _combine([by_output[output_name(path)] for path in compiled.outputs])
         for compiled in results
@@ -82,7 +81,7 @@ def compare_results(
     for number, cell in document.code_cells.items():
         if cell.outputs:
             own = [compiled.result for compiled in results if compiled.site.statement.cell == number]
-            differences, further[number] = _compare_cell(own, cell.outputs, method, method_run, comparisons)
+            differences, further[number] = _compare_cell(own, cell.outputs, method, evaluation, comparisons)
             saved |= differences
     for number, drawn in run.shown.rendered.pictures.items():
         is_repeatable = (
@@ -163,7 +162,7 @@ def _compare_cell(
     results: Sequence[ShownResult],
     outputs: Sequence[Output],
     method: Method,
-    method_run: MethodRun,
+    evaluation: Evaluation,
     comparisons: Mapping[str, Comparison],
 ) -> tuple[dict[str, str], str]:
     """How the cell's outputs differ from each printed or displayed result, or "", and a note on further figures."""
@@ -175,7 +174,7 @@ def _compare_cell(
     try:
         published = {}
         for output in (output for result in results for output in result.outputs):
-            table = from_frame(method_run.result_of(output).table)
+            table = from_frame(evaluation.result_of(output).table)
             published[output] = uncommitted(table, output).record, published_rows(table, output)
         for showing in showings_of(results, method.files, published):
             name = showing.result.name

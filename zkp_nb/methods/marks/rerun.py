@@ -13,7 +13,7 @@ from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
 from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
 from zkp_nb.methods.evaluation.comparison import Mismatch, find_mismatches, with_text_like
-from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.running.runs import Request, Run, Worker
 from zkp_nb.methods.running.shown_records import ShownRequest
 from zkp_nb.table import from_frame
@@ -55,10 +55,10 @@ def run_again(
 
 
 def compare_run(
-    method: Method, shown: ShownResults, run: Run, method_run: MethodRun
+    method: Method, shown: ShownResults, run: Run, evaluation: Evaluation
 ) -> dict[str, Comparison]:
     """Compares each output of the method with a finished run."""
-    shown_frames = ShownFrames(shown, run.shown, method_run)
+    shown_frames = ShownFrames(shown, run.shown, evaluation)
     failure = next(filter(None, run.shown.statements.values()), run.failure)
     comparisons = {}
     for output in method.outputs:
@@ -69,7 +69,7 @@ def compare_run(
             else:
                 frames = [frame for path, frame in run.frames.written.items() if output_name(path) == output]
             if frames:
-                comparisons[output] = _compare_frames(output, frames, method_run)
+                comparisons[output] = _compare_frames(output, frames, evaluation)
             else:
                 comparisons[output] = Comparison(failure=str(failure or "the script does not give it"))
         except NotComparable as error:
@@ -92,13 +92,13 @@ def tie_sentence(ties: Sequence[Tie]) -> str:
     )
 
 
-def _compare_frames(output: str, frames: Sequence[Frame], method_run: MethodRun) -> Comparison:
+def _compare_frames(output: str, frames: Sequence[Frame], evaluation: Evaluation) -> Comparison:
     ties: list[Tie | None] = []
     for frame in frames:
-        mismatch = method_run.mismatch_with(output, frame)
+        mismatch = evaluation.mismatch_with(output, frame)
         if mismatch and not mismatch.is_tie:
             return Comparison(f"The method differs from plain Python in {mismatch}.")
-        ties = [*map(_as_tie, _unequal_cells(output, frame, method_run))]
+        ties = [*map(_as_tie, _unequal_cells(output, frame, evaluation))]
         if mismatch and not all(ties):
             return Comparison(
                 f"Rounding errors of floats decide {mismatch}. Round the values before you compare them."
@@ -106,8 +106,8 @@ def _compare_frames(output: str, frames: Sequence[Frame], method_run: MethodRun)
     return Comparison(ties=tuple(filter(None, ties)) if all(ties) else ())
 
 
-def _unequal_cells(output: str, frame: Frame, method_run: MethodRun) -> Iterator[Mismatch]:
-    result = method_run.result_of(output)
+def _unequal_cells(output: str, frame: Frame, evaluation: Evaluation) -> Iterator[Mismatch]:
+    result = evaluation.result_of(output)
     if result.rows:
         table = from_frame(with_text_like(result, frame))
         if {*table.names} == {*result.columns}:

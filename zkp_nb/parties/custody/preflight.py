@@ -19,9 +19,10 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expressions import TRUE
 from zkp_nb.methods.assembly.output_rules import check_rule, check_together
-from zkp_nb.methods.checks.review.reviewing import Evaluated, Review, Reviewer, hides_groups, people_in
+from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, people_in, traced_evaluation
 from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
 from zkp_nb.methods.evaluation.doubtful import DoubtfulOutput
+from zkp_nb.methods.evaluation.outputs import Evaluated, hides_groups
 from zkp_nb.parties.custody.inspection import UnmetConditions, Violation
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.evaluation.plans import ConditionFailed, Tables, bind_frames, evaluate_plan
@@ -66,7 +67,7 @@ class Trial:
         self._tables = {name: tables[name] for name in frames}
         _check_setup(max(bound.table.n_rows for bound in self._tables.values()))
         outputs = [name for name, template in method.outputs.items() if frames.keys() & template.sources]
-        reviewer = Reviewer(method, outputs, tables, people_in(method, plain, self.person))
+        reviewer = Reviewer(traced_evaluation(method, tables), outputs, people_in(method, plain, self.person))
 
         required = narrowed(method, dict.fromkeys(self.optional, "condition")).outputs
         notes: list[str] = []

@@ -13,7 +13,9 @@ from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.assembly.assembling import ScriptRefused
 from zkp_nb.methods.checks.review import Review
+from zkp_nb.methods.checks.review.reviewing import traced_evaluation
 from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.mark import tally
 from zkp_nb.methods.marks.marking import MarkedNotebook, mark_notebook
 from zkp_nb.parties.custody.files.findings import Finding
@@ -21,6 +23,7 @@ from zkp_nb.parties.publication.author import default_author
 from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings
 from zkp_nb.parties.publication.sources import digest_of, inspect_files, refuse_written_since
 from zkp_nb.progress import Progress
+from zkp_nb.proving.evaluation.plans import unwrap
 from zkp_nb.proving.public_setup import bytes_to_download
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.util.connection import Connection, current_connection
@@ -138,7 +141,7 @@ def prepare(
         refuse_written_since(path, started)
     return Publication(
         notebook=notebook,
-        marked=replace(marked, evaluated=()),  # A kernel must not keep the witnesses.
+        marked=replace(marked, evaluation=None),  # A kernel must not keep the witnesses.
         method=method,
         review=marked.review,
         digests=digests,
@@ -163,7 +166,16 @@ def required_method(notebook: Path, marked: MarkedNotebook) -> Method:
 
 def _setup_rows(method: Method, marked: MarkedNotebook) -> int:
     """The real data give the exact size, which `agree` can only estimate."""
-    sizes = [bound.table.n_rows for bound in marked.tables.values()]
-    for evaluated in marked.evaluated:
-        sizes += proof_sizes(method, evaluated, marked.tables)
-    return max(MAX_SMALL_ROWS, *sizes)
+    assert marked.evaluation
+    least = max(MAX_SMALL_ROWS, *(bound.table.n_rows for bound in marked.tables.values()))
+    rows = _largest_table(marked.evaluation)
+    if rows > least and any(mark.state not in ("confirmable", "constant") for mark in marked.marks):
+        # The witnesses also hold the tables of the results that were left out.
+        rows = _largest_table(traced_evaluation(method, marked.tables))
+    return max(least, rows)
+
+
+def _largest_table(evaluation: Evaluation) -> int:
+    method = evaluation.method
+    outputs = evaluation.evaluated(method.outputs).values()
+    return max(max(proof_sizes(method, unwrap(output), evaluation.tables)) for output in outputs)

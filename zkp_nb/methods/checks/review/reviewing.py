@@ -1,10 +1,9 @@
-"""Evaluates a method's outputs once, and collects the findings on them."""
+"""Collects the findings on the evaluated outputs of a method."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import StatementError, ZkpError
@@ -23,17 +22,12 @@ from zkp_nb.methods.checks.review.people import People, find_people
 from zkp_nb.methods.checks.review.steps import Tracer
 from zkp_nb.methods.checks.review.witness import TracedLowering
 from zkp_nb.methods.evaluation.library_checks import library_errors
-from zkp_nb.methods.evaluation.rows import distinct_rows
+from zkp_nb.methods.evaluation.outputs import Evaluated, Evaluation
 from zkp_nb.proving.evaluation.plans import (
     ConditionFailed,
-    Evaluator,
-    LoweredPlan,
     Result,
     Tables,
     bind_frames,
-    instantiate_outputs,
-    read_plans,
-    result_of,
 )
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
@@ -54,14 +48,6 @@ class Review:
     small_figures: tuple[SmallFigure, ...] = field(default=(), repr=False)
 
 
-class Evaluated(NamedTuple):
-    """A plan's result. `figures` is None if its people cannot be counted."""
-
-    result: Result
-    figures: Figures | None
-    lowering: Evaluator
-
-
 @sharing_work()
 def review_method(
     method: Method, frames: Mapping[str, object], *, person: str | Iterable[str] = ()
@@ -71,14 +57,14 @@ def review_method(
     Raises:
         MethodError: `person` names no column.
     """
-    return reviewer_of(method, frames, person).review()
-
-
-def reviewer_of(method: Method, frames: Mapping[str, object], person: str | Iterable[str]) -> Reviewer:
-    """Evaluates the outputs that read these sources."""
     tables = bind_frames(frames)
-    names = [name for name, template in method.outputs.items() if tables.keys() & template.sources]
-    return Reviewer(method, names, tables, people_in(method, tables, person))
+    outputs = [name for name, template in method.outputs.items() if tables.keys() & template.sources]
+    return Reviewer(traced_evaluation(method, tables), outputs, people_in(method, tables, person)).review()
+
+
+def traced_evaluation(method: Method, tables: Tables) -> Evaluation:
+    """An evaluation that can be reviewed. The tables should have all their columns."""
+    return Evaluation(method, {}, tables, TracedLowering)
 
 
 def people_in(method: Method, tables: Tables, person: str | Iterable[str]) -> dict[str, People]:
@@ -88,50 +74,38 @@ def people_in(method: Method, tables: Tables, person: str | Iterable[str]) -> di
 
 
 class Reviewer:
-    """One evaluation of some outputs. One that needs a further table is in neither attribute.
+    """Traces some outputs of a `traced_evaluation`. One that needs a further table is in neither attribute.
 
     Attributes:
-        errors: why an output has no result. A caller may add to them before the review.
+        evaluated: the outputs that have a result.
+        errors: why an output has none. A caller may add to them before the review.
     """
 
-    def __init__(
-        self, method: Method, outputs: Sequence[str], tables: Tables, people: Mapping[str, People]
-    ) -> None:
-        self._method = method
+    def __init__(self, evaluation: Evaluation, outputs: Sequence[str], people: Mapping[str, People]) -> None:
+        method = self._method = evaluation.method
         self._outputs = outputs
         self._people = people
         self._threshold = method.rule.threshold + 1 if method.rule else FEW_ROWS
         self._tracer = Tracer(people)
-        templates = {name: method.outputs[name] for name in outputs if not self._missing_sources([name])}
-        instances = instantiate_outputs(templates, tables)
-        self.errors = {name: plan for name, plan in instances.items() if isinstance(plan, ZkpError)}
-        plans = {(name, ""): plan for name, plan in instances.items() if not isinstance(plan, ZkpError)}
-        # The categories of a pivot are published as the names of its columns.
-        plans |= {
-            (name, rule.name): distinct_rows(rule.rows)
-            for name, _ in plans
-            for rule in templates[name].categories
-        }
-        readings = read_plans(
-            plans, tables, self._read, lowering=TracedLowering, hides_groups=hides_groups(method, tables)
-        )
         self.evaluated: dict[str, Evaluated] = {}
+        self.errors: dict[str, ZkpError] = {}
+        self._figures: dict[str, Figures | None] = {}
         self._headings: dict[str, list[Figures | None]] = {}
-        for (name, rule), reading in readings.items():
-            if rule:
-                figures = None if isinstance(reading, ZkpError) else reading.figures
-                self._headings.setdefault(name, []).append(figures)
-            elif isinstance(reading, ZkpError):
-                self.errors[name] = reading
-            else:
-                self.evaluated[name] = reading
-        provable = {name: plans[name, ""] for name in self.evaluated}
-        self.errors |= library_errors(method, provable, tables)
+        decided = [name for name in outputs if not self._missing_sources([name])]
+        for name, evaluated in evaluation.evaluated(decided).items():
+            if isinstance(evaluated, ZkpError):
+                self.errors[name] = evaluated
+                continue
+            self.evaluated[name] = evaluated
+            self._figures[name] = self._trace(evaluated)
+            self._headings[name] = [self._trace(heading) for heading in evaluation.headings(name)]
+        plans = {name: own.result.plan for name, own in self.evaluated.items() if own.result.plan}
+        self.errors |= library_errors(method, plans, evaluation.tables)
 
     def review(self) -> Review:
         """The findings, in the order of the results."""
         evaluated = {name: own for name, own in self.evaluated.items() if name not in self.errors}
-        traced = {name: own.figures for name, own in evaluated.items() if own.figures}
+        traced = {name: figures for name in evaluated if (figures := self._figures[name])}
         sets = self._tracer.sets
         rounds_counts = self._method.rule and self._method.rule.base > 1
         pairs = close_pairs(traced, sets, self._threshold, compares_counts=not rounds_counts)
@@ -164,13 +138,15 @@ class Reviewer:
             tuple(figure for name, figures in traced.items() for figure in figures.small_figures(name, sets)),
         )
 
-    def _read(self, lowered: LoweredPlan) -> Evaluated:
-        result = result_of(lowered)
+    def _trace(self, evaluated: Evaluated | ZkpError) -> Figures | None:
+        """None if the people behind a result cannot be counted."""
+        if isinstance(evaluated, ZkpError):
+            return None
+        assert evaluated.lowered
         try:
-            figures = trace_figures(self._tracer, lowered, result)
+            return trace_figures(self._tracer, evaluated.lowered, evaluated.result)
         except (StatementError, RecursionError):
-            figures = None
-        return Evaluated(result, figures, lowered.lowering)
+            return None
 
     def _missing_sources(self, outputs: Iterable[str]) -> list[str]:
         sources = (source for name in outputs for source in self._method.outputs[name].sources)
@@ -206,8 +182,3 @@ class Reviewer:
             if template.categories and not self._method.rule:
                 fixed_columns = {column.name for column in template.plan.columns}
                 yield from traced[name].places(traced[name].empty_cells(fixed_columns))
-
-
-def hides_groups(method: Method, tables: Tables) -> bool:
-    """Whether the proofs will hide the number of groups, which changes the sizes of their tables."""
-    return bool(method.rule) or any(table.record.is_padded for table in tables.values())

@@ -19,7 +19,7 @@ from zkp_nb.methods.checks.report import Outcome
 from zkp_nb.methods.checks.self_check.cases import Case
 from zkp_nb.methods.checks.self_check.columns import Domain
 from zkp_nb.methods.checks.self_check.variants import Variant, frames_of
-from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.proving.evaluation.plans import ConditionFailed, Evaluator
 from zkp_nb.proving.statements.plans.witness import Witness
 
@@ -53,7 +53,7 @@ class Admitted(NamedTuple):
     """
 
     case: Case
-    method_run: MethodRun
+    evaluation: Evaluation
     halvings: int
 
 
@@ -127,16 +127,16 @@ class Admission:
         if halvings:
             most = max(len(table.rows) for table in tables.values()) >> halvings
             tables = {name: _some_rows(table, max(most, 2)) for name, table in tables.items()}
-        return Admitted(case, MethodRun(self._method, frames_of(tables)), halvings)
+        return Admitted(case, Evaluation(self._method, frames_of(tables)), halvings)
 
     def _evaluated(self, candidate: Admitted, outputs: Collection[str]) -> Admitted:
         """Takes fewer rows if joins multiply them: in three joins, a key that is repeated 30 times gives 810,000."""
         while candidate.halvings < _MAX_HALVINGS:
             with suppress(_TooManyPairs):
-                candidate.method_run.evaluate(outputs, _FewPairs)
+                candidate.evaluation.evaluate(outputs, _FewPairs)
                 return candidate
             candidate = self._candidate(candidate.case, candidate.halvings + 1)
-        candidate.method_run.evaluate(outputs)
+        candidate.evaluation.evaluate(outputs)
         return candidate
 
     def _first_refusing(
@@ -144,7 +144,7 @@ class Admission:
     ) -> str | None:
         for output in outputs:
             try:
-                candidate.method_run.result_of(output)
+                candidate.evaluation.result_of(output)
             except ConditionFailed:
                 self.refusals[Outcome.CONDITION] += 1
             except ZkpError as error:

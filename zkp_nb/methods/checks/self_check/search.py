@@ -29,7 +29,7 @@ from zkp_nb.methods.checks.self_check.examples import example_lines, shrink
 from zkp_nb.methods.checks.self_check.generation import LARGEST_INTEGERS, Generator
 from zkp_nb.methods.checks.self_check.trials import Trials, Verdict
 from zkp_nb.methods.checks.self_check.variants import Variant, frames_of
-from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
 from zkp_nb.util.shared_work import sharing_work
@@ -162,7 +162,7 @@ class _Search:
 
     def _compare(self, admitted: Admitted) -> None:
         case = admitted.case
-        verdicts = self._trials.verdicts(admitted.method_run, self._outcomes)
+        verdicts = self._trials.verdicts(admitted.evaluation, self._outcomes)
         if LARGEST_INTEGERS in case.titles:
             verdicts |= self._rounding_errors(case, verdicts)
         for output, (outcome, cause) in verdicts.items():
@@ -185,13 +185,13 @@ class _Search:
         if not differing:
             return {}
         tables = case.apply(self._generator.samples)
-        method_run = MethodRun(self._method, frames_of(tables))
+        evaluation = Evaluation(self._method, frames_of(tables))
         for column in (change.column for change in case.changes):
             tables[column.source] = tables[column.source].with_type(column.name, float)
         floats = {source: table.frame() for source, table in tables.items()}
         return {
             output: Verdict(Outcome.TIE)
-            for output, verdict in self._trials.verdicts(method_run, differing, floats).items()
+            for output, verdict in self._trials.verdicts(evaluation, differing, floats).items()
             if verdict.outcome is not Outcome.SAME
         }
 
@@ -223,13 +223,13 @@ class _Search:
         def differs(tables: Mapping[str, Variant]) -> bool:
             if self._trials.seconds > deadline:
                 return False
-            method_run = MethodRun(self._method, frames_of(tables))
-            method_run.evaluate([output])
+            evaluation = Evaluation(self._method, frames_of(tables))
+            evaluation.evaluate([output])
             try:
-                method_run.result_of(output)
+                evaluation.result_of(output)
             except ZkpError:
                 return False
-            verdict = self._trials.verdicts(method_run, [output])[output]
+            verdict = self._trials.verdicts(evaluation, [output])[output]
             # A tiny table can make the script raise, which would hide the cell that differs.
             is_alike = verdict.outcome is Outcome.DIFFERENT and verdict.cause.split()[:4] == cause.split()[:4]
             if is_alike:

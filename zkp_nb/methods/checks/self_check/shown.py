@@ -25,7 +25,7 @@ from zkp_nb.methods.checks.self_check.shown_frames import (
     read_parts,
     read_value,
 )
-from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.running.runs import Failure
 from zkp_nb.methods.running.shown_records import TABLE, RealShowing, ShownRequest, ShownRun
 from zkp_nb.proving.evaluation.cells import Cell
@@ -82,10 +82,10 @@ class ShownResults:
 class ShownFrames:
     """The frames that one real run gives for the outputs of shown results."""
 
-    def __init__(self, shown: ShownResults, run: ShownRun, method_run: MethodRun) -> None:
+    def __init__(self, shown: ShownResults, run: ShownRun, evaluation: Evaluation) -> None:
         self._shown = shown
         self._run = run
-        self._method_run = method_run
+        self._evaluation = evaluation
         self._failed_drawings: dict[str, Failure] = {}
 
     def frames_of(self, output: str) -> list[pd.DataFrame]:
@@ -120,7 +120,7 @@ class ShownFrames:
     def _rows_of(self, result: ShownResult) -> list[dict[str, Cell]]:
         if result.values is None:
             return [{}]
-        values = self._method_run.result_of(result.values)
+        values = self._evaluation.result_of(result.values)
         return [dict(zip(values.columns, row, strict=True)) for row in values.rows]
 
     def _pairs_of(self, result: ShownResult) -> list[_Pair]:
@@ -164,7 +164,7 @@ class ShownFrames:
                 if isinstance(part, ValuePart):
                     row[part.column] = read_value(part, text, values[part.column])
             rows.append(row)
-        return pd.DataFrame(rows, columns=[*self._method_run.result_of(result.outputs[0]).columns])
+        return pd.DataFrame(rows, columns=[*self._evaluation.result_of(result.outputs[0]).columns])
 
     def _table(self, result: ShownResult, output: str, pairs: Sequence[_Pair]) -> pd.DataFrame:
         parts = {place: part for place, part in enumerate(result.parts) if isinstance(part, TablePart)}
@@ -183,7 +183,7 @@ class ShownFrames:
             counts = [*_iteration_in(values, result)]
             if part.style in ("list", "dict"):
                 columns = [
-                    name for name in self._method_run.result_of(output).columns if name not in counters
+                    name for name in self._evaluation.result_of(output).columns if name not in counters
                 ]
                 frame = read_items(part, text, columns, len(labels))
             else:
@@ -195,11 +195,11 @@ class ShownFrames:
             frames.append(frame.assign(**dict(zip(counters, counts, strict=False))))
         frames = [frame for frame in frames if len(frame)]
         if not frames:
-            return pd.DataFrame(columns=[*self._method_run.result_of(output).columns])
+            return pd.DataFrame(columns=[*self._evaluation.result_of(output).columns])
         return pd.concat([frame.astype(object) for frame in frames], ignore_index=True).infer_objects()
 
     def _chart_table(self, result: ShownResult, part: TablePart, pairs: Sequence[_Pair]) -> pd.DataFrame:
-        own = self._method_run.result_of(part.output)
+        own = self._evaluation.result_of(part.output)
         width = len(own.columns) - len(self._shown.layouts[part.output].index)
         cells = range(self._shown.sites[result.name].statement.cell, self._shown.last_cells[result.name] + 1)
         is_finished = not any(
@@ -207,7 +207,7 @@ class ShownFrames:
         )
         is_ordered = len({*own.ranks}) == len(own.rows) and not self._shown.method.rule
         if any(real.drawing and real.drawing.has_tie for _, real in pairs):
-            self._method_run.check_bins(part.output)
+            self._evaluation.check_bins(part.output)
         drawn: list[Sequence[Cell]] = []
         for values, real in pairs:
             assert real.drawing

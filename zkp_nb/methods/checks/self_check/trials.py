@@ -21,7 +21,7 @@ from zkp_nb.methods.checks.self_check.columns import SQL_TABLE
 from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
 from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
 from zkp_nb.methods.evaluation.frames import column_names
-from zkp_nb.methods.evaluation.method_run import MethodRun
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.running.capture import Captured, ReadCall
 from zkp_nb.methods.running.reads import calls_by_source, merge_patterns, rehearse_reading
 from zkp_nb.methods.running.runs import Failure, Request, Run, Worker
@@ -139,16 +139,16 @@ class Trials:
 
     def dummy_problems(self) -> dict[str, str]:
         """Why outputs differ on the dummy data."""
-        method_run = MethodRun(self.method, {source: frame for source, (_, frame) in self.dummies.items()})
-        problems = {output: self._dummy_problem(output, method_run) for output in self._method.outputs}
+        evaluation = Evaluation(self.method, {source: frame for source, (_, frame) in self.dummies.items()})
+        problems = {output: self._dummy_problem(output, evaluation) for output in self._method.outputs}
         return {output: problem for output, problem in problems.items() if problem}
 
     def verdicts(
-        self, method_run: MethodRun, outputs: Collection[str], frames: Mapping[str, Frame] | None = None
+        self, evaluation: Evaluation, outputs: Collection[str], frames: Mapping[str, Frame] | None = None
     ) -> dict[str, Verdict]:
         """Runs the script on the method's tables, or else on `frames`, and compares some outputs."""
-        run = self.run_on(frames or method_run.frames)
-        return {output: self._verdict(output, run, method_run) for output in outputs}
+        run = self.run_on(frames or evaluation.frames)
+        return {output: self._verdict(output, run, evaluation) for output in outputs}
 
     def run_on(self, frames: Mapping[str, Frame], *, is_real: bool = False) -> Run:
         """Runs the script on other frames. Real ones may be far larger, so they get more time. Raises as `dummies`."""
@@ -230,19 +230,19 @@ class Trials:
         )
         return [path for path in run.frames.written if output_name(path) == output and path not in unfinished]
 
-    def _dummy_problem(self, output: str, method_run: MethodRun) -> str:
+    def _dummy_problem(self, output: str, evaluation: Evaluation) -> str:
         run = self.dummy_run
         if not (self._paths_of(output, run) or self.is_shown(output)):
             return f"{run.failure or 'the script ends'} without writing it"
-        verdict = self._verdict(output, run, method_run)
+        verdict = self._verdict(output, run, evaluation)
         if verdict.outcome is Outcome.CONDITION:
             return condition_cause(verdict.cause)
         return "" if verdict.outcome in (Outcome.SAME, Outcome.TIE, Outcome.UNREAD) else verdict.cause
 
-    def _verdict(self, output: str, run: Run, method_run: MethodRun) -> Verdict:
+    def _verdict(self, output: str, run: Run, evaluation: Evaluation) -> Verdict:
         template = self._method.outputs[output]
         failure = run.failure or next(filter(None, run.shown.statements.values()), None)
-        shown = ShownFrames(self._shown, run.shown, method_run)
+        shown = ShownFrames(self._shown, run.shown, evaluation)
         try:
             frames: Sequence[Frame] = [run.frames.written[path] for path in self._paths_of(output, run)]
             if self.is_shown(output):
@@ -252,13 +252,13 @@ class Trials:
                     return Verdict(Outcome.ACCIDENT, str(failure or "the script ends before it"))
                 failure = own_failure
             for frame in frames:
-                if mismatch := method_run.mismatch_with(output, frame):
+                if mismatch := evaluation.mismatch_with(output, frame):
                     return Verdict(
                         Outcome.TIE if mismatch.is_tie else Outcome.DIFFERENT, f"they differ in {mismatch}"
                     )
             if frames:
                 return Verdict(Outcome.SAME)
-            result = method_run.result_of(output)
+            result = evaluation.result_of(output)
         except NotComparable as error:
             return Verdict(Outcome.UNREAD, str(error))
         except ShownDifferently as error:
@@ -273,21 +273,21 @@ class Trials:
         is_excused = failure and (
             failure.origin != "script" or self._compilation.fallible.intersection(failure.stack)
         )
-        if is_excused or not has_values or (failure and self._is_unrelated(failure, output, method_run)):
+        if is_excused or not has_values or (failure and self._is_unrelated(failure, output, evaluation)):
             return Verdict(Outcome.ACCIDENT, str(failure or "the script ends without an output"))
         return Verdict(
             Outcome.DIFFERENT,
             f"{failure or 'the script ends'} without writing it, but the method gives values",
         )
 
-    def _is_unrelated(self, failure: Failure, output: str, method_run: MethodRun) -> bool:
+    def _is_unrelated(self, failure: Failure, output: str, evaluation: Evaluation) -> bool:
         """Whether the script has failed in the statements of another output, and not on purpose."""
         if failure.is_explicit:
             return False
         lines = {output_name(compiled.path): compiled.location for compiled in self._compilation.outputs}
         if lines.get(output) not in failure.stack and any(line in failure.stack for line in lines.values()):
             return True
-        return any(map(method_run.fails_condition, self._method.outputs))
+        return any(map(evaluation.fails_condition, self._method.outputs))
 
 
 def _run_queries(script: Script, replacements: Mapping[ReadCall, Frame], outputs: Collection[str]) -> Run:

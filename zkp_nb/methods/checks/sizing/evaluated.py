@@ -6,7 +6,7 @@ from contextlib import suppress
 
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.methods.checks.review.reviewing import Evaluated, hides_groups
+from zkp_nb.methods.evaluation.outputs import Evaluated, hides_groups
 from zkp_nb.methods.proving.shared_proofs import can_share_proofs
 from zkp_nb.proving.evaluation.plans import Tables, evaluate_plan
 
@@ -16,9 +16,11 @@ def proof_sizes(method: Method, evaluated: Evaluated, tables: Tables) -> frozens
 
     A plan that is proven alone may need more than all together, since it repeats steps that merging would join.
     """
-    if can_share_proofs(method) or len(evaluated.lowering.members) == 1:
+    assert evaluated.lowered
+    lowering = evaluated.lowered.lowering
+    if can_share_proofs(method) or len(lowering.members) == 1:
         with suppress(StatementError):  # Its tables may be too large only together with those of others.
-            return evaluated.result.sizes | evaluated.lowering.table_sizes()
+            return evaluated.result.sizes | lowering.table_sizes()
     plan = evaluated.result.plan
     assert plan
     return evaluate_plan(plan, tables, hides_groups=hides_groups(method, tables), runs_deferred=True).sizes

@@ -1,0 +1,95 @@
+"""A compiled notebook on its way to a method. Each check leaves some of its results out."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Final
+
+from zkp_nb.compiler import compile_script
+from zkp_nb.compiler.compilation import Compilation
+from zkp_nb.compiler.source.document import Document
+from zkp_nb.compiler.source.script import Script
+from zkp_nb.formats.methods.notebook import Status
+from zkp_nb.methods.assembly.cells import removed_cells
+from zkp_nb.methods.assembly.selection import ShownSelection
+from zkp_nb.methods.checks.report import CheckReport
+from zkp_nb.methods.checks.review.reviewing import traced_evaluation
+from zkp_nb.methods.evaluation.outputs import Evaluation
+from zkp_nb.methods.making.shown import ShownMaker
+from zkp_nb.methods.marks.mark import Mark, State
+from zkp_nb.methods.marks.outcomes import Outcome
+
+LEFT_OUT_AS: Final[dict[State, tuple[Status, str]]] = {
+    "different": ("unconfirmed", "Its compiled steps did not give what the notebook showed."),
+    "unconfirmed": ("unconfirmed", "It could not be compared with the notebook."),
+    "pending": ("unconfirmed", "Its cell had not been run."),
+    "withheld": ("withheld", ""),
+}
+"""The status and the reason in the method. Unlike the detail of a mark, a reason is public."""
+
+
+class Draft:
+    """Creating it compiles the notebook.
+
+    Attributes:
+        document: the notebook as the author wrote it. `script` is its analysis.
+        cell_problems: a mark for each cell that could not be read.
+        outcomes: what the checks have found so far, by the name of a result.
+    """
+
+    def __init__(
+        self,
+        script: Script,
+        document: Document,
+        cell_problems: Sequence[Mark],
+        title: str,
+        signers: Sequence[tuple[str, str]],
+    ) -> None:
+        self.document = document
+        self.cell_problems = cell_problems
+        self.compilation = _with_complete_categories(compile_script(script))
+        self.script = replace(script, answers=self.compilation.answers)
+        self.removed_cells = removed_cells(script)
+        self.selection = ShownSelection(self.script, self.compilation, ())
+        for name, problem in self.selection.problems.items():
+            # A reason is public, and here the cause may quote a real category or a path.
+            self.selection.leave_out(
+                name, "unconfirmed", f"{problem.location}: This step cannot be compiled."
+            )
+        self.outcomes: dict[str, Outcome] = {}
+        self._maker = ShownMaker(self.script, self.compilation, self.selection, title, {}, signers, None)
+        self._evaluation: Evaluation | None = None
+        self._evaluated_results: object = None
+
+    def evaluation(self) -> Evaluation:
+        """The method of the results that are left, on the author's data.
+
+        Raises:
+            ScriptRefused: no result is left.
+        """
+        results = self.selection.all_results
+        if self._evaluation and results == self._evaluated_results:
+            return self._evaluation
+        method = self._maker.assemble()
+        earlier = self._evaluation or traced_evaluation(method, self.selection.tables)
+        self._evaluation = earlier.for_method(method)
+        self._evaluated_results = results
+        return self._evaluation
+
+    def record(self, outcomes: Mapping[str, Outcome]) -> None:
+        """Keeps the outcomes of some results, and leaves out those that cannot be published."""
+        self.outcomes |= outcomes
+        for name, outcome in outcomes.items():
+            if outcome.state in LEFT_OUT_AS:
+                self.selection.leave_out(name, *LEFT_OUT_AS[outcome.state])
+
+    def drop_differences(self, report: CheckReport, reason: str) -> None:
+        """Leaves out the results that fail a check, with this public reason. Raises as `evaluation`."""
+        self._maker.without(self.evaluation().method, report, reason)
+
+
+def _with_complete_categories(compilation: Compilation) -> Compilation:
+    """Unlike dummy data, the real data lack no category."""
+    outputs = (replace(output, lists_rare_category=False) for output in compilation.outputs)
+    return replace(compilation, outputs=tuple(outputs))
