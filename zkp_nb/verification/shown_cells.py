@@ -5,7 +5,7 @@ The terminal, the report, the verifier page and the .ipynb file are all written 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -21,9 +21,11 @@ from zkp_nb.formats.methods.notebook import (
     ValuePart,
     iteration_column,
 )
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.verification.output_files.grid import Published
 from zkp_nb.verification.output_files.shown import Block, Showing, showings_of
 from zkp_nb.verification.output_files.shown_tables import ShownTable
+from zkp_nb.verification.prepared import PreparedSource, prepared_results, prepared_sources
 from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.shown_values import shown_outputs
 
@@ -48,6 +50,7 @@ class Passage:
         file: the file that the script writes it to, if any.
         reason: the author's words for why it is unconfirmed.
         left_out: why it is withheld, if its custodian decided that.
+        prepared: the prepared sources that its figures rest on.
     """
 
     names: list[str]
@@ -58,6 +61,7 @@ class Passage:
     file: str = ""
     reason: str = ""
     left_out: Gap | None = None
+    prepared: Sequence[PreparedSource] = ()
 
     @property
     def is_left_out(self) -> bool:
@@ -96,13 +100,21 @@ def fill_notebook(
         return None
     tables = {name: output.table for name, output in outputs.items()}
     published = {name: (output.record, output.rows) for name, output in outputs.items()}
-    return notebook_with(method, tables, published)
+    sources = {name: trace.records[table_ids[name]] for name in method.sources if name in table_ids}
+    return notebook_with(method, tables, published, sources)
 
 
 def notebook_with(
-    method: Method, tables: Mapping[str, PublishedTable], published: Published
+    method: Method,
+    tables: Mapping[str, PublishedTable],
+    published: Published,
+    sources: Mapping[str, DatasetRecord] | None = None,
 ) -> ShownNotebook:
-    """Returns the cells with the values of all outputs, which are given both as tables and with their records."""
+    """Returns the cells with the values of all outputs, which are given both as tables and with their records.
+
+    Args:
+        sources: the records of the sources, if they are committed.
+    """
     cells = [*_fill_cells(method, published)]
     shown = {
         name
@@ -115,7 +127,10 @@ def notebook_with(
     left_out = method.left_out if isinstance(method, NarrowedMethod) else {}
     for passage in (passage for cell in cells for passage in cell.passages):
         passage.left_out = left_out.get(passage.names[0])
-    return ShownNotebook(cells, others, left_out)
+    notebook = ShownNotebook(cells, others, left_out)
+    for passage in notebook.passages():
+        passage.prepared = prepared_sources(method, passage.outputs, sources or {})
+    return notebook
 
 
 def _wholly_shown(result: ShownResult, tables: Mapping[str, PublishedTable]) -> Iterator[str]:
@@ -141,6 +156,7 @@ def _wholly_shown(result: ShownResult, tables: Mapping[str, PublishedTable]) -> 
 
 def _fill_cells(method: Method, published: Published) -> Iterator[ShownCell]:
     room = _MAX_SIZE
+    prepared = prepared_results(method)
     for cell in method.notebook.cells if method.notebook else ():
         showings = []
         try:
@@ -156,7 +172,7 @@ def _fill_cells(method: Method, published: Published) -> Iterator[ShownCell]:
                 cell, (), f"{error.what} The values of this cell are at the end, as plain tables."
             )
         else:
-            yield ShownCell(cell, _passages_of(showings))
+            yield ShownCell(cell, _passages_of(showings, prepared))
 
 
 def _check_room(room: int) -> None:
@@ -164,13 +180,17 @@ def _check_room(room: int) -> None:
         raise TableError("The notebook is too long to show.")
 
 
-def _passages_of(showings: Iterable[Showing]) -> list[Passage]:
+def _passages_of(showings: Iterable[Showing], prepared: Container[str]) -> list[Passage]:
     passages: list[Passage] = []
+    was_prepared = False
     for result, blocks in showings:
         passage = Passage([], result.kind, result.status, file=result.file, reason=result.reason)
-        if passages and _continues(passages[-1], passage):
+        # Figures from a file never share a mark with figures from prepared data.
+        changes_mark = result.status == "confirmed" and (result.name in prepared) != was_prepared
+        if passages and _continues(passages[-1], passage) and not (changes_mark and passages[-1].outputs):
             passage = passages.pop()
         if result.status == "confirmed":
+            was_prepared = result.name in prepared
             passage.status = "confirmed"
         if result.name not in passage.names:
             passage.names.append(result.name)

@@ -38,6 +38,8 @@ DRAFT: Final = "Draft"
 PROVEN: Final = "✓ Proven"
 """The analyst's mark. Only a reader's check confirms."""
 
+PREPARED: Final = "◐ From prepared data"
+
 _MARKS: Final = {
     "withheld": "– Withheld",
     "unconfirmed": UNCONFIRMED,
@@ -60,7 +62,11 @@ def safe_text(text: str) -> str:
 
 def mark_of(passage: Passage, verdict: str) -> str:
     """The mark of an output. `verdict` is the mark for those that have proven figures."""
-    return "– Left out" if passage.left_out else _MARKS.get(passage.status, verdict)
+    if passage.left_out:
+        return "– Left out"
+    if passage.prepared and verdict != UNCONFIRMED:
+        return f"{PREPARED}, draft" if verdict == DRAFT else PREPARED
+    return _MARKS.get(passage.status, verdict)
 
 
 def remark_of(passage: Passage) -> str:
@@ -129,6 +135,7 @@ def passage_lines(passage: Passage, verdict: str, *, with_name: bool = False) ->
     mark = mark_of(passage, verdict) + (f" ({fence(_unbracketed(name))})" if name else "")
     reason = f"The author's reason: {_unbracketed(safe_line(passage.reason))!r}" if passage.reason else ""
     yield ". ".join(filter(None, [mark, f"{remark_of(passage)} {reason}".strip()]))
+    yield from (_unbracketed(safe_line(source.sentence)) for source in passage.prepared)
     for previous, paragraph in pairwise([None, *paragraphs_of(passage)]):
         if isinstance(paragraph, ShownTable):
             if isinstance(previous, ShownTable):
@@ -164,13 +171,19 @@ def notebook_lines(shown: ShownNotebook, verdict: str) -> Iterator[str]:
             yield f"Cell {number} cannot be shown. {safe_line(cell.problem)}"
 
 
-def tally_sentence(notebook: Notebook, left_out: Container[str] = ()) -> str:
-    """How many results have proofs, and how many are left out."""
-    counts = Counter(
-        "left out" if result.name in left_out else result.status for result in notebook.results()
-    )
+def tally_sentence(notebook: Notebook, left_out: Container[str] = (), prepared: Container[str] = ()) -> str:
+    """How many results have proofs, how many of them rest on prepared data, and how many are left out."""
+    counts = Counter[str]()
+    for result in notebook.results():
+        if result.name in left_out:
+            counts["left out"] += 1
+        elif result.name in prepared:
+            counts["from prepared data"] += 1
+        else:
+            counts[result.status] += 1
     words = {
         "confirmed": "proven",
+        "from prepared data": "from prepared data",
         "withheld": "withheld",
         "unconfirmed": "not proven",
         "left out": "left out by the custodian",

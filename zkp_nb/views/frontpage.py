@@ -152,7 +152,9 @@ def _trusted(audit: Audit) -> Iterator[str]:
         names = listed(first_few([*custodians], _MAX_SOURCES))
         yield f"Data: The proofs cover the calculation. That the data are true and complete is the word of {names}."
     for risk in risks(audit):
-        if risk.topic == "Setup" or (audit.method and risk.topic == "Method" and risk.is_open):
+        if risk.topic in ("Setup", "Prepared data") or (
+            audit.method and risk.topic == "Method" and risk.is_open
+        ):
             yield f"{risk.topic}: {risk.sentence}"
 
 

@@ -14,6 +14,7 @@ from zkp_nb.formats.methods.explanation.conventions import convention_sentences
 from zkp_nb.formats.methods.explanation.outline import explain_outputs
 from zkp_nb.formats.methods.explanation.sentences import Sentence
 from zkp_nb.formats.methods.explanation.shown_results import result_line
+from zkp_nb.verification.prepared import PreparedSource, prepared_results
 from zkp_nb.verification.shown_cells import Passage, ShownCell, ShownNotebook
 from zkp_nb.verification.shown_text import (
     DRAFT,
@@ -78,9 +79,10 @@ class NotebookView:
             "Proofs cover the highlighted figures, and the tables and charts under a mark. All other text, with titles "
             "and column names, is the author's and is not checked. A result's definition says what was computed."
         )
+        tally = tally_sentence(notebook, left_out, prepared_results(self._method))
         return element(
             "div",
-            element("p", f"{tally_sentence(notebook, left_out)} {words}", class_="zkp-quiet"),
+            element("p", f"{tally} {words}", class_="zkp-quiet"),
             folded("How to read the definitions", conventions),
             class_="zkp-key-to-marks",
         )
@@ -98,7 +100,9 @@ class NotebookView:
         """Returns one output with its mark and its definition."""
         mark = mark_of(passage, self.verdict)
         status = {UNCONFIRMED: "unconfirmed", DRAFT: "draft"}.get(mark, passage.status)
-        if status == "confirmed" and self._is_own_data:
+        if status == "confirmed" and passage.prepared:
+            status = "prepared"
+        elif status == "confirmed" and self._is_own_data:
             status = "vouched"
         content = [*self._content.draw(passage)]
         if status == "constant" and not passage.file:
@@ -108,6 +112,7 @@ class NotebookView:
             "div",
             _mark_line(passage, mark, status),
             content,
+            [*map(_prepared_step, passage.prepared)],
             folded("Definition", definition) if passage.outputs else None,
             class_=f"zkp-shown zkp-shown-{status} {NO_MATH}",
         )
@@ -154,6 +159,13 @@ def _mark_line(passage: Passage, mark: str, status: str) -> Element:
         return element("p", line, class_="zkp-quiet")
     reason = element("p", "The author's reason: ", element("q", element("em", safe_line(passage.reason))))
     return element("details", element("summary", line), reason)
+
+
+def _prepared_step(source: PreparedSource) -> Element:
+    sentence = element("small", sentence_view(safe_line(source.sentence)))
+    if not source.step.code:
+        return element("p", sentence)
+    return element("details", element("summary", sentence), code_view(source.step.code))
 
 
 def _definition_sentence(sentence: Sentence) -> Content:

@@ -39,7 +39,7 @@ export function drawMarks(list: HTMLElement, marks: readonly IPlacedMark[]): voi
     const item = add(list, 'li');
     item.dataset.state = mark.state;
     add(item, 'strong', mark.label);
-    if (mark.state === 'confirmable' && mark.detail === '') {
+    if (mark.state === 'prepared' || (mark.state === 'confirmable' && mark.detail === '')) {
       add(item, 'span', mark.name, 'zkp-marks-name'); // The dialog for publishing lists these names.
     }
     if (marks.length > 1) {

@@ -7,7 +7,7 @@ import hashlib
 import json
 import os
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from os import PathLike
 from pathlib import Path
@@ -35,6 +35,7 @@ from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.ids import AGREED, reference_of, with_check_digits
 from zkp_nb.formats.methods.ledger import MethodLedger
 from zkp_nb.formats.methods.notebook import Notebook
+from zkp_nb.formats.methods.prepared import PreparedStep
 from zkp_nb.formats.methods.public_files import MAX_PUBLIC_FILES_IN_VERSION_3, PublicFile, PublicFiles
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.setup import MethodSetup
@@ -53,7 +54,7 @@ from zkp_nb.util.shared_work import shared_by
 from zkp_nb.util.text import printable
 
 SUFFIX: Final = ".method"
-VERSION: Final = 4
+VERSION: Final = 5
 MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_OUTPUTS: Final = 10_000
 MAX_PLANS_BYTES: Final = 3 * 1024 * 1024
@@ -70,8 +71,11 @@ _VERSION_4_FIELDS: Final = ("author_vouches",)
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 
 
-def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4]:
+def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5]:
     """The earliest version from 2 on that has these fields of a method."""
+    sources = fields.get("sources")
+    if isinstance(sources, Mapping) and any(source.prepared for source in sources.values()):
+        return 5
     if isinstance(rule := fields.get("rule"), OutputRule) and rule.blank:
         return 4
     public_files = fields.get("public_files")
@@ -122,6 +126,7 @@ class MethodSource(Frozen):
         absent: without a header, the names that no column may have, because the script means something else by them.
         is_numbered: the file may store an index, and that must be 0, 1, 2, ...
         dtypes: the types that its reader may give a column, where the script could see the difference.
+        prepared: the unproven step that made it, if it is no file of the author. From version 5 on.
     """
 
     columns: Mapping[str, str]
@@ -133,6 +138,7 @@ class MethodSource(Frozen):
     dtypes: Mapping[str, tuple[_Name, ...]] = Field(
         default_factory=dict, exclude_if=lambda dtypes: not dtypes
     )
+    prepared: PreparedStep | None = Field(default=None, exclude_if=lambda step: step is None)
 
     @property
     def has_schema(self) -> bool:
@@ -207,7 +213,7 @@ class Method(Document):
     """
 
     kind: Literal["method"] = "method"
-    version: Literal[1, 2, 3, 4] = 2
+    version: Literal[1, 2, 3, 4, 5] = 2
     name: _Name
     organisation: Label = Field(default="", exclude_if=lambda text: not text)
     period: Label = Field(default="", exclude_if=lambda text: not text)
@@ -271,16 +277,17 @@ class Method(Document):
         self._check_paths()
         self._check_templates()
         self._check_sources()
+        self._check_prepared_sources()
         self._check_endorsements()
         return self
 
     def _check_later_fields(self) -> None:
-        """What versions 3 and 4 added appears only where it is allowed."""
+        """What versions 3 to 5 added appears only where it is allowed."""
         for field in _VERSION_3_FIELDS:
             if self.version < 3 and getattr(self, field):
                 raise MethodError(f"A method of version {self.version} has no field `{field}`.")
-        if self.version < 4 and least_version(vars(self)) == 4:
-            raise MethodError(f"A method of version {self.version} has a field of version 4.")
+        if (least := least_version(vars(self))) > max(self.version, 3):
+            raise MethodError(f"A method of version {self.version} has a field of version {least}.")
         if self.ledger and not (self.named_in_handovers and self.setup):
             raise MethodError("Only an agreement can name a ledger.", todo="Use `zkp agree`.")
         if self.version < 3 and any(source.has_schema for source in self.sources.values()):
@@ -357,6 +364,21 @@ class Method(Document):
             raise MethodError("A method of version 1 does not say how its sources are read.")
         for key in (key for source in self.sources.values() for key in source.signed_by):
             VerifierKey.parse(key, "signer")
+
+    def _check_prepared_sources(self) -> None:
+        steps = [source.prepared for source in self.sources.values() if source.prepared]
+        # With a custodian, the analyst supplies no data. Only a notebook has a place for the mark.
+        if steps and not (self.author_vouches and self.notebook):
+            raise MethodError("Only an author's own notebook can have prepared data.")
+        if any(name not in self.sources for step in steps for name in step.inputs):
+            raise MethodError("A prepared source of the method names an input that is no source.")
+
+    def _prepared_sources(self, outputs: Iterable[str]) -> dict[str, PreparedStep]:
+        """The prepared sources that any of these outputs reads, for a value, a filter, a weight or a key."""
+        read = {source for output in outputs for source in self.outputs[output].sources}
+        return {
+            name: source.prepared for name, source in self.sources.items() if source.prepared and name in read
+        }
 
     def _check_endorsements(self) -> None:
         for approval in self.approvals:

@@ -197,7 +197,7 @@ def risks(audit: Audit) -> list[Risk]:
         return []
     candidates = (
         *_setup_risks(audit), *_data_risks(audit), _method_risk(audit), *_precision_risks(audit),
-        *_model_risks(audit),
+        *_prepared_risks(audit), *_model_risks(audit),
         *_leakage_risks(audit), *_split_risks(audit), *audit.custody_risks, *_file_risks(audit), _sender_risk(audit),
         *_output_rule_risks(audit),
     )  # fmt: skip
@@ -283,6 +283,15 @@ def _data_risks(audit: Audit) -> Iterator[Risk]:
             "The author could only choose among tables so signed."
         )
         yield Risk("Data", False, sentence)
+
+
+def _prepared_risks(audit: Audit) -> Iterator[Risk]:
+    sources = audit.method.sources.items() if audit.method else ()
+    if prepared := [fence(name) for name, source in sources if source.prepared]:
+        sentence = (
+            f"The author could have put any values into {_short_list(prepared)}, even if the files are true."
+        )
+        yield Risk("Prepared data", True, sentence)
 
 
 def _method_risk(audit: Audit) -> Risk:

@@ -17,6 +17,7 @@ from zkp_nb.verification.auditing.conclusions import Risk, author_vouches, is_au
 from zkp_nb.verification.auditing.endorsements import Endorsement
 from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.handovers import accepted_sentence, coverage_sentence
+from zkp_nb.verification.prepared import prepared_sentence
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.standard.description import CUSTOM, StandardMethod
 from zkp_nb.verification.standard.recognition import recognise
@@ -352,7 +353,8 @@ class Audit:
         own_data = AUTHOR_VOUCHES if author_vouches(self) else ""
         has_blanks = self.method and self.method.rule and self.method.rule.blank
         blanks = "Figures that could reveal a small group are blank or NaN." if has_blanks else ""
-        return " ".join(filter(None, [verdict, self.coverage, blanks, correction, own_data]))
+        prepared = prepared_sentence(narrowed(self.method, self.left_out)) if self.method else ""
+        return " ".join(filter(None, [verdict, self.coverage, blanks, correction, own_data, prepared]))
 
     def verdict_lines(self) -> Iterator[str]:
         """Yields the summary, then the next steps unless the audit failed."""
@@ -404,9 +406,25 @@ class Audit:
 
     __repr__ = __str__
 
+    def _outputs_json(self) -> tuple[dict[str, object], dict[str, object]]:
+        """The outputs that are proven from the author's datasets, and those that rest on prepared data."""
+        outputs: dict[str, object] = {}
+        prepared: dict[str, object] = {}
+        for name, table in self._outputs.items():
+            assert self.method
+            steps = self.method._prepared_sources([name])
+            if steps:
+                described = {source: step.model_dump(mode="json") for source, step in steps.items()}
+                prepared[name] = table.to_json() | {"steps": described}
+            # Released programs find the results of a frame from `%zkp_commit` among the outputs.
+            if all(step.is_committed for step in steps.values()):
+                outputs[name] = table.to_json()
+        return outputs, prepared
+
     def to_json(self) -> dict[str, Any]:
         """Returns the audit as JSON values, as `zkp audit --json` prints it."""
-        outputs = {name: table.to_json() for name, table in self._outputs.items()}
+        outputs, prepared = self._outputs_json()
+        prepared_ids = {self._outputs[name].id for name in prepared}
         return {
             "ok": self.ok,
             "status": self.status,
@@ -415,8 +433,12 @@ class Audit:
             "policy": self.policy_name,
             **({"method": {"name": self.method.name, "id": self.method.id}} if self.method else {}),
             **({"standard": self.standard.to_json()} if self.standard else {}),
-            "published": [table.to_json() for table in self.trace.published.values()],
-            **({"outputs": outputs} if outputs else {}),
+            "published": [
+                table.to_json() | ({"prepared": True} if table.id in prepared_ids else {})
+                for table in self.trace.published.values()
+            ],
+            **({"outputs": outputs} if outputs or prepared else {}),
+            **({"prepared": prepared} if prepared else {}),
             "findings": [asdict(finding) | {"steps": [*finding.steps]} for finding in self.findings],
             "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in self.unaccounted],
             "handovers": [statement.model_dump() for statement in self.handovers.values()],

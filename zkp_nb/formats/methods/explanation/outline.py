@@ -93,6 +93,11 @@ def _raw_sections(method: Method, as_steps: bool) -> Iterator[Section]:
             f"{identifier(column)} ({identifier(family)})" for column, family in source.columns.items()
         )
         lines = [source.reading.sentence()] if source.reading else []
+        if source.prepared:
+            place = f"cell {source.prepared.cell}, line {source.prepared.line}"
+            lines = [
+                f"It is prepared data, which the author says that {place} made. No proof covers that step"
+            ]
         if source.reading and source.reading.is_by_headings:
             lines += source.reading.heading_rules().sentences()
         if source.header:
