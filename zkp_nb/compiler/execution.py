@@ -22,6 +22,7 @@ from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.exceptions import exit_script
 from zkp_nb.compiler.control_flow.flow import Join
 from zkp_nb.compiler.file_access.files import open_file, print_text
+from zkp_nb.compiler.file_access.native_effects import without_native_effects
 from zkp_nb.compiler.file_access.public_polars import with_shadows
 from zkp_nb.compiler.libraries import substitutes
 from zkp_nb.compiler.libraries.environment import ask, from_environment
@@ -67,7 +68,7 @@ def executed(session: Session, spreads: Spreads) -> Iterator[None]:
             session.code.builtins = session.code.builtins | {
                 HOOKS: with_shadows(session.code.builtins[HOOKS])
             }
-        with suppress(Stop), decimal.localcontext():
+        with suppress(Stop), decimal.localcontext(), without_native_effects():
             with flow.entered(end := Join("script", [context.state, session.environment.variables])):
                 flow.run_path(end, _run_main)
             if not end.parked:

@@ -19,6 +19,7 @@ import numpy as np
 import pandas as pd
 import polars as pl
 
+from zkp_nb.methods.running.confinement import Confinement
 from zkp_nb.methods.running.overlay import Overlay
 from zkp_nb.table.frames import as_frame
 from zkp_nb.table.index import index_columns
@@ -30,10 +31,37 @@ _SKIPPED: Final = {
     "webbrowser": ("open",),
 }
 
+_READERS: Final = r"(read|scan)_(?!database)\w+"
+_WRITERS: Final = r"(write|sink)_(?!database|clipboard)\w+"
+_NATIVE_READERS: Final = {
+    "pandas": [("", "read_(parquet|feather|orc|spss)", 0)],
+    "polars": [("", _READERS, 0)],
+    "pyarrow.csv": [("", _READERS, 0)],
+    "pyarrow.dataset": [("", "dataset", 0)],
+    "pyarrow.feather": [("", _READERS, 0)],
+    "pyarrow.parquet": [("", _READERS, 0)],
+    "pyreadstat": [("", r"read_(?!file_)\w+", 0)],
+}
+_NATIVE_WRITERS: Final = {
+    "duckdb": [("", "connect", 0)],
+    "h5py": [("File", "__init__", 1)],
+    "pandas": [("DataFrame", "to_(parquet|feather|orc)", 1), ("HDFStore", "__init__", 1)],
+    "polars": [("DataFrame", _WRITERS, 1), ("LazyFrame", _WRITERS, 1)],
+    "pyarrow.csv": [("", _WRITERS, 1)],
+    "pyarrow.dataset": [("", "write_dataset", 1)],
+    "pyarrow.feather": [("", _WRITERS, 1)],
+    "pyarrow.parquet": [("", _WRITERS, 1), ("ParquetWriter", "__init__", 1)],
+    "pyreadstat": [("", r"write_\w+", 1)],
+}
+"""Functions that open files in native code: their class, their names, and the position of the path.
 
-def prepare_libraries(overlay: Overlay) -> None:
+With an entry, a script can read back what it wrote there. The safety of the user's files rests on `confinement`.
+"""
+
+
+def prepare_libraries(overlay: Overlay, confinement: Confinement) -> None:
     """Patches the libraries now, or when they are imported."""
-    patcher = _Patcher(overlay)
+    patcher = _Patcher(overlay, confinement)
     sys.meta_path.insert(0, patcher)
     for module in filter(None, map(sys.modules.get, patcher.names)):
         patcher.patch(module)
@@ -84,9 +112,10 @@ def _write_without_proof(accessor: object, path: str | Path, **_: object) -> Non
 class _Patcher:
     """An import hook."""
 
-    names = (*_SKIPPED, "duckdb", "pyreadstat")
+    names = tuple(_SKIPPED | _NATIVE_READERS | _NATIVE_WRITERS)
 
-    def __init__(self, overlay: Overlay) -> None:
+    def __init__(self, overlay: Overlay, confinement: Confinement) -> None:
+        self._confinement = confinement
         self._overlay = overlay
 
     def find_spec(
@@ -105,17 +134,21 @@ class _Patcher:
         return spec
 
     def patch(self, module: ModuleType) -> None:
-        if module.__name__ == "duckdb":
+        if module.__name__ == "duckdb" and not self._confinement.files:
             self._confine_duckdb(module)
-        if module.__name__ == "pyreadstat":  # It opens its files in native code.
-            self._overlay.redirect(module, r"read_(?!file_)\w+", 0, self._overlay.readable)
-            self._overlay.redirect(module, r"write_\w+", 1, self._overlay.writable)
+        overlay = self._overlay
+        for functions, locate in (
+            (_NATIVE_READERS, overlay.readable_tree),
+            (_NATIVE_WRITERS, overlay.writable_tree),
+        ):
+            for owner, names, position in functions.get(module.__name__, ()):
+                overlay.redirect(getattr(module, owner) if owner else module, names, position, locate)
         for target in _SKIPPED.get(module.__name__, ()):
             owner, _, name = target.rpartition(".")
             _skip(getattr(module, owner) if owner else module, name)
 
     def _confine_duckdb(self, duckdb: ModuleType) -> None:
-        """A path inside a query cannot be redirected, so DuckDB gets no access to files."""
+        """A path inside a query cannot be redirected, so without `confinement` DuckDB gets no access to files."""
         connect = duckdb.connect
 
         def confined(database: str = ":memory:", *args: object, **kwargs: object) -> object:
@@ -123,7 +156,6 @@ class _Patcher:
 
         duckdb.set_default_connection(confined())
         vars(duckdb)["connect"] = confined
-        self._overlay.redirect(duckdb, "connect", 0, self._overlay.writable)
 
 
 def _skip(owner: object, name: str) -> None:

@@ -1,12 +1,14 @@
 """Lets a script read the user's files, and sends all that it writes to a scratch folder.
 
-It guards against accidents, not against malice. It patches its process for good, so only a worker may install it.
+It patches its process for good, so only a worker may install it. What it cannot redirect, `guard` refuses.
 """
 
 from __future__ import annotations
 
+import _sqlite3
 import builtins
 import errno
+import glob
 import inspect
 import io
 import os
@@ -20,16 +22,21 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import wraps
 from importlib.machinery import SOURCE_SUFFIXES, FileFinder, SourceFileLoader
+from itertools import islice
 from pathlib import Path
 from typing import Final, Self, TypeAlias
 
-import pandas as pd
-import polars as pl
-from pyarrow import csv, feather, parquet
+from zkp_nb.util.effects import WRITING_FLAGS, is_file_name, sqlite_file
 
-_WRITING: Final = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
-_CHANGES: Final = ("os.remove", "os.rmdir", "os.rename", "os.truncate", "os.link", "os.symlink")
-_NO_FILE: Final = re.compile(r"\w\w+://|:memory:|/dev/(null|std|fd|tty|u?random)|nul$|$")
+_JOURNALS: Final = ("-wal", "-shm", "-journal", ".wal")
+"""Beside a database of SQLite or DuckDB, these files hold its latest changes."""
+
+_PATTERN: Final = re.compile(r"[*?[]")
+_MAX_LINKS: Final = 2_000
+"""A larger folder would take too long to link in every run."""
+
+_EARLY_BINDERS: Final = ("bz2", "glob", "pathlib", "pathlib._local", "tarfile", "tempfile")
+"""These keep functions such as `os.scandir` under names of their own, from before they were patched."""
 
 Function: TypeAlias = Callable[..., object]
 AnyPath: TypeAlias = str | os.PathLike[str]
@@ -39,21 +46,31 @@ class Overlay:
     """A mirror of the file system that holds only what the script wrote.
 
     The process works in the mirror, so that even native code writes there if its path is relative.
+
+    Args:
+        scratch: a folder that is not mirrored, and holds the mirror.
+        is_confined: the operating system refuses to write outside `scratch`. The mirror can then safely hold links to
+            the user's files, so that native code also finds those by a relative path.
     """
 
-    def __init__(self, scratch: Path) -> None:
-        self._scratch, self._runs = scratch, 0
-        self._root = scratch / "0"
+    def __init__(self, scratch: Path, *, is_confined: bool) -> None:
+        self._scratch = scratch
+        self._is_confined = is_confined
+        self._root = Path(tempfile.mkdtemp(dir=scratch))
+        self._written: set[Path] = set()
         self._removed: set[Path] = set()
         self._thread = threading.local()
+        self._replaced: dict[int, Function] = {}
 
     def reset(self, folder: Path) -> None:
         """Forgets what was written, and enters a folder."""
         with self._bypassed():
-            self._runs += 1
-            old, self._root = self._root, self._scratch / str(self._runs)
+            old, self._root = self._root, Path(tempfile.mkdtemp(dir=self._scratch))
+            self._written.clear()
             self._removed.clear()
             self._change_folder(folder)
+            if self._root in Path.cwd().parents:
+                self._add_subfolders()
             shutil.rmtree(old, ignore_errors=True)
 
     def original(self, path: AnyPath) -> str:
@@ -73,79 +90,143 @@ class Overlay:
 
     def install(self) -> None:
         """Patches the functions that take paths."""
-        tempfile.tempdir = tempfile.mkdtemp(dir=self._scratch)
         sys.dont_write_bytecode = True
         sys.path_hooks.insert(0, self._module_finder)
-        sys.addaudithook(self._refuse_change)
         for owner in (builtins, io):
             self._replace(owner, "open", self._open)
         replacements: dict[str, Callable[..., object]] = {
             "chdir": self._change_folder, "mkdir": self._make_folder, "scandir": self._scan_folder,
-            "listdir": lambda path=".": [entry.name for entry in self._scan_folder(path)],
+            "listdir": self._list_folder,
             "getcwd": lambda: self.original("."), "rename": self._rename, "replace": self._rename,
-            "remove": self._remove, "unlink": self._remove, "rmdir": self._remove, "open": self._open_descriptor,
+            "remove": self._remove, "unlink": self._remove, "rmdir": self._remove_folder, "open": self._open_descriptor,
         }  # fmt: skip
         for name, replacement in replacements.items():
             self._replace(os, name, replacement)
         self._replace(shutil, "rmtree", lambda path, *_, **__: self._remove(path))
-        vars(tempfile)["_rmtree"] = shutil.rmtree  # Debian's `tempfile` has imported it by name.
         self.redirect(os, "l?stat|access|readlink|(list|get)xattr", 0, self.readable)
-        self.redirect(os.path, "exists|lexists|isfile|isdir", 0, self.readable)
-        self.redirect(os, "chmod|utime|truncate|setxattr", 0, self.writable)
-        self.redirect(sqlite3, "connect", 0, self.writable)
-        # These open their files in native code.
-        self.redirect(pd, "read_(parquet|feather|orc|hdf|spss)", 0, self.readable)
-        self.redirect(pd.DataFrame, "to_(parquet|feather|orc|hdf)", 1, self.writable)
-        self.redirect(parquet.ParquetWriter, "__init__", 1, self.writable)
-        for library in (pl, csv, feather, parquet):
-            self.redirect(library, r"(read|scan)_(?!database)\w+", 0, self.readable)
-        for writer in (pl.DataFrame, pl.LazyFrame, csv, feather, parquet):
-            self.redirect(writer, r"(write|sink)_(?!database|clipboard)\w+", 1, self.writable)
+        self.redirect(os.path, "exists|lexists|isfile|isdir|islink", 0, self.readable)
+        self.redirect(os, "chmod|utime|truncate|setxattr", 0, self._existing_copy)
+        for module in (sqlite3, sqlite3.dbapi2, _sqlite3):
+            self.redirect(module, "connect", 0, self._database_copy)
+        if windows := getattr(shutil, "_winapi", None):
+            self.redirect(windows, "CopyFile2", 0, self.readable)
+            self.redirect(windows, "CopyFile2", 1, self.writable)
+        for module in filter(None, map(sys.modules.get, _EARLY_BINDERS)):
+            self._rebind(module)
 
     def redirect(self, owner: object, names: str, position: int, locate: Callable[[AnyPath], str]) -> None:
         """Patches the functions whose names match, and which take a path at this position."""
 
         def wrap(function: Function) -> Function:
             keywords = ["database"]  # That of the native functions, which have no signature.
+            default_mode = None
             with suppress(ValueError):
-                keywords = [*inspect.signature(function).parameters][position : position + 1]
+                parameters = inspect.signature(function).parameters
+                keywords = list(parameters)[position : position + 1]
+                default_mode = getattr(parameters.get("mode"), "default", None)
 
-            def move(path: object) -> object:
+            def move(path: object, mode: object) -> object:
                 if self._is_bypassed or not isinstance(path, str | os.PathLike):
                     return path
                 with self._bypassed():
-                    return locate(path)
+                    is_reading = isinstance(mode, str) and mode == "r"  # It saves copying the file.
+                    return self.readable(path) if is_reading else locate(path)
 
             @wraps(function)
             def wrapper(*args: object, **kwargs: object) -> object:
+                mode = kwargs.get("mode", default_mode)
+                if default_mode and len(args) > position + 1:
+                    mode = args[position + 1]
                 return function(
-                    *(move(value) if number == position else value for number, value in enumerate(args)),
-                    **{name: move(value) if name in keywords else value for name, value in kwargs.items()},
+                    *(
+                        move(value, mode) if number == position else value
+                        for number, value in enumerate(args)
+                    ),
+                    **{
+                        name: move(value, mode) if name in keywords else value
+                        for name, value in kwargs.items()
+                    },
                 )
 
             return wrapper
 
         for name in filter(re.compile(names).fullmatch, dir(owner)):
-            setattr(owner, name, wrap(getattr(owner, name)))
+            self._patch(owner, name, wrap(getattr(owner, name)))
 
     def readable(self, path: AnyPath) -> str:
         """The script's own version of a file if it has one, and otherwise the user's."""
-        if _NO_FILE.match(os.fspath(path)):
-            return os.fspath(path)
-        mirror = self.mirror(os.path.expanduser(path))
+        name = os.fsdecode(path)
+        if not is_file_name(name):
+            return name
+        mirror = self.mirror(os.path.expanduser(name))
         original = self.original(mirror)
-        is_own = mirror.is_file() or (mirror.is_dir() and not os.path.exists(original))
-        return str(mirror) if is_own or self._is_removed(mirror) else original
+        if self._is_removed(mirror):
+            return str(mirror)
+        is_there = mirror.is_file() or (mirror.is_dir() and not os.path.exists(original))
+        return str(mirror) if is_there and self.is_in_scratch(mirror) else original
 
     def writable(self, path: AnyPath) -> str:
         """The script's own version of a file, which starts as a copy of the user's."""
-        if _NO_FILE.match(os.fspath(path)):
-            return os.fspath(path)
-        mirror, current = self.mirror(os.path.expanduser(path)), self.readable(path)
-        mirror.parent.mkdir(parents=True, exist_ok=True)
-        if not mirror.exists() and os.path.isfile(current):
-            shutil.copyfile(current, mirror)
+        name = os.fsdecode(path)
+        if not is_file_name(name):
+            return name
+        mirror = self.mirror(os.path.expanduser(name))
+        current = self.readable(name)
+        if os.path.isdir(current):
+            self._add_folder(mirror)
+            return str(mirror)
+        self._add_folder(mirror.parent)
+        self._written.add(mirror)
+        if current != str(mirror):
+            for suffix in ("", *_JOURNALS):
+                self._copy_in(current + suffix, Path(f"{mirror}{suffix}"))
         return str(mirror)
+
+    def readable_tree(self, path: AnyPath) -> str:
+        """As `readable`, for native code, which lists a folder or a pattern such as `parts/*.csv` by itself."""
+        name = os.fsdecode(path)
+        if not is_file_name(name):
+            return name
+        mirror = self.mirror(os.path.expanduser(name))
+        folder = mirror
+        while _PATTERN.search(self.original(folder)) and not os.path.exists(self.readable(folder)):
+            folder = folder.parent
+        has_changes = any(changed.is_relative_to(folder) for changed in self._written | self._removed)
+        if not has_changes:
+            return self.readable(name)
+        matches = [str(mirror)]
+        if folder != mirror:
+            with self._bypassed(is_bypassed=False):
+                matches = glob.glob(self.original(mirror), recursive=True)
+        for match in matches:
+            self.writable_tree(match)
+        return str(mirror)
+
+    def writable_tree(self, path: AnyPath) -> str:
+        """As `writable`, but a folder comes with all its files."""
+        if os.path.isdir(self.readable(path)):
+            self._written.add(self.mirror(path))
+            for entry in self._scan_folder(path):
+                self.writable_tree(entry)
+        return self.writable(path)
+
+    def is_in_scratch(self, path: AnyPath) -> bool:
+        """Whether a path, with its links followed, leads to nothing of the user's."""
+        with self._bypassed():
+            return Path(os.path.realpath(path)).is_relative_to(self._scratch)
+
+    def admit_change(self, path: str, *, is_opening: bool) -> None:
+        """Prepares the mirror for a change, or raises `PermissionError`."""
+        is_redirected = self._is_bypassed
+        if is_redirected and not is_opening:  # Only opening would follow a link out of the mirror.
+            return
+        with self._bypassed():
+            if not is_redirected and self._root in Path(os.path.abspath(path)).parents:
+                self.writable(path)
+            if not self.is_in_scratch(path):
+                raise PermissionError(
+                    errno.EACCES, "Code that is being checked cannot change this file", path
+                )
 
     @property
     def _is_bypassed(self) -> bool:
@@ -164,12 +245,70 @@ class Overlay:
 
         @wraps(function)
         def wrapper(*args: object, **kwargs: object) -> object:
-            if self._is_bypassed or (args and not isinstance(args[0], str | os.PathLike)):
+            # A descriptor is already open, and a path relative to one cannot be located.
+            kwargs = {key: value for key, value in kwargs.items() if value is not None or "dir_fd" not in key}
+            has_descriptor = any(key.endswith("dir_fd") for key in kwargs)
+            if has_descriptor and not (self._is_bypassed or self._is_confined):
+                raise PermissionError("Code that is being checked cannot use `dir_fd`")
+            if self._is_bypassed or has_descriptor or (args and isinstance(args[0], int)):
                 return function(*args, **kwargs)
             with self._bypassed():
                 return replacement(*args, **kwargs)
 
+        self._patch(owner, name, wrapper)
+
+    def _patch(self, owner: object, name: str, wrapper: Function) -> None:
+        self._replaced[id(getattr(owner, name))] = wrapper
         setattr(owner, name, wrapper)
+
+    def _rebind(self, owner: object) -> None:
+        """Gives a module and its classes the patched functions in the place of the original ones."""
+        is_class = isinstance(owner, type)
+        for name, member in list(vars(owner).items()):
+            function = member.__func__ if isinstance(member, staticmethod) else member
+            if wrapper := self._replaced.get(id(function)):
+                setattr(owner, name, staticmethod(wrapper) if is_class else wrapper)
+            elif isinstance(member, type) and member.__module__ == getattr(owner, "__name__", None):
+                self._rebind(member)
+
+    def _copy_in(self, original: str, mirror: Path) -> None:
+        if mirror.is_symlink():
+            mirror.unlink()
+        if os.path.isfile(original) and not mirror.exists() and not self._is_removed(mirror):
+            shutil.copyfile(original, mirror)
+
+    def _existing_copy(self, path: AnyPath) -> str:
+        os.stat(self.readable(path))  # `confinement` lets these calls succeed even for a missing file.
+        return self.writable(path)
+
+    def _database_copy(self, database: AnyPath) -> str:
+        """SQLite may write even to read, as when it recovers a journal."""
+        name = os.fsdecode(database)
+        path = sqlite_file(name)
+        if not is_file_name(path):
+            return name
+        if path == name:
+            return self.writable(path)
+        options = name.partition("?")[2]
+        return f"{Path(self.writable(path)).as_uri()}?{options}"
+
+    def _add_folder(self, mirror: Path) -> None:
+        """Makes a folder of the mirror and those above it, in the place of any links."""
+        if self._root not in mirror.parents:
+            mirror.mkdir(parents=True, exist_ok=True)
+            return
+        self._add_folder(mirror.parent)
+        if mirror.is_symlink():
+            mirror.unlink()
+        if mirror.is_dir():
+            return
+        mirror.mkdir()
+        if self._is_confined and not self._is_removed(mirror):
+            with suppress(OSError), os.scandir(self.original(mirror)) as listing:
+                entries = list(islice(listing, _MAX_LINKS + 1))
+                # With only some of the links, a pattern would silently miss files.
+                for entry in entries if len(entries) <= _MAX_LINKS else ():
+                    os.symlink(entry.path, mirror / entry.name)
 
     def _is_removed(self, mirror: Path) -> bool:
         return any(map(mirror.is_relative_to, self._removed))
@@ -183,41 +322,67 @@ class Overlay:
         )
 
     def _open_descriptor(self, path: AnyPath, flags: int, mode: int = 0o777) -> int:
-        return os.open(self.writable(path) if flags & _WRITING else self.readable(path), flags, mode)
+        return os.open(self.writable(path) if flags & WRITING_FLAGS else self.readable(path), flags, mode)
 
     def _change_folder(self, path: AnyPath) -> None:
         os.stat(self.readable(path))
-        self.mirror(path).mkdir(parents=True, exist_ok=True)
-        os.chdir(self.mirror(path))
+        mirror = self.mirror(path)
+        self._add_folder(mirror)
+        os.chdir(mirror)
+
+    def _add_subfolders(self) -> None:
+        """Lets native code add a file to a folder such as `output`, which a link would lead out of the mirror."""
+        for entry in list(os.scandir()):
+            if entry.is_symlink() and os.path.isdir(entry) and not entry.name.startswith("."):
+                self._add_folder(Path.cwd() / entry.name)
 
     def _make_folder(self, path: AnyPath, mode: int = 0o777) -> None:
-        existed = os.path.exists(self.readable(path))
-        self.mirror(path).mkdir(mode, parents=True, exist_ok=True)
-        if existed:
-            raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), os.fspath(path))
+        os.mkdir(self.writable(path), mode)
 
-    def _scan_folder(self, path: AnyPath = ".") -> _Entries:
-        mirror = self.mirror(path)
+    def _list_folder(self, path: AnyPath | None = None) -> list[str]:
+        return [entry.name for entry in self._scan_folder(path)]
+
+    def _scan_folder(self, path: AnyPath | None = None) -> _Entries:
+        folder = "." if path is None else os.fsdecode(path)
+        mirror = self.mirror(folder)
         entries = {
             entry.name: entry
-            for entry in os.scandir(self.readable(path))
+            for entry in os.scandir(self.readable(folder))
             if not self._is_removed(mirror / entry.name)
         }
-        if mirror.is_dir():
-            entries |= {entry.name: entry for entry in os.scandir(mirror)}
-        return _Entries(iter(entries.values()))
+        if mirror.is_dir() and self.is_in_scratch(mirror):
+            for entry in os.scandir(mirror):
+                is_users = entry.name in entries and (entry.is_symlink() or entry.is_dir())
+                if not is_users:
+                    entries[entry.name] = entry
+        return _Entries(_Entry(entry, folder) for entry in entries.values())
+
+    def _remove_folder(self, path: AnyPath) -> None:
+        if self._list_folder(path):
+            raise OSError(errno.ENOTEMPTY, os.strerror(errno.ENOTEMPTY), os.fspath(path))
+        self._remove(path)
 
     def _remove(self, path: AnyPath) -> None:
-        mirror = self.mirror(path)
-        self._removed.add(mirror)
-        if mirror.is_dir():
+        """A missing file is no error, since the run may have skipped the chart or the program that makes it."""
+        mirror = self.mirror(os.fsdecode(path))
+        self._add_folder(mirror.parent)
+        if self._root in mirror.parents:
+            self._removed.add(mirror)
+        if mirror.is_dir() and not mirror.is_symlink():
             shutil.rmtree(mirror, ignore_errors=True)
         else:
             mirror.unlink(missing_ok=True)
 
     def _rename(self, src: AnyPath, dst: AnyPath) -> None:
-        os.replace(self.writable(src), self.writable(dst))
-        self._removed.add(self.mirror(src))
+        source, target = self.writable_tree(src), self.writable(dst)
+        try:
+            os.replace(source, target)
+        except OSError as error:
+            if error.errno != errno.EXDEV:  # The first version of Landlock moves nothing between folders.
+                raise
+            shutil.move(source, target)
+        if source != target:
+            self._remove(src)
 
     def _module_finder(self, entry: str) -> FileFinder:
         """Imports do not go through `os`, so they would look for a relative folder in the mirror."""
@@ -225,31 +390,32 @@ class Overlay:
             raise ImportError(entry)
         return FileFinder(self.original(entry), (SourceFileLoader, SOURCE_SUFFIXES))
 
-    def _refuse_change(self, event: str, args: tuple[object, ...]) -> None:
-        """Stops code that got hold of a function before it was patched."""
-        is_write = event == "open" and isinstance(args[2], int) and args[2] & _WRITING
-        if not (is_write or event in _CHANGES):
-            return
-        for path in args[: 1 if is_write else 2]:
-            if isinstance(path, str | bytes | os.PathLike) and not _NO_FILE.match(name := os.fsdecode(path)):
-                with self._bypassed():
-                    is_inside = Path(name).resolve().is_relative_to(self._scratch)
-                if not is_inside:
-                    raise PermissionError(
-                        errno.EACCES, "A script that is being checked cannot change this file", name
-                    )
+
+class _Entry:
+    """An `os.DirEntry` whose path starts with the folder as the script named it."""
+
+    def __init__(self, entry: os.DirEntry[str], folder: str) -> None:
+        self._entry = entry
+        self.name = entry.name
+        self.path = os.path.join(folder, entry.name)
+
+    def __fspath__(self) -> str:
+        return self.path
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self._entry, name)
 
 
 class _Entries:
     """What `os.scandir` returns."""
 
-    def __init__(self, entries: Iterator[os.DirEntry[str]]) -> None:
+    def __init__(self, entries: Iterator[_Entry]) -> None:
         self._entries = entries
 
     def __iter__(self) -> Self:
         return self
 
-    def __next__(self) -> os.DirEntry[str]:
+    def __next__(self) -> _Entry:
         return next(self._entries)
 
     def __enter__(self) -> Self:

@@ -6,6 +6,7 @@ import os
 import pickle
 import subprocess
 import sys
+import tempfile
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
@@ -23,13 +24,29 @@ _ENVIRONMENT: Final = {
     "MPLBACKEND": "agg", "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8", "ZKP_NB_SERVER": "",
     "OMP_NUM_THREADS": "1", "OPENBLAS_NUM_THREADS": "1",
 }  # fmt: skip
+_TEMPORARY_FOLDERS: Final = (
+    "TMPDIR",
+    "TEMP",
+    "TMP",
+    "JOBLIB_TEMP_FOLDER",
+    "POLARS_TEMP_DIR",
+    "SQLITE_TMPDIR",
+)
 _EXIT_SECONDS: Final = 10
 
-_START: Final = (
-    "import gc, runpy; gc.set_threshold(50_000); "
-    f"runpy.run_module('{__package__}.worker', run_name='__main__')"
-)
-"""At the default threshold, collecting garbage takes a seventh of the imports."""
+_START: Final = f"""
+import gc, pathlib, sys
+gc.set_threshold(50_000)
+from {__package__}.confinement import confine
+scratch = pathlib.Path(sys.argv[1])
+confinement = confine(scratch)
+from {__package__}.worker import serve
+serve(scratch, confinement)
+"""
+"""At the default threshold, collecting garbage takes a seventh of the imports.
+
+The process is confined before it imports the libraries, whose threads would otherwise stay free.
+"""
 
 
 @dataclass(frozen=True)
@@ -57,7 +74,7 @@ class Failure:
         origin: `accident` if a library, a print or a plot could not handle a table, and `process` if the worker gave
             no answer.
         stack: the script's own lines that were running, the innermost last.
-        is_error: false for an exit with the code 0.
+        is_error: false for an exit with the code 0, and for a refused action after which the script went on.
         is_explicit: the script stops on purpose, with `assert`, `raise` or an exit.
     """
 
@@ -78,6 +95,8 @@ class Run:
     Attributes:
         code: the text of the script and of the local modules that it imported.
         seconds: of processor time.
+        skipped: the refused actions and the errors that followed from them. Each has ended only its statement, so
+            variables may differ from those of the author's run from there on.
     """
 
     frames: Captured = field(default_factory=Captured)
@@ -86,10 +105,14 @@ class Run:
     code: tuple[str, ...] = ()
     seconds: float = 0
     shown: ShownRun = field(default_factory=ShownRun)
+    skipped: tuple[Failure, ...] = ()
 
 
 class Worker:
-    """A process that writes only below `scratch`. It starts on first use, and again after it was stopped."""
+    """A process that writes only below `scratch`, and has no network.
+
+    It starts on first use, and again after it was stopped.
+    """
 
     def __init__(self, scratch: Path) -> None:
         self.scratch = scratch.resolve()
@@ -122,11 +145,15 @@ class Worker:
             self._process = None
 
     def _start(self) -> subprocess.Popen[bytes]:
+        temporary = tempfile.mkdtemp(dir=self.scratch)
+        folders = dict.fromkeys(_TEMPORARY_FOLDERS, temporary) | {
+            "ZKP_NB_PROJECT": str(self.scratch / "project")
+        }
         with self._errors.open("wb") as errors:
             return subprocess.Popen(
                 [sys.executable, "-P", "-c", _START, self.scratch],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors,
-                env=os.environ | _ENVIRONMENT | {"ZKP_NB_PROJECT": str(self.scratch / "project")},
+                env=os.environ | _ENVIRONMENT | folders,
             )  # fmt: skip
 
     def _cause_of_death(self, process: subprocess.Popen[bytes]) -> str:

@@ -35,6 +35,7 @@ from zkp_nb.methods.running.pictures import PictureRecorder
 from zkp_nb.methods.running.runs import Failure
 from zkp_nb.methods.running.shown_records import TABLE, RealShowing, ShownRequest, ShownRun
 from zkp_nb.methods.running.shown_values import TableTexts, as_data
+from zkp_nb.methods.running.skipping import compile_skipping
 
 _PLOTTING: Final = ("matplotlib", "seaborn", "plotly", "altair", "plotnine", "missingno", "pandas.plotting")
 _MAY_CHANGE: Final = re.compile(r"inplace|\.(append|extend|insert|pop|remove|update|sort|add|fit\w*)\(|:=")
@@ -129,7 +130,7 @@ class ShownCapture:
         if is_main:
             tree = mark_statements(tree, text)
             tree.body = [node for node in tree.body if not self._follows_error(text.location(node.lineno))]
-        return compile(tree, file, "exec", dont_inherit=True)
+        return compile_skipping(tree, file)
 
     def _follows_error(self, location: Location) -> bool:
         return any(

@@ -26,7 +26,7 @@ class ShownRequest(NamedTuple):
     Attributes:
         last: the last top-level statement to run. Its file is the script's main one.
         draws: whether to make all plotting calls, and read their charts. They take most of a notebook's time.
-        is_repeat: the user has run it on the same data. It then has no network, and goes on after any error.
+        is_repeat: the user has run it on the same data. It then goes on after any error.
         failing: statements of a notebook that raise. As in Jupyter, each ends only its cell.
         pictured: the cells whose charts to render.
     """

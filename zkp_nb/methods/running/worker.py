@@ -10,11 +10,11 @@ import runpy
 import site
 import sys
 import sysconfig
-import tempfile
 import time
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
+from dataclasses import replace
 from functools import cache, partial
 from importlib.util import find_spec
 from io import StringIO
@@ -28,14 +28,16 @@ from polars.exceptions import ColumnNotFoundError
 
 from zkp_nb.compiler.source.script import Location, Script, notebook_names, read_source
 from zkp_nb.methods.running.capture import Capture
+from zkp_nb.methods.running.confinement import Confinement
+from zkp_nb.methods.running.guard import Guard
 from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
-from zkp_nb.methods.running.offline import go_offline
 from zkp_nb.methods.running.overlay import Overlay
 from zkp_nb.methods.running.reports import write_variables
 from zkp_nb.methods.running.runs import Failure, Request, Run
 from zkp_nb.methods.running.showing import only_shows
 from zkp_nb.methods.running.shown_capture import ShownCapture, display
 from zkp_nb.methods.running.shown_records import ShownRun
+from zkp_nb.methods.running.skipping import compile_skipping, skipping_refusals
 from zkp_nb.methods.running.sorting import stable_sorts
 from zkp_nb.util.installed import is_installed
 
@@ -57,17 +59,17 @@ _Tracer: TypeAlias = Callable[[FrameType, str, object], "_Tracer | None"]
 _source = cache(read_source)
 
 
-def serve(scratch: Path) -> None:
+def serve(scratch: Path, confinement: Confinement) -> None:
     """Answers requests until the input ends."""
     requests, answers = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
     # The script's own output is discarded, but not the reason why this process dies.
     errors = os.fdopen(os.dup(2), "w", buffering=1, encoding="utf-8", errors="replace")
     faulthandler.enable(errors, all_threads=False)
     sys.stderr = errors
-    overlay = Overlay(Path(tempfile.mkdtemp(dir=scratch)))
+    overlay = Overlay(scratch, is_confined=confinement.files)
     overlay.install()
-    prepare_libraries(overlay)
-    sys.addaudithook(_refuse_programs)
+    prepare_libraries(overlay, confinement)
+    Guard(overlay, confinement, _is_local).install()
     for descriptor in range(3):
         os.dup2(os.open(os.devnull, os.O_RDWR), descriptor)
     while requests.peek(1):
@@ -79,8 +81,6 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
     script, start, failure = request.script, time.process_time(), None
     capture, modules = Capture(request.replacements, overlay.original, request.files), {*sys.modules}
     overlay.reset(script.folder)
-    if request.shown and request.shown.is_repeat:
-        go_offline()
     _source.cache_clear()
     _location.cache_clear()
     files = [] if script.is_module else [os.path.abspath(script.folder / script.path)]
@@ -91,6 +91,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
         fresh_state(),
         stable_sorts(shown.note_tie if shown and request.shown and request.shown.is_repeat else None),
         capture.installed(),
+        skipping_refusals(_is_local, partial(_failure, script=script)) as skipped,
         shown.installed() if shown else nullcontext(),
         patch.object(sys, "stdin", StringIO("".join(f"{answer}\n" for answer in script.answers))),
         _watch(request) as reached,
@@ -99,6 +100,9 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
             write_variables(request.files, _execute(script, files, shown), script.folder)
         except BaseException as error:  # noqa: BLE001 - whatever ends a script
             failure = _failure(error, script)
+    if skipped and not (failure and failure.is_error):
+        # It explains a missing result, and does not count against the others.
+        failure = replace(skipped[0], origin="accident", is_error=False, is_explicit=False)
     for name in sorted(sys.modules.keys() - modules):
         if _is_local(file := str(getattr(sys.modules[name], "__dict__", {}).get("__file__"))):
             files.append(file)
@@ -106,7 +110,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
     run = Run(
         capture.frames, failure, frozenset(reached),
         tuple(_source(Path(file), script.folder).code for file in files if _is_local(file)),
-        time.process_time() - start, shown.run if shown else ShownRun(),
+        time.process_time() - start, shown.run if shown else ShownRun(), tuple(skipped),
     )  # fmt: skip
     try:
         return pickle.dumps(run)
@@ -132,7 +136,7 @@ def _execute(script: Script, files: list[str], shown: ShownCapture | None) -> di
         sys.modules["__main__"] = main
         try:
             source = _source(path, script.folder).code
-            code = shown.compile(str(path)) if shown else compile(source, path, "exec", dont_inherit=True)
+            code = shown.compile(str(path)) if shown else compile_skipping(source, str(path))
             exec(code, vars(main))  # noqa: S102
         finally:
             sys.modules["__main__"] = runner
@@ -209,18 +213,3 @@ def _watch(request: Request) -> Iterator[set[Location]]:
         yield reached
     finally:
         sys.settrace(None)
-
-
-def _refuse_programs(event: str, _: tuple[object, ...]) -> None:
-    """Another program would not see the overlay. Libraries may still ask about fonts and processors."""
-    if event in ("subprocess.Popen", "os.system", "os.exec", "os.spawn", "os.posix_spawn", "os.startfile"):
-        callers = (frame for frame, _ in traceback.walk_stack(sys._getframe(1)))
-        caller = next(
-            frame for frame in callers if frame.f_globals.get("__name__") not in ("os", "subprocess")
-        )
-        if _is_local(caller.f_code.co_filename):
-            raise PermissionError("A script that is being checked cannot start a program")
-
-
-if __name__ == "__main__":
-    serve(Path(sys.argv[1]))
