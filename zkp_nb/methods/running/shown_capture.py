@@ -35,7 +35,7 @@ from zkp_nb.methods.running.pictures import PictureRecorder
 from zkp_nb.methods.running.runs import Failure
 from zkp_nb.methods.running.shown_records import TABLE, RealShowing, ShownRequest, ShownRun
 from zkp_nb.methods.running.shown_values import TableTexts, as_data
-from zkp_nb.methods.running.skipping import compile_skipping
+from zkp_nb.methods.running.skipping import compile_skipping, take_skipped_error
 
 _PLOTTING: Final = ("matplotlib", "seaborn", "plotly", "altair", "plotnine", "missingno", "pandas.plotting")
 _MAY_CHANGE: Final = re.compile(r"inplace|\.(append|extend|insert|pop|remove|update|sort|add|fit\w*)\(|:=")
@@ -154,7 +154,11 @@ class ShownCapture:
 
     def __exit__(self, _: object, error: BaseException | None, __: object) -> bool:
         """The run goes on after an error in a statement that only shows something, so that later ones are compared."""
-        if error is not None and (failure := self._describe(error)).is_error:
+        skipped = take_skipped_error()
+        # A call such as `main()` keeps the results that it has shown beside a refused action.
+        keeps_results = error is None and skipped is not None and self._has_shown()
+        error = error or skipped
+        if error is not None and not keeps_results and (failure := self._describe(error)).is_error:
             self.run.statements[self._statement] = failure
         is_expected = self._request.is_repeat or self._statement in self._request.failing
         return isinstance(error, Exception) and (is_expected or not self._may_have_changed)
@@ -196,6 +200,9 @@ class ShownCapture:
         if module.startswith(_PLOTTING) or (module.startswith("lifelines") and name.startswith("plot")):
             return partial(self._draw, self._caller(), function, name, is_discarded)
         return function
+
+    def _has_shown(self) -> bool:
+        return any(site.statement == self._statement for site in self.run.showings)
 
     def _caller(self) -> Location:
         frame = sys._getframe(2)

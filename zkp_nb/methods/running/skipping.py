@@ -49,12 +49,14 @@ class _Skips:
     Attributes:
         missing: the names that skipped statements would have set or changed.
         passed_on: the latest error that followed from a refusal, and was left to the caller.
+        untaken: the first error that was skipped since the last call of `take_skipped_error`.
     """
 
     describe: Callable[[BaseException], Failure]
     failures: list[Failure] = field(default_factory=list)
     missing: set[str] = field(default_factory=set)
     passed_on: BaseException | None = None
+    untaken: BaseException | None = None
 
 
 _runs: list[_Skips] = []
@@ -112,9 +114,19 @@ def errors_to_skip(
         skips.passed_on = error
         return ()
     skips.missing.update(changed)
+    if skips.untaken is None:
+        skips.untaken = error
     if len(skips.failures) < _MAX_REPORTED:
         skips.failures.append(skips.describe(error))
     return (BaseException,)
+
+
+def take_skipped_error() -> BaseException | None:
+    """The first error that was skipped since the last call. The code around it has not run in full."""
+    if not _runs:
+        return None
+    error, _runs[-1].untaken = _runs[-1].untaken, None
+    return error
 
 
 def _follows_refusal(error: BaseException | None) -> bool:

@@ -14,11 +14,12 @@ import pytest
 from tests.methods.marks.authoring import READ, staff_table
 from tests.methods.running import zkp_in
 from zkp_nb.compiler import compile_script
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.compiler.source.script import Location, Script
 from zkp_nb.methods.making.pipeline import make_method
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.methods.running import runs
 from zkp_nb.methods.running.runs import Request, Worker
+from zkp_nb.methods.running.shown_records import ShownRequest
 
 IMPORTS = """
 import asyncio, ctypes, dbm, gzip, io, logging, mmap, multiprocessing, os, pickle, shutil, smtplib, socket, sqlite3
@@ -178,6 +179,7 @@ def written(run):
     return [path.name for path in run.frames.written]
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize("route", PYTHON_ROUTES)
 def test_a_route_changes_nothing_and_the_script_goes_on(author, worker, route):
     assert "out.csv" in written(author.run(worker, f"{route}\nsmall.to_csv('out.csv')"))
@@ -272,6 +274,15 @@ UPLOAD = "httpx.post('http://127.0.0.1:PORT', trust_env=False)"
 )
 def test_a_refusal_costs_only_what_depends_on_it(author, confined, code):
     assert written(author.run(confined, code.replace("WRITE", "small.to_csv('out.csv')"))) == ["out.csv"]
+
+
+def test_a_statement_of_which_a_part_was_skipped_fails_unless_it_shows_results(author, confined):
+    script = author.script(f"for _ in range(2): {UPLOAD}\nfor _ in [1]: {UPLOAD}; print(len(small))")
+    run = confined.run(Request(script, shown=ShownRequest(Location("job.py", 100))), 300)
+    *_, loop, last = run.shown.statements.values()
+    assert "has no network" in loop.text
+    assert last is None
+    assert len(run.skipped) == 3
 
 
 def test_a_missing_result_is_explained_and_other_errors_still_stop_the_script(author, confined):
