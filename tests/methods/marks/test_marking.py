@@ -207,6 +207,14 @@ def test_a_committed_frame_is_a_source_and_zkp_calls_are_ignored(tmp_path, editi
     assert str(tmp_path).encode() not in marked.method.to_bytes()
 
 
+def test_a_cell_that_is_tagged_to_be_skipped_is_not_run(tmp_path, editing):
+    path = run_notebook(tmp_path, [READ, "pass", "staff.groupby('sex').pay.mean()"])
+    notebook = nbformat.read(path, 4)
+    notebook.cells[1].update(source="staff = staff[staff.age > 40]", metadata={"tags": ["skip-execution"]})
+    nbformat.write(notebook, path)
+    assert states(mark_notebook(path, editing=editing)) == {3: "confirmable"}
+
+
 def test_marks_foresee_the_review_of_the_handover(tmp_path, editing):
     pd.concat([staff_table()[:20]] * 12).to_csv(tmp_path / "staff.csv", index=False)
     by_name = "staff.groupby('name').pay.sum()"

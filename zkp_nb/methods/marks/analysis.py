@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 
 from pyarrow import parquet
 
-from zkp_nb.compiler.source.document import Document
+from zkp_nb.compiler.source.document import Cell, Document
 from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.compiler.source.zkp_calls import PACKAGE, ZkpCalls
 from zkp_nb.methods.marks.mark import Mark
@@ -42,6 +42,8 @@ def extract_analysis(document: Document, frames: Mapping[str, Path]) -> Analysis
     """The analysis of a notebook, given the Parquet file of each committed variable."""
     analysis = Analysis(Document(cells=[cell.model_copy() for cell in document.cells]), [], [], [])
     cells = analysis.document.code_cells
+    for cell in filter(_was_skipped, cells.values()):
+        cell.source = ""
     lines = {number: re.split(r"\r\n?|\n", _without_indent(cell.source)) for number, cell in cells.items()}
     last_commits: dict[str, tuple[int, int]] = {}
     for number, offset, magic in _find_magics(lines):
@@ -64,6 +66,12 @@ def extract_analysis(document: Document, frames: Mapping[str, Path]) -> Analysis
             detail = f"This is not valid Python: {error.msg}."
             analysis.problems.append(Mark("", number, error.lineno or 1, "value", "unconfirmed", detail))
     return analysis
+
+
+def _was_skipped(cell: Cell) -> bool:
+    """nbclient skips a cell with this tag, but the author may have run it by hand."""
+    tags = cell.metadata.get("tags")
+    return isinstance(tags, list) and "skip-execution" in tags and cell.execution_count is None
 
 
 def _without_indent(source: str) -> str:
