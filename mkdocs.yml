@@ -102,6 +102,7 @@ nav:
       - specification/plans.md
       - specification/methods.md
       - specification/shown-results.md
+      - specification/prepared-data.md
       - specification/output-rules.md
       - specification/custody.md
       - specification/register.md

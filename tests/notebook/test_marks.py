@@ -27,8 +27,8 @@ def test_the_magic_gives_a_table_for_the_frame_as_it_was_committed(saved, notebo
     notebook.set(staff=staff_table(), __vsc_ipynb_file__=str(saved))
     notebook.run("%zkp_commit staff\nstaff.pay += 1")
     table = notebook.run("%zkp_marks")
-    assert repr(table).startswith("pay.ipynb, as last saved: 1 can be confirmed, 1 withheld.")
-    assert "<td>✓ Can be confirmed</td>" in table._repr_mimebundle_()["text/html"]
+    assert repr(table).startswith("pay.ipynb, as last saved: 1 from prepared data, 1 withheld.")
+    assert "<td>◐ From prepared data</td>" in table._repr_mimebundle_()["text/html"]
 
 
 @pytest.mark.slow("workflows")

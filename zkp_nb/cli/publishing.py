@@ -72,6 +72,7 @@ def publish_notebook(
         raise click.UsageError(
             "The reader of a proposal chooses --setup, --organisation and --period. Leave them out."
         )
+    has_terminal = sys.stdin.isatty() and sys.stdout.isatty()
     with progress_bar(quiet) as progress:
         publication = prepare(
             notebook,
@@ -80,6 +81,7 @@ def publish_notebook(
             shown=ShownOptions.of(True, options["with_code"], options["with_rows"], options["without"]),
             person=options["person"],
             progress=progress,
+            is_attended=has_terminal and not options["yes"],
         )
     if dry_run:
         for line in (*publication.lines(), "Dry run, nothing was published."):
@@ -99,6 +101,6 @@ def publish_notebook(
             out=out,
             is_confirmed=options["yes"],
             say=say,
-            confirm=click.confirm if sys.stdin.isatty() and sys.stdout.isatty() else None,
+            confirm=click.confirm if has_terminal else None,
             progress_bar=partial(progress_bar, quiet),
         )

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
+from zkp_nb.compiler.conventions.cut_points import CutPoint
 from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.notebook import Kind, ShownResult
@@ -33,6 +34,23 @@ class Problem:
         return f"{self.location}: {self.cause} {self.rewrite}".rstrip()
 
 
+class PreparedFile(NamedTuple):
+    """Where a prepared source comes from; see `prepared`.
+
+    Attributes:
+        statement: the top-level statement that makes it.
+        inputs: the files of the sources that the statement depends on.
+        adds_columns: it has only columns for rows that the plan derives.
+        is_committed: it is the frame that `%zkp_commit` was given in the author's kernel.
+    """
+
+    point: CutPoint
+    statement: Location
+    inputs: tuple[Path, ...]
+    adds_columns: bool
+    is_committed: bool
+
+
 @dataclass(frozen=True)
 class SourceFile:
     """A table that a script reads.
@@ -45,6 +63,7 @@ class SourceFile:
         reserved_names: it may do so if the real table has a further column with one of these names.
         is_read_by_rows: it takes whole rows of the table.
         is_edited: `frame` has other keys than the file; see `self_check.dummy_keys`.
+        _prepared: set if the file holds a value of a plain run.
     """
 
     path: Path
@@ -55,6 +74,7 @@ class SourceFile:
     reserved_names: frozenset[str] = frozenset()
     is_read_by_rows: bool = False
     is_edited: bool = False
+    _prepared: PreparedFile | None = None
 
     def reading_of(self, columns: Container[str]) -> SourceReading | None:
         """The reading for a method that reads these columns."""
@@ -133,6 +153,7 @@ class Compilation:
         variables: the global ones that may depend on the data.
         table_count: how many tables it reads, including those that no output uses.
         splits_patterns: each listed file is a source of its own, as some output depends on their number.
+        _unread: the tables that only an unproven step reads, which the privacy review of prepared data needs.
     """
 
     sources: Mapping[str, SourceFile] = field(default_factory=dict)
@@ -150,3 +171,4 @@ class Compilation:
     splits_patterns: bool = False
     opened_files: frozenset[Path] = frozenset()
     shown: tuple[CompiledResult, ...] = ()
+    _unread: tuple[SourceFile, ...] = ()

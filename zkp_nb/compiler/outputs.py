@@ -10,6 +10,7 @@ from zkp_nb.compiler.compilation import Problem
 from zkp_nb.compiler.control_flow.guards import Guard, column_of, negate, simplify, without_failures
 from zkp_nb.compiler.objects.records import one_row
 from zkp_nb.compiler.objects.values import ABSENT, Value, options_of
+from zkp_nb.compiler.prepared.unknown_parts import reach_of_exprs
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.source.script import Location
 from zkp_nb.compiler.state import Failure
@@ -61,7 +62,9 @@ def draft_table(
         is_written, table = max(tables, key=lambda option: len(vars(option[1]).get("cols", ())))
         plan = whole_plan(table.as_result(), session.files.schemas)
         conditions = {is_written: location} | {
-            negate(failure.guard): failure.location for failure in failures
+            negate(failure.guard): failure.location
+            for failure in failures
+            if not _tests_prepared_data(failure)
         }
         plan = _with_conditions(
             plan, {guard: place for guard, place in conditions.items() if guard is not True}
@@ -76,6 +79,15 @@ def draft_table(
             location, None, session.causes.get(error.what) or (Problem(location, error.what, error.todo),)
         )
     return Draft(location, None if problems else needed, problems, table)
+
+
+def _tests_prepared_data(failure: Failure) -> bool:
+    """The plain run has passed such a test. As a condition, it would make prepared results of all later ones."""
+    session = current()
+    if not (session.cutter and session.cutter.marks_expressions) or failure.guard is False:
+        return False
+    test = column_of(failure.guard).expr
+    return any(map(session.files.step_of, reach_of_exprs(one_row([test]), [test]).sources))
 
 
 def _position(problem: Problem) -> tuple[str, int, int]:

@@ -27,6 +27,8 @@ from zkp_nb.compiler.execution import executed
 from zkp_nb.compiler.file_access.sources import SourceFiles, compile_with_sources
 from zkp_nb.compiler.libraries.pure_libraries import libraries_to_compile, with_library_cause
 from zkp_nb.compiler.outputs import Draft, draft_outputs
+from zkp_nb.compiler.prepared.cutting import Cutter
+from zkp_nb.compiler.prepared.plain_values import Preparation
 from zkp_nb.compiler.probing import relevant_pivots
 from zkp_nb.compiler.restriction_search import least_restricted
 from zkp_nb.compiler.schema.empty_columns import EmptyColumns
@@ -51,24 +53,31 @@ _MAX_PROBING: Final = 2 * MAX_OPERATIONS
 _MAX_SKIPPED: Final = 5
 """Statements that a compilation may skip. Each takes another run."""
 
+_MAX_SKIPPED_BY_AUTHOR: Final = 100
+"""In an author's notebook, no statement may cost the results that do not depend on it."""
+
 _MAX_PROBED_PIVOTS: Final = 1_000
 """The most pivots in all probing runs together. A pivot takes much longer than most other operations."""
 
 
-def compile_script(script: Script, *, splits_patterns: bool | None = None) -> Compilation:
-    """The templates of a Python script or a notebook. No file is written.
+def compile_script(
+    script: Script, *, splits_patterns: bool | None = None, _preparation: Preparation | None = None
+) -> Compilation:
+    """The templates of a Python script or a notebook. No file is written, except in the folder of a preparation.
 
     Raises:
         ZkpError: the script cannot be read.
     """
     if not script.is_module:
         read_source(script.folder / script.path, script.folder)
-    return compile_with_sources(script, compile_on, splits_patterns=splits_patterns)
+    return compile_with_sources(
+        script, partial(compile_on, preparation=_preparation), splits_patterns=splits_patterns
+    )
 
 
-def compile_on(script: Script, files: SourceFiles) -> Compilation:
+def compile_on(script: Script, files: SourceFiles, preparation: Preparation | None = None) -> Compilation:
     """As `compile_script`. The sources keep the names that they have in `files`."""
-    return _Passes(script, files).compilation()
+    return _Passes(script, files, preparation).compilation()
 
 
 @dataclass(frozen=True)
@@ -95,6 +104,13 @@ class _Run:
         shown = [problem for compiled in self.shown for problem in (*compiled.problems, *compiled.omitted)]
         drafts = [self.drafts[path] for compiled in self.shown for path in compiled.outputs]
         return [*self.problems, *shown, *(problem for draft in drafts for problem in draft.problems)]
+
+    @property
+    def lacks_values(self) -> bool:
+        """Whether values from a plain run could give it more results."""
+        has_problems = bool(self.all_problems) or any(draft.problems for draft in self.drafts.values())
+        is_skipping = bool(self.session.skipping.statements)
+        return has_problems or is_skipping or bool(self.session.cutter and self.session.cutter.needs_survey)
 
     @property
     def written(self) -> set[Path]:
@@ -124,8 +140,11 @@ class _Run:
 
 
 class _Passes:
-    def __init__(self, script: Script, files: SourceFiles) -> None:
+    def __init__(self, script: Script, files: SourceFiles, preparation: Preparation | None) -> None:
         self._script, self._files = script, files
+        self._preparation = preparation
+        self._is_survey = False
+        self._too_slow: dict[int, Problem] = {}
         self._answers = [*script.answers]
         self._canonical = cache(lambda plan: canonical_plan(plan, files.schemas))
         self._libraries = frozenset[str]()
@@ -133,11 +152,11 @@ class _Passes:
         self._skipped: dict[int, Problem] = {}
         self._library_problems: list[Problem] = []
         self._assumed: frozenset[str] = frozenset()
-        self._first = self._with_libraries(self._past_stops(least_restricted(self._run)))
-        while doubts := self._first.blocking_doubts:
-            self._assumed |= doubts
-            self._skipped = {}
-            self._first = self._with_libraries(self._past_stops(least_restricted(self._run)))
+        self._first = self._best_run()
+        if preparation and preparation.request is None and self._first.lacks_values:
+            self._prepare(preparation)
+        if preparation and self._first.session.cutter:
+            preparation.last_changes = self._first.session.cutter.last_changes
         self._restrictions = self._first.session.restrictions.applied
         self._guard_against_empty_columns()
         self._with_rare_categories: set[Path] = set()
@@ -169,6 +188,32 @@ class _Passes:
             exactly_typed_columns=frozenset(session.types.exact),
         )  # fmt: skip
 
+    def _best_run(self) -> _Run:
+        while True:
+            self._skipped = {**self._too_slow}
+            best = self._with_libraries(self._past_stops(least_restricted(self._run)))
+            doubts = best.blocking_doubts
+            if not doubts:
+                return best
+            self._assumed |= doubts
+
+    def _prepare(self, preparation: Preparation) -> None:
+        """Surveys the unknown values, gets them from a plain run, and compiles again; see `prepared`."""
+        skipped = self._skipped
+        self._is_survey = True
+        survey = self._past_stops(self._run(self._first.session.restrictions.applied))
+        self._is_survey = False
+        assert survey.session.cutter
+        preparation.request = survey.session.cutter.request()
+        if preparation.request.points or skipped:
+            preparation.values = preparation.run_plain(preparation.request)
+            prepared = self._best_run()
+            if len(prepared.whole_outputs) >= len(self._first.whole_outputs):
+                self._first = prepared
+                return
+        preparation.values = None
+        self._skipped = skipped
+
     def _explained(self, problems: Sequence[Problem]) -> tuple[Problem, ...]:
         session = self._first.session
         return tuple(
@@ -179,12 +224,15 @@ class _Passes:
         """The run that skips the statements at which the compiler gave up, where that is safe."""
         if self._script.shown.is_version_3:
             return best
-        for _ in range(_MAX_SKIPPED):
+        for _ in range(_MAX_SKIPPED_BY_AUTHOR if self._preparation else _MAX_SKIPPED):
             line = best.session.skipping.unfinished_line
             problems = best.session.problems
             if not (line and problems):
                 break
             self._skipped = {**self._skipped, line: problems[-1]}
+            is_slow = best.session.skipping.is_too_slow or best.session.operations > MAX_OPERATIONS
+            if is_slow and self._preparation:
+                self._too_slow[line] = problems[-1]
             trial = least_restricted(self._run)
             if trial.session.skipping.unfinished_line == line:
                 break
@@ -249,6 +297,7 @@ class _Passes:
             self._files,
             environment=EnvironmentState(answers=self._answers),
             has_placeholders=is_written is not None,
+            cutter=Cutter(self._preparation, is_survey=self._is_survey) if self._preparation else None,
             restrictions=Restrictions(applied=restrictions),
             libraries=Libraries(compiled=self._libraries),
             skipping=Skipping(statements=self._skipped),

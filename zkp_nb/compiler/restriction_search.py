@@ -41,6 +41,8 @@ def least_restricted(run: Callable[[frozenset[Site]], RunT]) -> RunT:
 
     best = unrestricted = run_with(frozenset())
     while best.problems:
+        if best.session.skipping.is_too_slow:
+            return unrestricted
         if not (has_budget() and (sites := _next_sites(best))):
             return unrestricted
         best = run_with(best.session.restrictions.applied | sites)

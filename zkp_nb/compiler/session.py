@@ -24,9 +24,13 @@ from zkp_nb.frontends.symbolic import TypeUses, Unknown
 
 if TYPE_CHECKING:
     from zkp_nb.compiler.file_access.sources import SourceFiles
+    from zkp_nb.compiler.prepared.cutting import Cutter
 
 
 MAX_OPERATIONS: Final = 30_000
+
+MAX_WORK: Final = 15_000_000
+"""For one statement of an author's notebook: several seconds. A clock would give other marks on a slower machine."""
 
 
 class Stop(BaseException):
@@ -39,6 +43,8 @@ class Session:
 
     Attributes:
         has_placeholders: they stand for the labels of pivots; see `passes`.
+        cutter: set if the method may have prepared data.
+        work: rough units of time that the running top-level statement has taken.
         shown: what the running statement has shown, if that is an output. Branches and loops apply to it.
         causes: the problems behind each `reason` of an unknown value.
     """
@@ -46,6 +52,7 @@ class Session:
     script: Script
     files: SourceFiles
     has_placeholders: bool = False
+    cutter: Cutter | None = None
 
     control: state.Control = field(default_factory=state.Control)
     code: state.LoadedCode = field(default_factory=state.LoadedCode)
@@ -63,6 +70,7 @@ class Session:
 
     shown: list[object] = field(default_factory=list)
     operations: int = 0
+    work: int = 0
     problems: list[Problem] = field(default_factory=list)
     causes: dict[str, tuple[Problem, ...]] = field(default_factory=dict)
     _tests: dict[Expr, Test] = field(default_factory=dict)
@@ -158,6 +166,17 @@ class Session:
             self.stop(
                 f"The script has made {MAX_OPERATIONS:,} operations on the data, and each round of a loop adds more.",
                 "Move a bootstrap or a permutation test to another script, or replace the loop by a group-by.",
+            )
+
+    def count_work(self, units: int) -> None:
+        """Gives up a statement that takes far longer here than in Python, if a plain run can stand in for it."""
+        self.work += units
+        if self.cutter and self.work > MAX_WORK:
+            self.work = 0
+            self.skipping.is_too_slow = True
+            self.stop(
+                "This statement takes too long to compile.",
+                "Let it build a frame, and compute the results from that in another statement.",
             )
 
     def guard_of(self, condition: Col) -> Guard:

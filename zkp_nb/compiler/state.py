@@ -194,12 +194,14 @@ class Skipping:
         last_line: the last that it has skipped.
         shell_command: the problem of one that has run, after which no file is known.
         unfinished_line: that of the running top-level statement, if shown results are outputs.
+        is_too_slow: the run has stopped because that statement took too long.
     """
 
     statements: Mapping[int, Problem] = field(default_factory=dict)
     last_line: int = 0
     shell_command: Problem | None = None
     unfinished_line: int = 0
+    is_too_slow: bool = False
 
 
 @dataclass(eq=False)

@@ -8,8 +8,9 @@ import signal
 import sys
 import tempfile
 import threading
+import weakref
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from types import FrameType
 from typing import Final
@@ -46,6 +47,15 @@ def private_folder() -> Iterator[Path]:
         except KeyboardInterrupt:
             shutil.rmtree(folder, ignore_errors=True)
             raise
+
+
+class LastingFolder:
+    """A private folder that is deleted when this object is, or when the process ends."""
+
+    def __init__(self) -> None:
+        stack = ExitStack()
+        self.path = stack.enter_context(private_folder())
+        weakref.finalize(self, stack.close)
 
 
 def _delete_abandoned_folders() -> None:

@@ -201,8 +201,9 @@ def test_a_committed_frame_is_a_source_and_zkp_calls_are_ignored(tmp_path, editi
         database.setblocking(False)
         with pytest.raises(BlockingIOError):
             database.accept()
-    assert states(marked) == {3: "confirmable"}
-    assert marked.sources == frames
+    assert states(marked) == {3: "prepared"}
+    assert pd.read_parquet(marked.sources["staff"]).equals(pd.read_parquet(frames["staff"]))
+    assert marked.method.sources["staff"].prepared.is_committed
     assert marked.method.notebook.cells[1].source == calls
     assert str(tmp_path).encode() not in marked.method.to_bytes()
 

@@ -93,7 +93,9 @@ def snapshot(*roots: Value) -> Snapshot:
     for join in session.control.stack:
         objects += join.roots
         objects += join.parked[-1].state.targets if join.parked else ()
-    return Snapshot(objects)
+    state = Snapshot(objects)
+    session.count_work(state.work)
+    return state
 
 
 @contextmanager

@@ -29,6 +29,7 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 
 _IMMUTABLE: Final = frozenset({str, int, float, bool, bytes, type(None), Scalar})
+_WORK_OF_OBJECT: Final = 20
 
 
 class StandInState(NamedTuple):
@@ -124,17 +125,21 @@ class Snapshot:
 
     Attributes:
         objects: by its id, each object with what `read` gave.
+        work: how long it took, in units of a look at one item of a list.
     """
 
     def __init__(self, roots: Iterable[Value]) -> None:
         self.objects: dict[int, tuple[Value, Value]] = {}
         pending = [*roots]
+        self.work = 0
         while pending:
             target = pending.pop()
             if type(target) not in _IMMUTABLE and id(target) not in self.objects:
                 contents = read(target)
                 self.objects[id(target)] = target, contents
+                count = len(pending)
                 pending += _references(target, contents)
+                self.work += _WORK_OF_OBJECT + len(pending) - count
 
     @property
     def targets(self) -> list[Value]:

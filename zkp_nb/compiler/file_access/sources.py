@@ -11,7 +11,7 @@ from typing import Final
 import numpy as np
 import pandas as pd
 
-from zkp_nb.compiler.compilation import Compilation, CompiledOutput, Problem, SourceFile
+from zkp_nb.compiler.compilation import Compilation, CompiledOutput, PreparedFile, Problem, SourceFile
 from zkp_nb.compiler.objects.values import Value, parts_of
 from zkp_nb.compiler.source.script import Location, Script
 from zkp_nb.errors import TableError, ZkpError
@@ -54,6 +54,7 @@ class SourceFiles:
     Attributes:
         listings: the line of each pattern that the script lists.
         opened: every file that the script has tried to read, as a table or otherwise.
+        reads: the name of a source, for each time that any run has read it.
         untouched: by its id, each stand-in that a reader gave, with its fields then and its source.
     """
 
@@ -61,6 +62,7 @@ class SourceFiles:
         self._copies, self._has_patterns = copies, has_patterns
         self.listings: dict[Path, Location] = {}
         self.opened: set[Path] = set()
+        self.reads: list[str] = []
         self._names: dict[Path, list[str]] = {}
         self._inspected: set[Path] = set()
         self.untouched: dict[int, tuple[object, dict[str, object], str]] = {}
@@ -172,6 +174,21 @@ class SourceFiles:
             path, SourceReading(file=path.name, reader=reader, options=texts, is_pattern=is_pattern(path))
         )
 
+    def prepared_source(self, reader: str, path: Path, step: PreparedFile) -> Source:
+        """Reads the file of a value that a plain run has prepared."""
+        source = self.source_for(reader, path, {})
+        table = self._tables[source.table]
+        self._tables[source.table] = replace(table, file=replace(table.file, _prepared=step))
+        return source
+
+    def step_of(self, name: str) -> PreparedFile | None:
+        """Where a source comes from, if it is prepared."""
+        return self._tables[name].file._prepared
+
+    def path_of(self, name: str) -> Path:
+        """The file of a source."""
+        return self._tables[name].file.path
+
     def pattern_source(self, names: Sequence[str]) -> Source | None:
         """One source for these, if they are all files of a listing, in order and read alike."""
         files = [self._tables[name].file for name in names]
@@ -200,6 +217,7 @@ class SourceFiles:
     def _source(self, path: Path, reading: SourceReading) -> Source:
         for table in self._tables.values():
             if (table.file.path, table.reading) == (path, reading):
+                self.reads.append(table.source.table)
                 return table.source
         frame = read_source(reading, path)
         name = f"{path.name} ({len(self._tables) + 1})" if path.name in self._tables else path.name
@@ -210,6 +228,7 @@ class SourceFiles:
         orders = {column: stated_order(labels) for column, labels in label_orders(frame).items()}
         file = SourceFile(path, reading.model_copy(update={"orders": orders}), columns)
         self._tables[name] = _ReadTable(file, reading, frame, source)
+        self.reads.append(name)
         return source
 
 
@@ -287,7 +306,9 @@ def _with_final_names(compilation: Compilation) -> Compilation:
     tables = [(file.path, file.reading.part if file.reading else "") for file in files.values()]
     names = dict(zip(files, source_names(tables), strict=True))
     sources = {names[name]: file for name, file in files.items()}
-    return with_source_names(compilation, sources, names)
+    inputs = {path for file in files.values() if file._prepared for path in file._prepared.inputs}
+    unread = [file for name, file in compilation.sources.items() if name not in read and file.path in inputs]
+    return with_source_names(replace(compilation, _unread=tuple(unread)), sources, names)
 
 
 def with_source_names(

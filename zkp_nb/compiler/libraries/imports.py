@@ -14,6 +14,7 @@ from types import CodeType, ModuleType
 
 from zkp_nb.compiler.compilation import Problem
 from zkp_nb.compiler.control_flow import flow
+from zkp_nb.compiler.conventions.cut_points import mark_cut_points
 from zkp_nb.compiler.conventions.statement_marks import mark_statements
 from zkp_nb.compiler.libraries.modules import Module
 from zkp_nb.compiler.objects.values import Value
@@ -25,12 +26,13 @@ from zkp_nb.util.installed import is_installed
 
 @lru_cache(maxsize=64)
 def compile_code(
-    code: str, file: str, marked: SourceText | None = None
+    code: str, file: str, marked: SourceText | None = None, *, has_cut_points: bool = False
 ) -> tuple[CodeType, frozenset[object]]:
     """The rewritten module, and the numbers and strings in it. For `marked`, see `statement_marks`."""
     tree = ast.parse(code, file)
     literals = (node.value for node in ast.walk(tree) if isinstance(node, ast.Constant))
     constants = frozenset(value for value in literals if isinstance(value, str | int | float))
+    tree = mark_cut_points(tree) if has_cut_points else tree
     tree = mark_statements(tree, marked) if marked else tree
     # Annotations stay text, since most name classes that have no stand-in.
     flags = __future__.annotations.compiler_flag
@@ -57,8 +59,13 @@ def run_module(name: str, spec: ModuleSpec) -> ModuleType:
     is_marked = name == "__main__" and session.script.shown.is_on
     if not is_marked:
         session.problems += (magic_problem(text, line) for line in text.unknown_magics)
+    if is_marked and session.script.is_copy:
+        del module.__file__  # As in Jupyter. The copy's path would mislead the notebook.
+    has_cut_points = is_marked and bool(session.cutter and session.cutter.marks_expressions)
     try:
-        code, constants = compile_code(text.code, spec.origin, text if is_marked else None)
+        code, constants = compile_code(
+            text.code, spec.origin, text if is_marked else None, has_cut_points=has_cut_points
+        )
     except SyntaxError as error:
         session.problems.append(
             Problem(text.location(error.lineno or 1), f"This is not valid Python: {error.msg}.")

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, TypeAlias
 
+from zkp_nb.compiler.conventions.cut_points import CUT
 from zkp_nb.compiler.objects.values import HOOKS
 from zkp_nb.frontends.python.evaluator import OPERATORS
 
@@ -108,6 +109,8 @@ class ExpressionRewriter:
                 return ast.Call(
                     node.func, [ast.Name(it, ast.Load()) for it in ("__class__", self.scope.receiver)], []
                 )
+            case ast.Call(func=ast.Name(id=name), args=[value, site]) if name == CUT:
+                return ast.Call(node.func, [rewrite(value), site], [])
             case ast.Call(func=function, args=args, keywords=keywords):
                 called = hook("call", rewrite(function), *map(rewrite, args))
                 for keyword in keywords:

@@ -22,6 +22,9 @@ from zkp_nb.compiler.file_access.writers import is_writer
 from zkp_nb.compiler.libraries.modules import Module
 from zkp_nb.compiler.libraries.unknown_code import CHANGE_ARGUMENTS, MUTATORS
 from zkp_nb.compiler.objects.values import Foreign, Many, Value, parts_of
+from zkp_nb.compiler.prepared.origins import names_in
+from zkp_nb.compiler.source.script import SourceText
+from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import Values
 from zkp_nb.frontends.polars.table import Table as PolarsTable
 from zkp_nb.frontends.python.files import called_name
@@ -91,6 +94,31 @@ def effects_of(
     assigned = {node.id for node in own if isinstance(node, ast.Name) and not isinstance(node.ctx, ast.Load)}
     has_function = any(isinstance(node, ast.FunctionDef | ast.Lambda) for node in nodes)
     return Effects(read, assigned, changed, has_function and any(_changed_objects(nodes)))
+
+
+def likely_effects(
+    statements: Sequence[ast.stmt], module: ast.Module, variables: Mapping[str, Value]
+) -> Effects:
+    """A guess where `effects_of` fails: statements change the tables that they name, and the containers they call."""
+    names = names_in(statements, module)
+    read = {name for name in names.read if name in variables}
+    tables = {name for name in read if isinstance(variables[name], Table | PolarsTable)}
+    containers = {
+        name for name in names.changed & read if isinstance(variables[name], list | dict | set | np.ndarray)
+    }
+    return Effects(read, set(names.assigned), tables | containers, may_make_mutator=False)
+
+
+def may_show(statements: Sequence[ast.stmt], text: SourceText) -> bool:
+    """Whether statements end their cell with a value, or name a function that prints or displays."""
+    module = ast.parse(text.code)
+    last = statements[-1]
+    cell = text.location(last.lineno).cell
+    is_last = not any(
+        other.lineno > last.lineno and text.location(other.lineno).cell == cell for other in module.body
+    )
+    names = names_in(statements, module).read
+    return (is_last and isinstance(last, ast.Expr)) or not {"print", "display", "pprint"}.isdisjoint(names)
 
 
 def _walk_with_literal_code(node: ast.AST) -> Iterator[ast.AST]:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable
 from functools import partial
 from types import SimpleNamespace
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from zkp_nb.compiler import hooks
 from zkp_nb.compiler.charts.observing import (
@@ -17,6 +17,7 @@ from zkp_nb.compiler.charts.observing import (
 )
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.conventions.containers import joined
+from zkp_nb.compiler.conventions.cut_points import CUT
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.libraries.modules import Module
 from zkp_nb.compiler.objects.values import HOOKS, Foreign, Items, is_instance
@@ -26,13 +27,15 @@ from zkp_nb.compiler.shown.calls import METHODS, Member, display_value, note_tex
 from zkp_nb.compiler.shown.drafts import finish_statement, update_charts
 from zkp_nb.compiler.shown.log import LOG
 from zkp_nb.compiler.shown.pieces import field_pieces, is_model, percent_pieces, pieces_of
-from zkp_nb.compiler.shown.skipping import run_or_skip
+from zkp_nb.compiler.shown.skipping import run_or_skip, skip_line
 from zkp_nb.compiler.shown.styles import Styled
 from zkp_nb.compiler.shown.tables import DEFAULTS
 from zkp_nb.compiler.version_3.observing import observe_plot_attribute
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.symbolic import is_version_3
+
+_WORK_OF_CALL: Final = 200
 
 
 class _Statement:
@@ -71,9 +74,26 @@ def observing_builtins() -> dict[str, object]:
     }
     return {
         HOOKS: SimpleNamespace(**{name: wrappers.get(name, getattr(hooks, name)) for name in hooks.__all__}),
-        MARKS: SimpleNamespace(statement=lambda line: _Statement(line), display=display_value),
+        MARKS: SimpleNamespace(
+            statement=lambda line: _Statement(line), display=display_value, commit=_commit, not_run=skip_line
+        ),
+        CUT: _cut,
         "display": lambda *_, **__: None,  # Not the function that also stands for `help`.
     }
+
+
+def _cut(value: object, site: int) -> object:
+    cutter = current().cutter
+    assert cutter
+    return cutter.cut_expression(value, site)
+
+
+def _commit(*variables: str) -> None:
+    session = current()
+    assert session.cutter
+    line = next(session.frames()).f_lineno
+    for variable in variables:
+        session.cutter.commit(line, variable)
 
 
 def _within(manager: object, body: Callable[[object], None]) -> None:
@@ -112,6 +132,7 @@ def _run_statement(line: int, body: Callable[[object], None]) -> None:
 
 
 def _call(function: object, /, *args: object, **options: object) -> object:
+    current().count_work(_WORK_OF_CALL)
     # The call may use up a generator.
     given = [[*arg] if isinstance(arg, Items) and _is_method(function) else arg for arg in args]
     result = hooks.call(function, *args, **options)

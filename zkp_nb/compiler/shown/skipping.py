@@ -1,6 +1,9 @@
 """Skips top-level statements, so that the results after them are compiled.
 
 These are magics, a statement at which an earlier run gave up, and the rest of a cell that raises an error.
+
+In a method for any data, all that such a statement may change must be known. In an author's method a guess is
+enough, since each result is compared with a plain run, which also supplies the tables that the statement changes.
 """
 
 from __future__ import annotations
@@ -17,10 +20,11 @@ from zkp_nb.compiler.compilation import Problem
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.merging import spoil
 from zkp_nb.compiler.libraries.imports import magic_problem
+from zkp_nb.compiler.libraries.modules import Module
 from zkp_nb.compiler.libraries.unknown_code import rebind, spoil_all
 from zkp_nb.compiler.objects.values import Foreign, parts_of
 from zkp_nb.compiler.session import current
-from zkp_nb.compiler.shown.effects import effects_of, parse_statements
+from zkp_nb.compiler.shown.effects import effects_of, likely_effects, may_show, parse_statements
 from zkp_nb.compiler.shown.log import LOG
 from zkp_nb.compiler.source.script import SourceText
 from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
@@ -31,25 +35,59 @@ from zkp_nb.frontends.symbolic import is_version_3
 _SHELL: Final = re.compile(r"(!|%%(bash|sh|writefile)\b(?!.*--))[^{\n]*$", re.MULTILINE)
 """Commands that can change only files. Braces would run Python, and options may assign variables."""
 
+_FROM_KERNEL: Final = (
+    "Publish from the open notebook, whose kernel has the value, or write this step in plain Python."
+)
+_NOT_RUN: Final = {
+    "shell": ("A shell command is not run again.", _FROM_KERNEL),
+    "magic": ("This magic is not run again.", _FROM_KERNEL),
+    "await": ("Code with `await` is not run again.", _FROM_KERNEL),
+}
+"""The cause and the advice for each kind of line that `skip_line` stands for."""
+
 _TIMED: Final = re.compile(r"(?s)%%?timeit(?: +-[nrp] *\d+)*\s+([^-\s].*)")
 
 
 def run_or_skip(text: SourceText, line: int, body: Callable[[object], None]) -> None:
     """Runs the statement on a line, or makes all that it may change unknown."""
     session = current()
+    problem = session.skipping.statements.get(line)
+    statements = _skipped_statements(text, line, problem)
+    is_skipped_already = line <= session.skipping.last_line
+    if session.cutter and not is_skipped_already:
+        session.cutter.start_statement(text, _module_of(text), statements)
     if text.unknown_magics:
         _skip_magics(text, line)
-    if line <= session.skipping.last_line:
+    if is_skipped_already:
         return
     session.skipping.unfinished_line = line
-    if problem := session.skipping.statements.get(line):
-        statements = _skipped_statements(text, line, problem)
+    session.work = 0
+    if problem:
         _skip(text, statements, problem)
         session.skipping.last_line = statements[-1].lineno
         session.notes.fallible.update(text.location(statement.lineno) for statement in statements)
     else:
         body(None)
+    if session.cutter:
+        session.cutter.finish_statement()
     session.skipping.unfinished_line = 0
+
+
+def skip_line(kind: str, *names: str) -> None:
+    """Stands for a line of an author's notebook that no plain run repeats, and that may change these variables."""
+    session = current()
+    assert session.cutter
+    if kind == "shell" and not names and not (session.disk.written or session.disk.changed_files):
+        return  # The files that it has made are there already.
+    problem = Problem(session.location(), *_NOT_RUN[kind])
+    unknown = Foreign(session.reason_for(problem))
+    variables = vars(session.code.modules["__main__"])
+    session.cutter.note_not_run(names)
+    for name in names:
+        if not (callable(variables.get(name)) or isinstance(variables.get(name), Module)):
+            variables[name] = unknown
+    if kind == "shell":  # It may have changed the files that the notebook has written.
+        session.disk.written.update(dict.fromkeys(session.disk.written, unknown))
 
 
 @lru_cache(maxsize=1)
@@ -57,10 +95,12 @@ def _module_of(text: SourceText) -> ast.Module:
     return ast.parse(text.code)
 
 
-def _skipped_statements(text: SourceText, line: int, problem: Problem) -> list[ast.stmt]:
-    """Empty if nothing runs after them, as after an error outside a notebook."""
+def _skipped_statements(text: SourceText, line: int, problem: Problem | None) -> list[ast.stmt]:
+    """The statements on a line, or after an error those up to the end of its cell. Outside a notebook, none runs."""
     later = [statement for statement in _module_of(text).body if statement.lineno >= line]
-    if not problem.cause.startswith("The script fails"):
+    cutter = current().cutter
+    is_error = problem is not None and problem.cause.startswith("The script fails")
+    if not is_error or (cutter and not cutter.has_failed(text.location(line))):
         return [statement for statement in later if statement.lineno == line]
     cell = text.location(line).cell
     return [statement for statement in later if cell and text.location(statement.lineno).cell == cell]
@@ -81,6 +121,8 @@ def _skip_magics(text: SourceText, line: int) -> None:
             session.skipping.shell_command = problem
             LOG.get().show("value", [Foreign(session.reason_for(problem))])
         elif magic == line and (timed := _TIMED.fullmatch(command.strip())):
+            if session.cutter:
+                session.cutter.note_not_run(())
             _skip(text, parse_statements(timed[1]), problem)
         else:
             session.stop(session.reason_for(problem))
@@ -101,6 +143,8 @@ def _skip(text: SourceText, statements: Sequence[ast.stmt], problem: Problem) ->
     reason = session.reason_for(problem)
     variables = vars(session.code.modules["__main__"])
     effects = effects_of(statements, _module_of(text), variables) if statements else None
+    if session.cutter and effects is None:
+        effects = likely_effects(statements, _module_of(text), variables)
     if effects is None:
         session.stop(reason)
     _forget_arrays([variables[name] for name in effects.changed], reason)
@@ -114,7 +158,8 @@ def _skip(text: SourceText, statements: Sequence[ast.stmt], problem: Problem) ->
             spoil(part, Foreign(reason, aliases=aliases))
     for name in effects.assigned:
         variables[name] = Foreign(reason, aliases=aliases, only_reads=not effects.may_make_mutator)
-    LOG.get().show("value", [Foreign(reason)])
+    if not session.cutter or not statements or may_show(statements, text):
+        LOG.get().show("value", [Foreign(reason)])
 
 
 def _views_of(changed: Sequence[object]) -> Iterator[object]:

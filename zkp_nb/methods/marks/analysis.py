@@ -1,6 +1,7 @@
-"""Separates a notebook's analysis from its zkp calls. Every cell and every line keeps its number.
+"""Separates a notebook's analysis from its zkp calls. Every cell keeps its number.
 
-`%zkp_commit staff` becomes a line that reads `staff` from a file, so the compiler takes the frame for a source.
+In an author's method, `%zkp_commit staff` becomes a cut point (`compiler.prepared`). In a proposal it becomes a line
+that reads `staff` from a file, which a custodian would then sign.
 """
 
 from __future__ import annotations
@@ -14,9 +15,12 @@ from typing import Final, NamedTuple
 
 from pyarrow import parquet
 
+from zkp_nb.compiler.conventions.statement_marks import MARKS
+from zkp_nb.compiler.prepared.origins import names_in
 from zkp_nb.compiler.source.document import Cell, Document
 from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.compiler.source.zkp_calls import PACKAGE, ZkpCalls
+from zkp_nb.methods.marks.magics import awaiting_statements, not_run_call, translate_magics
 from zkp_nb.methods.marks.mark import Mark
 
 _MAGIC: Final = re.compile(r"^([ \t]*(?:[\w, ]+=[ \t]*)?)%zkp(?:_|[ \t]+|$)(\w*)(.*)")
@@ -30,37 +34,55 @@ class Analysis(NamedTuple):
     Attributes:
         public, person: the values of these options of `%zkp_marks`.
         problems: a mark for each cell that is not valid Python. As in Jupyter, such a cell does nothing.
+        commits: the cell and the line of the last `%zkp_commit` of each variable.
+        line_numbers: for each line of each cell, the typed line that it stands for.
     """
 
     document: Document
     public: list[str]
     person: list[str]
     problems: list[Mark]
+    commits: dict[str, tuple[int, int]]
+    line_numbers: dict[int, list[int]]
+
+    def typed_line(self, cell: int, line: int) -> int:
+        """The line of the author's cell that a line of the analysis stands for. They differ after a `%run`."""
+        numbers = self.line_numbers.get(cell, [])
+        return numbers[line - 1] if 0 < line <= len(numbers) else line
 
 
-def extract_analysis(document: Document, frames: Mapping[str, Path]) -> Analysis:
-    """The analysis of a notebook, given the Parquet file of each committed variable."""
-    analysis = Analysis(Document(cells=[cell.model_copy() for cell in document.cells]), [], [], [])
+def extract_analysis(
+    document: Document, frames: Mapping[str, Path], folder: Path, *, is_own_data: bool
+) -> Analysis:
+    """The analysis of a notebook in a folder, given the Parquet file of each committed variable."""
+    analysis = Analysis(Document(cells=[cell.model_copy() for cell in document.cells]), [], [], [], {}, {})
     cells = analysis.document.code_cells
     for cell in filter(_was_skipped, cells.values()):
         cell.source = ""
     lines = {number: re.split(r"\r\n?|\n", _without_indent(cell.source)) for number, cell in cells.items()}
-    last_commits: dict[str, tuple[int, int]] = {}
+    if is_own_data:
+        for number, typed in lines.items():
+            translated = translate_magics(typed, folder)
+            lines[number] = [line.text for line in translated]
+            analysis.line_numbers[number] = [line.number for line in translated]
     for number, offset, magic in _find_magics(lines):
         start, name, arguments = magic.groups()
         lines[number][offset] = start + PACKAGE
         if name == "commit":
-            variables = _OPTION.sub("", arguments).replace(",", " ").split()
-            last_commits |= {variable: (number, offset) for variable in variables if variable in frames}
+            variables = [*filter(str.isidentifier, _OPTION.sub("", arguments).replace(",", " ").split())]
+            analysis.commits.update({variable: (number, offset + 1) for variable in variables})
+            if is_own_data:
+                lines[number][offset] += f"; {MARKS}.commit({', '.join(map(repr, variables))})"
         elif name == "marks":
             for option, *spellings in _SETTING.findall(arguments.partition(" #")[0]):
                 (analysis.public if option == "public" else analysis.person).append("".join(spellings))
-    for variable, (number, offset) in last_commits.items():
-        lines[number][offset] += f"; {_reading_code(variable, frames[variable])}"
+    for variable, (number, line) in analysis.commits.items():
+        if variable in frames and not is_own_data:
+            lines[number][line - 1] += f"; {_reading_code(variable, frames[variable])}"
     calls = ZkpCalls(keeps_queries=True)
     for number, cell in cells.items():
         try:
-            cell.source = _without_zkp_calls(lines[number], calls)
+            cell.source = _without_zkp_calls(lines[number], calls, skips_await=is_own_data)
         except SyntaxError as error:
             cell.source = ""
             detail = f"This is not valid Python: {error.msg}."
@@ -92,15 +114,25 @@ def _reading_code(variable: str, file: Path) -> str:
     return f"import {library}; {variable} = {library}.read_parquet({str(file.absolute())!r})"
 
 
-def _without_zkp_calls(typed: list[str], calls: ZkpCalls) -> str:
+def _without_zkp_calls(typed: list[str], calls: ZkpCalls, *, skips_await: bool) -> str:
     code, _ = without_magics("\n".join(typed))
     statements = [statement.node for statement in calls.find(ast.parse("\n".join(code)))]
     for statement in reversed(statements):
-        first = statement.lineno - 1
-        last = (statement.end_lineno or statement.lineno) - 1
-        before = code[first].encode()[: statement.col_offset].decode()
-        after = code[last].encode()[statement.end_col_offset :].decode()
-        replacement = [f"{before}pass{after}", *[""] * (last - first)]
-        code[first : last + 1] = replacement
-        typed[first : last + 1] = replacement
+        _replace_statement(statement, "pass", code, typed)
+    if skips_await and re.search(r"\b(await|async)\b", "\n".join(code)):
+        module = ast.parse("\n".join(code))
+        for statement in reversed([*awaiting_statements(module)]):
+            names = names_in([statement], module)
+            _replace_statement(statement, not_run_call("await", sorted(names.assigned)), code, typed)
     return "\n".join(typed)
+
+
+def _replace_statement(statement: ast.stmt, text: str, code: list[str], typed: list[str]) -> None:
+    """Changes both lists of lines, and keeps their length."""
+    first = statement.lineno - 1
+    last = (statement.end_lineno or statement.lineno) - 1
+    before = code[first].encode()[: statement.col_offset].decode()
+    after = code[last].encode()[statement.end_col_offset :].decode()
+    replacement = [f"{before}{text}{after}", *[""] * (last - first)]
+    code[first : last + 1] = replacement
+    typed[first : last + 1] = replacement

@@ -3,16 +3,38 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from dataclasses import replace
+from typing import Final
 
+from zkp_nb.circuits.naming import fence
+from zkp_nb.formats.methods.left_out import outputs_by_result
+from zkp_nb.formats.published import output_name
 from zkp_nb.methods.checks.rehearsal import rehearse
 from zkp_nb.methods.checks.report import CheckReport
+from zkp_nb.methods.checks.review.findings import ReviewFinding
+from zkp_nb.methods.checks.review.prepared_rows import people_with_prepared, repeats_prepared_rows
 from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, people_in
 from zkp_nb.methods.making.shown import FAILS_SELF_CHECK
 from zkp_nb.methods.marks.draft import LEFT_OUT_AS, Draft
 from zkp_nb.methods.marks.file_faults import find_file_faults
-from zkp_nb.methods.marks.outcomes import apply_findings, compare_results
+from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_results
+from zkp_nb.methods.marks.prepared import lineages_of, repeat_request, unrepeated_sources
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
+
+PREPARED_ROWS: Final = (
+    "It shows prepared values one by one, and only aggregates of them are published. "
+    "A figure that an unproven step makes itself, such as a model's coefficient, cannot have a proof."
+)
+_UNREPEATED: Final = (
+    "This step gives other values in each run. Give it a seed, such as `random_state=0`, and run all cells. "
+    "Or assign its rows to a variable, and publish from the open notebook, whose kernel has them."
+)
+_UNSEEN: Final = "It rests on a value from the kernel, and its cell shows no output to compare. Run the cell."
+_UNACCEPTED: Final = (
+    "A result from prepared data with such a finding needs your answer: publish from the open notebook, "
+    "or from a terminal without `--yes`."
+)
 
 
 def check_provable(draft: Draft) -> None:
@@ -33,24 +55,113 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
     """Leaves out the results that differ from a plain run or from the saved outputs, or whose file has a fault."""
     evaluation = draft.evaluation()
     selection = draft.selection
-    outcomes = compare_results(
-        evaluation, draft.script, draft.compilation, selection.all_results, draft.document, worker, edited
+    rows = repeat_request(draft.preparation, draft.compilation)
+    outcomes, repeated = compare_results(
+        evaluation,
+        draft.script,
+        draft.compilation,
+        selection.all_results,
+        draft.document,
+        worker,
+        edited,
+        rows,
     )
+    draft.unrepeated = unrepeated_sources(draft.preparation, draft.compilation, repeated)
+    outcomes |= _outcomes_without_values(draft)
     faults = find_file_faults(evaluation.method, draft.script.folder, draft.compilation, selection.outputs)
     selection.drop(faults, "Its data file has a fault.")
     # A fault explains a difference, so the mark names the fault.
     draft.record({name: outcome for name, outcome in outcomes.items() if name not in selection.details})
 
 
-def check_privacy(draft: Draft, person: Sequence[str]) -> Review:
-    """Leaves out what a handover would, since even the plan of such a result may list names. Returns the review."""
+def check_aggregates(draft: Draft) -> None:
+    """Leaves out the results that only repeat prepared values, since a figure must not be its own source."""
+    evaluation = draft.evaluation()
+    results = [compiled for compiled in draft.selection.all_results if compiled.outputs]
+    outputs = {
+        output_name(path): None
+        for compiled in results
+        if draft.prepared_behind(compiled)
+        for path in compiled.outputs
+    }
+    if not outputs:
+        return
+    repeating = set(repeats_prepared_rows(evaluation, draft.prepared, outputs))
+    for compiled in results:
+        if not repeating.isdisjoint(map(output_name, compiled.outputs)):
+            draft.record({compiled.result.name: Outcome("withheld", PREPARED_ROWS)})
+
+
+def check_privacy(draft: Draft, person: Sequence[str], *, is_attended: bool) -> Review:
+    """Leaves out what a handover would, since even the plan of such a result may list names. Returns the review.
+
+    Args:
+        is_attended: the author will be asked about the findings. Otherwise a prepared result with one is left out.
+    """
     while True:
-        evaluation = draft.evaluation()
-        method = evaluation.method
-        people = people_in(method, evaluation.tables, person)
-        review = Reviewer(evaluation, list(method.outputs), people).review()
-        outcomes = apply_findings(draft.outcomes, draft.selection.all_results, method, review)
+        review = _review(draft, person)
+        results = draft.selection.all_results
+        outcomes = apply_findings(draft.outcomes, results, draft.evaluation().method, review)
         left_out = {name: outcome for name, outcome in outcomes.items() if outcome.state in LEFT_OUT_AS}
+        if not (left_out or is_attended):
+            left_out = _unaccepted_prepared(draft, review)
         draft.record(left_out or outcomes)
         if not left_out:
             return review
+
+
+def _outcomes_without_values(draft: Draft) -> dict[str, Outcome]:
+    """The results whose prepared data are not shown to be those of the author's own run."""
+    given = draft.preparation.given if draft.preparation else {}
+    outcomes = {}
+    for compiled in draft.selection.all_results:
+        steps = {name: draft.prepared[name] for name in draft.prepared_behind(compiled) if compiled.outputs}
+        unrepeated = [step for name, step in steps.items() if name in draft.unrepeated]
+        is_from_kernel = any(step.point in given and not step.is_committed for step in steps.values())
+        cell = draft.document.code_cells.get(compiled.site.statement.cell)
+        if unrepeated:
+            _, line, number = unrepeated[0].statement
+            outcomes[compiled.result.name] = Outcome("unconfirmed", _UNREPEATED, (number, line))
+        elif is_from_kernel and not (cell and cell.outputs):
+            outcomes[compiled.result.name] = Outcome("unconfirmed", _UNSEEN)
+    return outcomes
+
+
+def _review(draft: Draft, person: Sequence[str]) -> Review:
+    evaluation = draft.evaluation()
+    method = evaluation.method
+    prepared = [name for name in draft.prepared if name in method.sources]
+    if not prepared:
+        return Reviewer(
+            evaluation, list(method.outputs), people_in(method, evaluation.tables, person)
+        ).review()
+    unread, lineages = lineages_of(draft.compilation, method.sources)
+    people, unknown = people_with_prepared(evaluation, unread, lineages, person)
+    review = Reviewer(evaluation, list(method.outputs), people).review()
+    findings = list(review.findings)
+    for result, outputs in outputs_by_result(method).items():
+        doubtful = sorted(
+            {source for output in outputs for source in method.outputs[output].sources} & unknown
+        )
+        if doubtful:
+            sentence = (
+                f"{fence(result)} could not be reviewed, because {fence(doubtful[0])} does not say whom its rows "
+                "are about. Keep the column that identifies a person in that table."
+            )
+            findings.append(ReviewFinding("unreviewed", result, sentence))
+    return replace(review, findings=tuple(findings))
+
+
+def _unaccepted_prepared(draft: Draft, review: Review) -> dict[str, Outcome]:
+    """The prepared results with a finding. One that differs from another result by one person has a finding too."""
+    outcomes = {}
+    for compiled in draft.selection.all_results:
+        steps = [draft.prepared[name] for name in draft.prepared_behind(compiled) if compiled.outputs]
+        # A frame from `%zkp_commit` is the author's own choice, as a file is.
+        if all(step.is_committed for step in steps):
+            continue
+        names = {compiled.result.name, *map(output_name, compiled.outputs)}
+        own = [finding for finding in review.findings if names & {finding.result, *finding.others}]
+        if own:
+            outcomes[compiled.result.name] = Outcome("withheld", f"{own[0].sentence} {_UNACCEPTED}")
+    return outcomes

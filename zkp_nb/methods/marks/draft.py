@@ -7,7 +7,9 @@ from dataclasses import replace
 from typing import Final
 
 from zkp_nb.compiler import compile_script
-from zkp_nb.compiler.compilation import Compilation
+from zkp_nb.compiler.compilation import Compilation, CompiledResult
+from zkp_nb.compiler.conventions.cut_points import CutPoint
+from zkp_nb.compiler.prepared.plain_values import Preparation
 from zkp_nb.compiler.source.document import Document
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.notebook import Status
@@ -17,8 +19,10 @@ from zkp_nb.methods.checks.report import CheckReport
 from zkp_nb.methods.checks.review.reviewing import traced_evaluation
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.shown import ShownMaker
-from zkp_nb.methods.marks.mark import Mark, State
+from zkp_nb.methods.marks.analysis import Analysis
+from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.outcomes import Outcome
+from zkp_nb.methods.marks.prepared import prepared_files
 
 LEFT_OUT_AS: Final[dict[State, tuple[Status, str]]] = {
     "different": ("unconfirmed", "Its compiled steps did not give what the notebook showed."),
@@ -34,21 +38,27 @@ class Draft:
 
     Attributes:
         document: the notebook as the author wrote it. `script` is its analysis.
-        cell_problems: a mark for each cell that could not be read.
+        preparation: None if the method is for other data too.
+        prepared: the prepared sources.
         outcomes: what the checks have found so far, by the name of a result.
+        unrepeated: the prepared sources for which a second run gave other values.
     """
 
     def __init__(
         self,
         script: Script,
         document: Document,
-        cell_problems: Sequence[Mark],
+        analysis: Analysis,
+        preparation: Preparation | None,
         title: str,
         signers: Sequence[tuple[str, str]],
     ) -> None:
         self.document = document
-        self.cell_problems = cell_problems
-        self.compilation = _with_complete_categories(compile_script(script))
+        self.analysis = analysis
+        self.preparation = preparation
+        self.compilation = _with_complete_categories(compile_script(script, _preparation=preparation))
+        self.prepared = prepared_files(self.compilation)
+        self.unrepeated: set[str] = set()
         self.script = replace(script, answers=self.compilation.answers)
         self.removed_cells = removed_cells(script)
         self.selection = ShownSelection(self.script, self.compilation, ())
@@ -76,6 +86,27 @@ class Draft:
         self._evaluation = earlier.for_method(method)
         self._evaluated_results = results
         return self._evaluation
+
+    def prepared_behind(self, compiled: CompiledResult) -> list[str]:
+        """The prepared sources that a result read when it was compiled, even if it has been left out since."""
+        own = next(
+            (other for other in self.compilation.shown if other.result.name == compiled.result.name), compiled
+        )
+        templates = (output.template for output in self.compilation.outputs if output.path in own.outputs)
+        read = {source for template in templates if template for source in template.sources}
+        return [name for name in self.prepared if name in read]
+
+    def wanted_values(self) -> dict[str, CutPoint]:
+        """The variables that only the author's kernel can supply, each with the point of its last change."""
+        has_losses = self.selection.problems or self.unrepeated
+        if not (self.preparation and has_losses):
+            return {}
+        unrepeated = {self.compilation.sources[name].path for name in self.unrepeated}
+        return {
+            variable: CutPoint(change.line, variable=variable)
+            for variable, change in self.preparation.last_changes.items()
+            if change.is_missing or change.origins & unrepeated
+        }
 
     def record(self, outcomes: Mapping[str, Outcome]) -> None:
         """Keeps the outcomes of some results, and leaves out those that cannot be published."""

@@ -26,7 +26,8 @@ def find_file_faults(
         return refusals[key]
 
     faults = {}
-    for source in (source for source in method.sources if refusal_of(method, source)):
+    files = [source for source in method.sources if not compilation.sources[source]._prepared]
+    for source in (source for source in files if refusal_of(method, source)):
         for output in outputs:
             alone = assemble_method(method.name, compilation, [output])
             if source in alone.sources and (refusal := refusal_of(alone, source)):

@@ -2,15 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import ast
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from zkp_nb.compiler.compilation import ADD_DUMMY_DATA, CompiledResult, Problem
+from zkp_nb.circuits.wording import listed
+from zkp_nb.compiler.compilation import ADD_DUMMY_DATA, CompiledResult, PreparedFile, Problem
+from zkp_nb.compiler.conventions.statement_marks import MARKS
+from zkp_nb.compiler.shown.effects import parse_statements
+from zkp_nb.compiler.source.script import without_magics
+from zkp_nb.methods.marks.analysis import Analysis
+from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import Draft
 from zkp_nb.methods.marks.mark import Mark
 
 _ROWS: Final = "It shows rows of the data, which stay private."
+_OTHER_OUTPUT: Final = (
+    "This cell's output is not published, because it comes from a widget, a magic or a library that the compiler "
+    "does not know. To publish its figures, compute them from constants and the data, and show them with `print`."
+)
 _OTHER_PICTURE: Final = (
     "This cell's picture is not published. If it presents figures, show them as a table, or draw them in this cell "
     "with pandas, matplotlib, seaborn, plotly or Altair."
@@ -20,7 +31,7 @@ _OTHER_PICTURE: Final = (
 def list_marks(draft: Draft) -> list[Mark]:
     """The marks of a notebook as its checks stand, in the order of its cells."""
     marks = [
-        *draft.cell_problems,
+        *draft.analysis.problems,
         *(_mark_result(draft, compiled) for compiled in draft.selection.all_results),
     ]
     omitted = (problem for compiled in draft.selection.all_results for problem in compiled.omitted)
@@ -29,11 +40,40 @@ def list_marks(draft: Draft) -> list[Mark]:
             _, line, cell = problem.location
             marks.append(_with_problem(Mark("", cell or 1, line, "value", "unconfirmed"), problem))
     marks += _mark_other_pictures(draft, {mark.cell for mark in marks if mark.state != "constant"})
+    marks += _mark_other_outputs(draft, {mark.cell for mark in marks})
     # Fixed text is mostly a heading for the figures of its cell, and then needs no mark.
     others = [mark for mark in marks if mark.state != "constant"]
     marked_cells = {mark.cell for mark in others}
     constants = {mark.cell: mark for mark in reversed(marks) if mark.cell not in marked_cells}
-    return sorted([*others, *constants.values()], key=lambda mark: (mark.cell, mark.line))
+    ordered = sorted([*others, *constants.values()], key=lambda mark: (mark.cell, mark.line))
+    return [_on_typed_lines(mark, draft.analysis) for mark in ordered]
+
+
+def _on_typed_lines(mark: Mark, analysis: Analysis) -> Mark:
+    cause = mark.cause and (mark.cause[0], analysis.typed_line(*mark.cause))
+    return mark._replace(line=analysis.typed_line(mark.cell, mark.line), cause=cause)
+
+
+def _mark_other_outputs(draft: Draft, marked_cells: set[int]) -> Iterator[Mark]:
+    """Yields a mark for each cell that shows something, although the compiler has seen nothing shown in it."""
+    changes = (compiled.changed_at for compiled in draft.selection.all_results)
+    known = marked_cells | draft.removed_cells | {change.cell for change in changes if change}
+    for number, cell in draft.document.code_cells.items():
+        is_showing = any(output.name == "stdout" or output.data for output in cell.outputs)
+        if (
+            is_showing
+            and number not in known
+            and _has_analysis(draft.analysis.document.code_cells[number].source)
+        ):
+            yield Mark("", number, 1, "value", "unconfirmed", _OTHER_OUTPUT)
+
+
+def _has_analysis(code: str) -> bool:
+    """Whether a cell does more than import modules and call zkp or harmless magics, which show no result."""
+    lines, unknown_magics = without_magics(code)
+    statements = parse_statements("\n".join(line.replace(f"{MARKS}.commit", "pass #") for line in lines))
+    setup = (ast.Pass, ast.Import, ast.ImportFrom)
+    return bool(unknown_magics) or not all(isinstance(statement, setup) for statement in statements)
 
 
 def _mark_other_pictures(draft: Draft, marked_cells: set[int]) -> Iterator[Mark]:
@@ -50,20 +90,41 @@ def _mark_result(draft: Draft, compiled: CompiledResult) -> Mark:
     statement, location, kind = compiled.site
     line = location.line if location.cell == statement.cell else statement.line
     mark = Mark(result.name, statement.cell or len(draft.document.code_cells), line, kind, "unconfirmed")
-    if outcome := draft.outcomes.get(result.name):
-        return mark._replace(state=outcome.state, detail=outcome.detail)
+    prepared = [draft.prepared[name] for name in draft.prepared_behind(compiled)]
+    outcome = draft.outcomes.get(result.name)
+    if outcome and outcome.state == "confirmable" and prepared:
+        _, line, cell = prepared[0].statement
+        detail = f"{_prepared_detail(prepared)} {outcome.detail}".rstrip()
+        return mark._replace(state="prepared", detail=detail, cause=(cell, line))
+    if outcome:
+        return mark._replace(state=outcome.state, detail=outcome.detail, cause=outcome.cause)
     if compiled.outputs:
         return mark._replace(state="pending")
     is_removed = statement.cell in draft.removed_cells and not result.file
     if is_removed or result.name in draft.script.shown.without:
         return mark._replace(state="withheld", detail="You have left it out.")
     if result.status == "withheld":
-        return mark._replace(state="withheld", detail=_ROWS)
+        return mark._replace(state="withheld", detail=PREPARED_ROWS if prepared else _ROWS)
     if result.status == "constant":
         return mark._replace(state="constant", detail="It is published as your own words.")
     if problem := draft.selection.problems.get(result.name):
         return _with_problem(mark, problem)
     return mark._replace(detail=_for_author(draft.selection.details.get(result.name, result.reason)))
+
+
+def _prepared_detail(steps: Sequence[PreparedFile]) -> str:
+    first, *others = steps
+    made = "columns" if first.adds_columns else "table"
+    detail = (
+        f"This step cannot be compiled, so readers must take your word for its {made}. The rest is proven."
+    )
+    if first.point.is_committed:
+        detail = "No compiled step makes this frame from a file, so readers must take your word for it."
+    cells = sorted({step.statement.cell for step in others} - {first.statement.cell})
+    if cells:
+        others_text = listed(f"cell {cell}" for cell in cells)
+        detail += f" It also rests on prepared data from {others_text}."
+    return detail
 
 
 def _with_problem(mark: Mark, problem: Problem) -> Mark:

@@ -8,10 +8,13 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 
 from zkp_nb.formats.methods.notebook import Kind
 
-State: TypeAlias = Literal["confirmable", "pending", "withheld", "unconfirmed", "different", "constant"]
+State: TypeAlias = Literal[
+    "confirmable", "prepared", "pending", "withheld", "unconfirmed", "different", "constant"
+]
 
 _WORDS: Final[dict[State, tuple[str, str]]] = {
     "confirmable": ("✓", "can be confirmed"),
+    "prepared": ("◐", "from prepared data"),
     "pending": ("…", "not compared yet"),
     "withheld": ("–", "withheld"),
     "unconfirmed": ("✗", "cannot be confirmed"),
@@ -43,6 +46,11 @@ class Mark(NamedTuple):
         """The state as a sign and in words."""
         sign, words = _WORDS[self.state]
         return f"{sign} {words.capitalize()}"
+
+    @property
+    def is_published(self) -> bool:
+        """Whether a reader gets the result."""
+        return self.state in ("confirmable", "prepared", "constant")
 
     @property
     def explanation(self) -> str:

@@ -6,8 +6,10 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import NamedTuple
+from tempfile import TemporaryDirectory, mkdtemp
+from typing import NamedTuple, TypeAlias
 
+from zkp_nb.compiler.conventions.cut_points import CutPoint
 from zkp_nb.compiler.source.document import read_document
 from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.formats.methods.document import Method, output_name
@@ -20,6 +22,7 @@ from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.analysis import extract_analysis
 from zkp_nb.methods.marks.checks import (
     check_against_notebook,
+    check_aggregates,
     check_on_generated_tables,
     check_privacy,
     check_provable,
@@ -27,11 +30,15 @@ from zkp_nb.methods.marks.checks import (
 from zkp_nb.methods.marks.draft import Draft
 from zkp_nb.methods.marks.listing import list_marks
 from zkp_nb.methods.marks.mark import Mark, tally
+from zkp_nb.methods.marks.prepared import committed_values, start_preparation, with_prepared_steps
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
 from zkp_nb.proving.evaluation.plans import Tables
-from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.util.scratch import LastingFolder, confidential_folder
 from zkp_nb.util.shared_work import sharing_work
+
+KernelValues: TypeAlias = Callable[[Sequence[str]], Mapping[str, Path]]
+"""Saves those of some variables that hold rows in the author's kernel, and returns the file of each."""
 
 
 @dataclass(frozen=True)
@@ -46,6 +53,7 @@ class MarkedNotebook:
         review: of the results that are in the method.
         person: who counts as a person in it, from the caller and from the notebook.
         evaluation: of the method. Its witnesses give the size of the setup.
+        prepared_folder: holds the files of the prepared sources for as long as this record lives.
     """
 
     marks: Sequence[Mark]
@@ -56,6 +64,7 @@ class MarkedNotebook:
     review: Review = field(default_factory=Review)
     person: Sequence[str] = ()
     evaluation: Evaluation | None = field(default=None, repr=False)
+    prepared_folder: LastingFolder | None = field(default=None, repr=False)
 
     def lines(self) -> Iterator[str]:
         """Yields the marks and their tally as text."""
@@ -91,6 +100,8 @@ def mark_notebook(
     person: Sequence[str] = (),
     check: bool = False,
     editing: Editing | None = None,
+    kernel_values: KernelValues | None = None,
+    is_attended: bool = True,
 ) -> MarkedNotebook:
     """Compiles a notebook on the real files in its folder, runs it again, and compares the figures.
 
@@ -99,43 +110,63 @@ def mark_notebook(
         frames: a Parquet file for each variable that was given to `%zkp_commit`.
         name, signers, public, shown: as for `make_method`.
         person: as for `review_method`.
-        check: also run the self-check on generated tables, for a method that will get other data.
+        check: also run the self-check on generated tables, for a method that will get other data. It has no
+            prepared sources.
+        kernel_values: supplies the tables that a second run cannot repeat.
+        is_attended: the author will be asked about the findings of the review.
 
     Raises:
         ZkpError: the notebook or a public file cannot be read, or an option is wrong.
     """
     document = read_document(notebook, content)
-    analysis = extract_analysis(document, frames or {})
+    folder = notebook.parent.resolve()
+    analysis = extract_analysis(document, frames or {}, folder, is_own_data=not check)
+    person = [*dict.fromkeys([*person, *analysis.person])]
+    prepared_folder = LastingFolder()
     with ExitStack() as stack:
         scratch = stack.enter_context(confidential_folder())
-        editing = editing or Editing(stack.enter_context(closing(Worker(scratch))))
+        worker, edited, show_first = editing or Editing(stack.enter_context(closing(Worker(scratch))))
+        saved_folder = Path(stack.enter_context(TemporaryDirectory(dir=worker.scratch)))
         copy = scratch / f"{notebook.stem}.ipynb"
         analysis.document.write(copy)
-        script = Script(
-            str(copy),
-            notebook.parent.resolve(),
-            public=(*public, *analysis.public),
-            shown=(shown or ShownOptions())._replace(is_on=True, is_reviewed=True, is_own_data=not check),
-            is_copy=True,
-        )
-        _report_stage(progress, "Compiling the notebook")
+        options = (shown or ShownOptions())._replace(is_on=True, is_reviewed=True, is_own_data=not check)
+        script = Script(str(copy), folder, public=(*public, *analysis.public), shown=options, is_copy=True)
         public_files = read_public_files(script)
-        draft = Draft(script, document, analysis.problems, name or output_name(notebook), signers)
-        if editing.show_first:
-            editing.show_first(list_marks(draft))
-        person = [*dict.fromkeys([*person, *analysis.person])]
-        try:
-            _report_stage(progress, "Computing the figures")
-            check_provable(draft)
-            if check:
-                check_on_generated_tables(draft, progress)
-            _report_stage(progress, "Comparing them with the notebook")
-            check_against_notebook(draft, editing.worker, editing.edited)
-            _report_stage(progress, "Counting the people behind them")
-            review = check_privacy(draft, person)
-        except ScriptRefused:
-            if draft.selection.outputs:
-                raise
+
+        def checked_draft(given: Mapping[CutPoint, Path]) -> tuple[Draft, Review | None]:
+            """The review is None if no result is left."""
+            _report_stage(progress, "Compiling the notebook")
+            preparation = None
+            if not check:
+                files = Path(mkdtemp(dir=prepared_folder.path))
+                preparation = start_preparation(script, worker, edited, given, files, saved_folder)
+            draft = Draft(script, document, analysis, preparation, name or output_name(notebook), signers)
+            if show_first:
+                show_first(list_marks(draft))
+            try:
+                _report_stage(progress, "Computing the figures")
+                check_provable(draft)
+                if check:
+                    check_on_generated_tables(draft, progress)
+                _report_stage(progress, "Comparing them with the notebook")
+                check_against_notebook(draft, worker, edited)
+                _report_stage(progress, "Counting the people behind them")
+                check_aggregates(draft)
+                return draft, check_privacy(draft, person, is_attended=is_attended)
+            except ScriptRefused:
+                if draft.selection.outputs:
+                    raise
+                return draft, None
+
+        committed = committed_values(script, analysis, frames or {})
+        draft, review = checked_draft(committed)
+        wanted = draft.wanted_values()
+        values = kernel_values(list(wanted)) if kernel_values and wanted else {}
+        if values:
+            draft, review = checked_draft(
+                committed | {wanted[variable]: path for variable, path in values.items()}
+            )
+        if review is None:
             return MarkedNotebook(list_marks(draft))
         method = _final_method(draft, public_files)
     compilation = draft.compilation
@@ -143,12 +174,13 @@ def mark_notebook(
     return MarkedNotebook(
         list_marks(draft),
         method,
-        {name: script.folder / compilation.sources[name].path for name in method.sources},
+        {name: folder / compilation.sources[name].path for name in method.sources},
         evaluation.tables,
         [*method_notes(method, compilation)],
         review,
         person,
         evaluation,
+        prepared_folder,
     )
 
 
@@ -160,7 +192,7 @@ def _report_stage(progress: Progress | None, stage: str) -> None:
 def _final_method(draft: Draft, public_files: tuple[PublicFile, ...]) -> Method:
     """The method's code is what the author typed, without the paths of committed frames."""
     script = draft.script
-    method = draft.evaluation().method
+    method = with_prepared_steps(draft.evaluation().method, script, draft.compilation, draft.analysis)
     draft.document.write(Path(script.path))
     fields = {name: getattr(method, name) for name in Method.model_fields}
     method = Method.model_validate(fields | {"notebook": notebook_of(script, draft.selection.results)})

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Collection, Mapping, Sequence
+from pathlib import Path
 from typing import Final, NamedTuple
 
 from zkp_nb.compiler.compilation import Compilation, CompiledResult
+from zkp_nb.compiler.conventions.cut_points import CutPoint, RowsRequest
 from zkp_nb.compiler.source.document import Document, Output
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import ZkpError
@@ -39,10 +41,11 @@ _MAY_BE_STALE: Final = "This output may be out of date. Run all cells from the t
 
 
 class Outcome(NamedTuple):
-    """The state and the detail of a mark."""
+    """The state, the detail and the cause of a mark."""
 
     state: State
     detail: str = ""
+    cause: tuple[int, int] | None = None
 
 
 def compare_results(
@@ -52,9 +55,13 @@ def compare_results(
     results: Sequence[CompiledResult],
     document: Document,
     worker: Worker,
-    edited: Collection[int] = (),
-) -> dict[str, Outcome]:
-    """The outcome of each result that has outputs, by its name. The run ends before the first edited cell."""
+    edited: Collection[int],
+    rows: RowsRequest | None,
+) -> tuple[dict[str, Outcome], Mapping[CutPoint, Path]]:
+    """The outcome of each result that has outputs, and the values that `rows` asks the run for.
+
+    The run ends before the first edited cell.
+    """
     method = evaluation.method
     first_edited = min(edited, default=sys.maxsize)
     charts: dict[int, list[ShownResult]] = {}
@@ -70,7 +77,7 @@ def compare_results(
     }
     pictured = [*filter(pictures.get, pictures)]
     shown = ShownResults(method, compilation)
-    run = run_again(script, shown, worker, first_edited - 1, pictured)
+    run = run_again(script, shown, worker, first_edited - 1, pictured, rows)
     by_output = compare_run(method, shown, run, evaluation)
     comparisons = {
         compiled.result.name: _combine([by_output[output_name(path)] for path in compiled.outputs])
@@ -113,11 +120,12 @@ def compare_results(
         notes = [tie_sentence(comparison.ties), further.get(cell, "")]
         return Outcome("confirmable", " ".join(filter(None, notes)))
 
-    return {
+    outcomes = {
         compiled.result.name: decide(compiled.result.name, compiled.site.statement.cell)
         for compiled in results
         if compiled.outputs
     }
+    return outcomes, run.shown.saved
 
 
 def apply_findings(

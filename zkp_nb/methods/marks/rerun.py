@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from decimal import Decimal, InvalidOperation
 from typing import Final, NamedTuple
 
+from zkp_nb.compiler.conventions.cut_points import RowsRequest
 from zkp_nb.compiler.source.script import Location, Script, read_source
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
@@ -19,7 +20,7 @@ from zkp_nb.methods.running.shown_records import ShownRequest
 from zkp_nb.table import from_frame
 from zkp_nb.table.recorded.libraries import Frame
 
-_TIME_LIMIT: Final = 600
+TIME_LIMIT: Final = 600
 """Seconds for the plain run."""
 
 
@@ -44,14 +45,18 @@ def run_again(
     worker: Worker,
     last_cell: int,
     pictured: Iterable[int],
+    rows: RowsRequest | None,
 ) -> Run:
     """Runs a script on the files in its folder, up to a cell, and renders the charts of some cells."""
     end = Location(read_source(script.folder / script.path, script.folder).name, sys.maxsize, last_cell)
     request = shown.request() or ShownRequest(end)
     request = request._replace(
-        last=end if request.last.cell > last_cell else request.last, is_repeat=True, pictured=tuple(pictured)
+        last=end if request.last.cell > last_cell else request.last,
+        is_repeat=True,
+        pictured=tuple(pictured),
+        rows=rows,
     )
-    return worker.run(Request(script, files=shown.method.files, shown=request), _TIME_LIMIT)
+    return worker.run(Request(script, files=shown.method.files, shown=request), TIME_LIMIT)
 
 
 def compare_run(

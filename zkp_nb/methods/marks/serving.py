@@ -5,6 +5,9 @@ Both directions carry one JSON object on each line:
     request: {"id", "path", "content", "frames": {variable: path}, "edited": [cell]}
     answers: {"id", "marks", "tally", "isFinal"} once compiled and again once compared, or {"id", "error", "isFinal"}
 
+Before its last answer, the process may ask for values of the kernel with {"id", "wanted": [variable]}. The reply is
+{"values": {variable: path}, "id"}.
+
 A newer request cancels the running one at its next stage. The process ends with its input.
 """
 
@@ -16,8 +19,9 @@ import sys
 import threading
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
-from queue import SimpleQueue
+from queue import Empty, SimpleQueue
 from typing import Final, TextIO
 
 import psutil
@@ -31,6 +35,8 @@ from zkp_nb.methods.running.runs import Worker
 _PATIENCE: Final = 4
 """Seconds that a newer request waits for the next stage. Then the process ends, and its parent starts another."""
 
+_POLL_SECONDS: Final = 0.1
+
 
 class _Request(BaseModel):
     id: int
@@ -38,6 +44,11 @@ class _Request(BaseModel):
     content: str
     frames: dict[str, Path]
     edited: list[int]
+
+
+class _Reply(BaseModel):
+    id: int
+    values: dict[str, Path]
 
 
 class _Superseded(Exception):
@@ -49,10 +60,14 @@ class _Server:
         self._answers = answers
         self._worker = worker
         self._requests = SimpleQueue[str]()
+        self._replies = SimpleQueue[_Reply]()
         self._is_taken = threading.Event()
 
     def receive(self, requests: TextIO) -> None:
         for line in requests:
+            if line.startswith('{"values"'):
+                self._replies.put(_Reply.model_validate_json(line))
+                continue
             self._is_taken.clear()
             self._requests.put(line)
             if not self._is_taken.wait(_PATIENCE):
@@ -77,6 +92,7 @@ class _Server:
                 frames=request.frames,
                 progress=self._stop_if_superseded,
                 editing=Editing(self._worker, request.edited, send_marks),
+                kernel_values=partial(self._ask_kernel, request.id),
             )
         except _Superseded:
             return
@@ -84,6 +100,15 @@ class _Server:
             self._send({"id": request.id, "error": str(error), "isFinal": True})
         else:
             send_marks(marked.marks, is_final=True)
+
+    def _ask_kernel(self, request: int, variables: Sequence[str]) -> dict[str, Path]:
+        self._send({"id": request, "wanted": list(variables)})
+        while self._requests.empty():
+            with suppress(Empty):
+                reply = self._replies.get(timeout=_POLL_SECONDS)
+                if reply.id == request:
+                    return reply.values
+        raise _Superseded
 
     def _stop_if_superseded(self, stage: str, done: int, total: int) -> None:
         if not self._requests.empty():

@@ -25,6 +25,7 @@ import pandas as pd
 from zkp_nb.compiler.compilation import ShownSite
 from zkp_nb.compiler.conventions.chart_calls import ALTAIR_OUTPUTS, CHART_FUNCTIONS, PLOT_METHODS
 from zkp_nb.compiler.conventions.containers import joined
+from zkp_nb.compiler.conventions.cut_points import CUT, RowsRequest, mark_cut_points
 from zkp_nb.compiler.conventions.statement_marks import MARKS, mark, mark_statements, on_line
 from zkp_nb.compiler.conventions.summaries import summary_table
 from zkp_nb.compiler.source.script import Location, SourceText, read_source
@@ -33,6 +34,7 @@ from zkp_nb.methods.running.drawings.recorder import DrawingRecorder, altair_dra
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.running.pictures import PictureRecorder
 from zkp_nb.methods.running.runs import Failure
+from zkp_nb.methods.running.saving_rows import RowSaver
 from zkp_nb.methods.running.shown_records import TABLE, RealShowing, ShownRequest, ShownRun
 from zkp_nb.methods.running.shown_values import TableTexts, as_data
 from zkp_nb.methods.running.skipping import compile_skipping, take_skipped_error
@@ -94,6 +96,8 @@ class ShownCapture:
         self._may_have_changed = False
         self._texts = TableTexts()
         self._drawings = DrawingRecorder()
+        self._saver = RowSaver(request.rows or RowsRequest(folder, frozenset(), {}, {}))
+        self.run.saved = self._saver.saved
 
     @contextmanager
     def installed(self) -> Iterator[None]:
@@ -106,6 +110,7 @@ class ShownCapture:
         with (
             patch.object(SourceFileLoader, "get_code", get_marked_code),
             patch.object(builtins, MARKS, self, create=True),
+            patch.object(builtins, CUT, self._saver.cut, create=True),
             patch.object(builtins, "display", display, create=True),
             self._texts.installed(),
             self.run.rendered.installed(),
@@ -126,6 +131,7 @@ class ShownCapture:
                 if not isinstance(node, ast.Expr) or _MAY_CHANGE.search(ast.unparse(node))
             }
             self._expressions = {node.lineno for node in tree.body} - changing
+            tree = mark_cut_points(tree, self._saver.sites)
         tree = ast.fix_missing_locations(_CallMarker().visit(tree))
         if is_main:
             tree = mark_statements(tree, text)
@@ -147,6 +153,7 @@ class ShownCapture:
         if (self._statement.cell, self._statement.line) > (self._last.cell, self._last.line):
             raise SystemExit
         self._may_have_changed = line not in self._expressions
+        self._saver.start_statement(line)
         return self
 
     def __enter__(self) -> None:
@@ -160,8 +167,19 @@ class ShownCapture:
         error = error or skipped
         if error is not None and not keeps_results and (failure := self._describe(error)).is_error:
             self.run.statements[self._statement] = failure
+        if error is not None:
+            self.run.incomplete.add(self._statement)
+        self._saver.finish_statement(has_failed=error is not None)
         is_expected = self._request.is_repeat or self._statement in self._request.failing
         return isinstance(error, Exception) and (is_expected or not self._may_have_changed)
+
+    def commit(self, *variables: str) -> None:
+        """A line with `%zkp_commit`."""
+        for variable in variables:
+            self._saver.commit(sys._getframe(1).f_lineno, variable)
+
+    def not_run(self, kind: str, *variables: str) -> None:
+        """A line that is not run again. The compiler knows what that costs."""
 
     def note_tie(self) -> None:
         """A kernel would have sorted tied rows differently."""

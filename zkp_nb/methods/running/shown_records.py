@@ -5,11 +5,13 @@ from __future__ import annotations
 import sys
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import pandas as pd
 
 from zkp_nb.compiler.compilation import ShownSite
+from zkp_nb.compiler.conventions.cut_points import CutPoint, RowsRequest
 from zkp_nb.compiler.source.script import Location
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.running.pictures import PictureRecorder
@@ -29,6 +31,7 @@ class ShownRequest(NamedTuple):
         is_repeat: the user has run it on the same data. It then goes on after any error.
         failing: statements of a notebook that raise. As in Jupyter, each ends only its cell.
         pictured: the cells whose charts to render.
+        rows: the values to save as prepared data.
     """
 
     last: Location
@@ -36,6 +39,7 @@ class ShownRequest(NamedTuple):
     is_repeat: bool = False
     failing: tuple[Location, ...] = ()
     pictured: tuple[int, ...] = ()
+    rows: RowsRequest | None = None
 
 
 class RealShowing(NamedTuple):
@@ -59,9 +63,13 @@ class ShownRun:
     Attributes:
         statements: the top-level statements that it has started, each with its failure or None.
         first_tie: in a repeat, the first cell in which a stable sort has changed the order of some rows.
+        saved: the files of the values that `ShownRequest.rows` asked for.
+        incomplete: the top-level statements of which any part did not run.
     """
 
     showings: dict[ShownSite, list[RealShowing]] = field(default_factory=dict)
     statements: dict[Location, Failure | None] = field(default_factory=dict)
     first_tie: int = sys.maxsize
     rendered: PictureRecorder = field(default_factory=PictureRecorder)
+    saved: dict[CutPoint, Path] = field(default_factory=dict)
+    incomplete: set[Location] = field(default_factory=set)

@@ -130,7 +130,8 @@ def _execute(script: Script, files: list[str], shown: ShownCapture | None) -> di
             if (spec := find_spec(script.path)) and spec.origin:
                 files += [spec.origin, os.path.join(os.path.dirname(spec.origin), "__main__.py")]
             return runpy.run_module(script.path, run_name="__main__", alter_sys=True)
-        main.__file__ = str(path)
+        if not script.is_copy:  # A notebook has none in Jupyter, and the copy's path would mislead it.
+            main.__file__ = str(path)
         if path.suffix == ".ipynb":
             vars(main).update(notebook_names(), **{"display": display} if shown else {})
         sys.modules["__main__"] = main

@@ -7,10 +7,12 @@ import os
 import subprocess
 import sys
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
+
+from zkp_nb.notebook.marks.frames import save_variables
 
 _CRASH: Final = "The process that makes the marks has stopped. Run `%zkp_marks table` to see why."
 
@@ -23,6 +25,7 @@ class BackgroundMarker:
         self._on_answer = on_answer
         self._changed = threading.Condition()
         self._latest: Mapping[str, object] = {}
+        self._reply: Mapping[str, object] | None = None
         self._is_due = False
         self._is_closed = False
         self._process: subprocess.Popen[bytes] | None = None
@@ -44,11 +47,12 @@ class BackgroundMarker:
     def _send_requests(self) -> None:
         while True:
             with self._changed:
-                self._changed.wait_for(lambda: self._is_due or self._is_closed)
+                self._changed.wait_for(lambda: self._is_due or self._reply or self._is_closed)
                 if self._is_closed:
                     break
+                request = self._latest if self._is_due else self._reply
                 self._is_due = False
-                request = self._latest
+                self._reply = None
                 self._process = self._process or self._start()
                 pipe = self._process.stdin
             assert pipe
@@ -71,11 +75,21 @@ class BackgroundMarker:
         threading.Thread(target=self._receive_answers, args=[process, self._latest], daemon=True).start()
         return process
 
+    def _reply_with(self, request: int, variables: Sequence[str]) -> None:
+        values = {name: str(path) for name, path in save_variables(variables).items()}
+        with self._changed:
+            self._reply = {"values": values, "id": request}
+            self._changed.notify()
+
     def _receive_answers(self, process: subprocess.Popen[bytes], first: Mapping[str, object]) -> None:
         assert process.stdout
         with suppress(OSError, ValueError), process:
             for answer in map(json.loads, process.stdout):
-                if answer["id"] == self._latest["id"] and not self._is_closed:
+                if answer["id"] != self._latest["id"] or self._is_closed:
+                    continue
+                if "wanted" in answer:
+                    self._reply_with(answer["id"], answer["wanted"])
+                else:
                     self._on_answer(answer)
         with self._changed:
             self._process = None

@@ -14,7 +14,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.methods.marks.mark import tally
 from zkp_nb.notebook import session
 from zkp_nb.notebook.marks.comm import notebook_path, page
-from zkp_nb.notebook.marks.frames import frame_files
+from zkp_nb.notebook.marks.frames import frame_files, save_variables
 from zkp_nb.notebook.marks.table import tabulate_marks
 from zkp_nb.parties.publication.preparing import Publication, prepare
 from zkp_nb.parties.publication.proposing import propose
@@ -39,6 +39,7 @@ class _Dialog:
             shown=ShownOptions(without=tuple(without)),
             connection=session.open_connection(),
             progress=self.report,
+            kernel_values=save_variables,
         )
         names = {mark.name for mark in publication.marked.marks}
         _send(
@@ -106,16 +107,18 @@ def _card(*content: Content) -> Element:
 
 def _review_card(publication: Publication) -> Element:
     marks = publication.marked.marks
-    left_out = tabulate_marks([mark for mark in marks if mark.state not in ("confirmable", "constant")])
+    left_out = tabulate_marks([mark for mark in marks if not mark.is_published])
+    prepared = tabulate_marks([mark for mark in marks if mark.state == "prepared"])
     return _card(
         element("p", element("strong", "Results: "), f"{tally(marks)}."),
         warnings(publication.warnings),
         element("p", element("strong", "This becomes public")),
         bullets(publication.disclosed),
+        prepared and folded("Results from prepared data", prepared),
         left_out and folded("Results that are left out", left_out),
         quiet(
             [
-                *publication.review.assumptions,
+                *dict.fromkeys(publication.review.assumptions),
                 "Readers are told that you vouch for the data. For an independent custodian, write a proposal.",
                 publication.setup_offer,
             ]

@@ -1,14 +1,19 @@
-"""The frames that `%zkp_commit` was given. Marks and publishing take each for a source."""
+"""The kernel's values that marks and publishing use: the frames of `%zkp_commit`, and what no run can repeat."""
 
 from __future__ import annotations
 
 import atexit
-from contextlib import ExitStack
+import hashlib
+import pickle
+from collections.abc import Sequence
+from contextlib import ExitStack, suppress
 from functools import cache
 from pathlib import Path
 from typing import Any
 
 from zkp_nb.errors import TableError
+from zkp_nb.notebook.shell import variables
+from zkp_nb.util.files import write_private
 from zkp_nb.util.modules import imported
 from zkp_nb.util.scratch import private_folder
 
@@ -44,6 +49,25 @@ def frame_files() -> dict[str, Path]:
         _files[variable] = path
         del _unwritten[variable]
     return {**_files}
+
+
+def save_variables(names: Sequence[str]) -> dict[str, Path]:
+    """A file for each of these variables that holds rows now."""
+    from zkp_nb.compiler.conventions.saved_rows import holds_rows  # It imports pandas.
+
+    folder = session_folder() / "variables"
+    folder.mkdir(exist_ok=True)
+    files = {}
+    for name in filter(str.isidentifier, names):
+        value = variables().get(name)
+        # A cell may be changing the value, and the objects in it can raise any error.
+        with suppress(Exception):
+            if holds_rows(value):
+                # The digest tells apart names that differ only in case.
+                path = folder / f"{hashlib.sha256(name.encode()).hexdigest()}.pickle"
+                write_private(path, pickle.dumps(value))
+                files[name] = path
+    return files
 
 
 @cache

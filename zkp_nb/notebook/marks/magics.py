@@ -77,7 +77,10 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
         return None
     from zkp_nb.notebook.marks.table import mark_saved_notebook
 
-    return magics._shown(mark_saved_notebook(path, given.public, given.person, quiet=given.quiet))
+    marks = mark_saved_notebook(
+        path, given.public, given.person, is_running=not given.notebook, quiet=given.quiet
+    )
+    return magics._shown(marks)
 
 
 @no_var_expand

@@ -9,7 +9,7 @@ from pathlib import Path
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.notebook import session
-from zkp_nb.notebook.marks.frames import frame_files
+from zkp_nb.notebook.marks.frames import frame_files, save_variables
 from zkp_nb.progress import progress_bar
 from zkp_nb.util.text import printable
 from zkp_nb.views.cards import Bundle, card
@@ -38,14 +38,23 @@ class MarksTable:
 
 
 def mark_saved_notebook(
-    path: Path, public: Sequence[str], person: Sequence[str], *, quiet: bool
+    path: Path, public: Sequence[str], person: Sequence[str], *, is_running: bool, quiet: bool
 ) -> MarksTable:
-    """Marks a notebook in this process, with the frames that this session has committed."""
+    """Marks a notebook in this process, with the frames that this session has committed.
+
+    Args:
+        is_running: it is the notebook of this kernel, so the kernel's variables are its own.
+    """
     with session.lock, progress_bar(quiet) as progress:
-        return MarksTable(
+        marked = mark_notebook(
             path,
-            mark_notebook(path, frames=frame_files(), public=public, person=person, progress=progress).marks,
+            frames=frame_files(),
+            public=public,
+            person=person,
+            progress=progress,
+            kernel_values=save_variables if is_running else None,
         )
+    return MarksTable(path, marked.marks)
 
 
 def tabulate_marks(marks: Sequence[Mark]) -> Element | None:

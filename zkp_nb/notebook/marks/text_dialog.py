@@ -10,7 +10,7 @@ from typing import Any
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
-from zkp_nb.notebook.marks.frames import frame_files
+from zkp_nb.notebook.marks.frames import frame_files, save_variables
 from zkp_nb.notebook.marks.front_end import saved_notebook
 from zkp_nb.parties.publication.asking import publish_after_asking
 from zkp_nb.parties.publication.preparing import prepare
@@ -31,6 +31,9 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
             shown=ShownOptions(with_code=given.with_code, without=tuple(given.without)),
             connection=session.open_connection(),
             progress=progress,
+            # Another notebook's variables are not in this kernel.
+            kernel_values=None if given.notebook else save_variables,
+            is_attended=not given.yes,
         )
         if given.propose:
             for line in propose(publication, out=out, progress=progress).lines():

@@ -39,6 +39,10 @@ def disclosed_sentences(method: Method, tables: Tables) -> Iterator[str]:
             f"That {fence(name)} has {count_of(table.n_rows, 'row')}, the names and types of its columns, "
             "and a wide range for their largest values."
         )
+    for name, source in method.sources.items():
+        if step := source.prepared:
+            shape = f", and this code: {fence(' '.join(step.code.split()))}" if step.code else ""
+            yield f"That {fence(name)} is prepared data from cell {step.cell}, line {step.line}{shape}."
     yield from method_value_sentences(method)
 
 

@@ -17,7 +17,7 @@ from zkp_nb.methods.checks.review.reviewing import traced_evaluation
 from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.mark import tally
-from zkp_nb.methods.marks.marking import MarkedNotebook, mark_notebook
+from zkp_nb.methods.marks.marking import KernelValues, MarkedNotebook, mark_notebook
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.author import default_author
 from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings
@@ -98,7 +98,7 @@ class Publication:
         yield f"Results: {tally(marks)}."
         yield "This becomes public:"
         yield from (f"  - {sentence}" for sentence in self.disclosed)
-        yield from self.review.assumptions
+        yield from dict.fromkeys(self.review.assumptions)
         yield from (f"! {sentence}" for sentence in self.warnings)
 
 
@@ -114,6 +114,8 @@ def prepare(
     person: Sequence[str] = (),
     connection: Connection | None = None,
     progress: Progress | None = None,
+    kernel_values: KernelValues | None = None,
+    is_attended: bool = True,
 ) -> Publication:
     """Runs a notebook again on its real files, and reviews its results.
 
@@ -134,10 +136,11 @@ def prepare(
         person=person,
     )
     started = time.time()
-    marked = mark(progress=progress)
+    marked = mark(progress=progress, kernel_values=kernel_values, is_attended=is_attended)
     method = required_method(notebook, marked)
     digests = {name: digest_of(path) for name, path in marked.sources.items()}
-    for path in marked.sources.values():
+    files = {name: path for name, path in marked.sources.items() if not method.sources[name].prepared}
+    for path in files.values():
         refuse_written_since(path, started)
     return Publication(
         notebook=notebook,
@@ -145,7 +148,7 @@ def prepare(
         method=method,
         review=marked.review,
         digests=digests,
-        file_findings=inspect_files(method, marked.sources),
+        file_findings=dict.fromkeys(marked.sources, ()) | inspect_files(method, files),
         setup_rows=_setup_rows(method, marked),
         connection=connection or current_connection(),
         author=default_author(),
@@ -169,7 +172,7 @@ def _setup_rows(method: Method, marked: MarkedNotebook) -> int:
     assert marked.evaluation
     least = max(MAX_SMALL_ROWS, *(bound.table.n_rows for bound in marked.tables.values()))
     rows = _largest_table(marked.evaluation)
-    if rows > least and any(mark.state not in ("confirmable", "constant") for mark in marked.marks):
+    if rows > least and not all(mark.is_published for mark in marked.marks):
         # The witnesses also hold the tables of the results that were left out.
         rows = _largest_table(traced_evaluation(method, marked.tables))
     return max(least, rows)

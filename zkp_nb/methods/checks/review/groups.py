@@ -154,6 +154,8 @@ class Groups:
         return np.asarray((totals > 0) & (largest >= DOMINANCE * totals))
 
     def _extreme(self, expr: Expr, has_value: Mask, *, is_greatest: bool) -> Origins:
+        if self._sets.counts_candidates:
+            return self._statistic(expr, has_value)
         has_choice = self._sizes(has_value) > 1
         holds = has_value
         if has_choice.any():

@@ -20,9 +20,11 @@ class RowSets:
 
     Args:
         person_of_row: numbers below its length, or -1 for a row that is in no set.
+        counts_candidates: the set of a minimum or maximum has all rows that it was chosen from, not only its holders.
     """
 
-    def __init__(self, person_of_row: Places) -> None:
+    def __init__(self, person_of_row: Places, *, counts_candidates: bool = False) -> None:
+        self.counts_candidates = counts_candidates
         self._person_of_row = person_of_row
         self._row_count = len(person_of_row)
         self._are_rows_people = np.bincount(person_of_row + 1)[1:].max(initial=0) <= 1
@@ -48,10 +50,14 @@ class RowSets:
 
     def person_in(self, sets: Places) -> Places:
         """The only person in each of these sets."""
+        return self._person_of_row[self.first_rows(sets)]
+
+    def first_rows(self, sets: Places) -> Places:
+        """The first row of each of these sets, none of which is empty."""
         rows = sets.copy()
         is_stored = sets >= self._row_count
         rows[is_stored] = [self.rows_in(number)[0] for number in sets[is_stored].tolist()]
-        return self._person_of_row[rows]
+        return rows
 
     def unite_by_group(self, sets: Places, groups: Places, count: int) -> Places:
         """The union of the sets in each of `count` groups. A set with the group -1 is skipped."""

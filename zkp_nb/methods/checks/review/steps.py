@@ -42,9 +42,10 @@ _BINNING: Final = ("floor", "ceil", "floor_div", "sign")
 class Tracer:
     """Traces the plans over one set of sources. A step that several share is traced once."""
 
-    def __init__(self, people: Mapping[str, People]) -> None:
+    def __init__(self, people: Mapping[str, People], *, counts_candidates: bool = False) -> None:
         self._people = people
-        self.sets = RowSets(np.concatenate([own.numbers for own in people.values()]))
+        numbers = np.concatenate([own.numbers for own in people.values()])
+        self.sets = RowSets(numbers, counts_candidates=counts_candidates)
         starts = accumulate((len(own.numbers) for own in people.values()), initial=0)
         self._starts = dict(zip(people, starts, strict=False))
         self._topics: dict[str, int] = {}

@@ -1,0 +1,107 @@
+"""A reader can always tell a result from prepared data from one that is proven from a file."""
+
+import json
+from contextlib import chdir
+
+import pytest
+
+import zkp_nb as zkp
+from tests.methods.marks.authoring import READ, run_notebook, staff_table
+from tests.parties.conftest import members_of, party
+from zkp_nb.errors import MethodError
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.proposing import propose
+from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.shown_notebook import NotebookView
+
+CELLS = [
+    READ,
+    "import zlib\nstaff['arm'] = staff.pay.map(lambda pay: zlib.adler32(b'secret salt %d' % pay) % 2)",
+    "print(staff.pay.sum())\nprint(staff[staff.arm == 1].pay.sum())\nprint('in all')\nprint(len(staff))",
+    "staff.groupby('arm').pay.sum().to_csv('arms.csv')",
+]
+
+
+@pytest.fixture(scope="module")
+def publication(tmp_path_factory):
+    return prepare(run_notebook(tmp_path_factory.mktemp("notebook"), CELLS))
+
+
+@pytest.fixture(scope="module")
+def published(publication, tmp_path_factory):
+    with chdir(tmp_path_factory.mktemp("parties")), party("author"):
+        return publish(publication)
+
+
+@pytest.fixture(scope="module")
+def checked(published):
+    return zkp.check_result(published.result, published.method.agreement_id)
+
+
+def test_the_author_is_told_of_the_step(publication):
+    assert "Results: 2 can be confirmed, 2 from prepared data." in list(publication.lines())
+    assert any("is prepared data from cell 2, line 2" in line for line in publication.disclosed)
+
+
+def test_prepared_results_have_their_own_mark_and_count(checked):
+    assert checked.status == "confirmed"
+    assert "2 of 4 results rest on data that the author prepared" in checked.summary
+    marks = [line.partition(" (")[0] for line in checked.lines() if line.startswith(("Draft", "◐"))]
+    assert marks == ["Draft", "◐ From prepared data, draft", "Draft", "◐ From prepared data, draft"]
+    assert "(80 rows) is prepared data: the author says that cell 2, line 2" in str(checked)
+
+    page = to_html(NotebookView(checked.method, "✓ Confirmed", is_own_data=True).whole(checked._shown))
+    assert page.count("zkp-shown-prepared") == page.count("zkp-shown-vouched") == 2
+    assert "zlib.adler32" in page
+
+
+def test_the_json_keeps_them_apart(checked):
+    fields = json.loads(json.dumps(checked.to_json()))
+    assert set(fields["outputs"]) == {"cell_3", "cell_3_4"}
+    assert set(fields["prepared"]) == {"cell_3_2", "arms"}
+    (step,) = fields["prepared"]["arms"]["steps"].values()
+    assert (step["cell"], step["inputs"]) == (2, ["staff"])
+    assert sorted(table.get("prepared", False) for table in fields["published"]) == [False, False, True, True]
+    assert fields["outputs"]["cell_3"]["values"] == [[str(staff_table().pay.sum())]]
+
+
+def test_no_literal_of_the_step_is_published(published):
+    assert b"secret salt" not in b"".join(members_of(published.result).values())
+
+
+@pytest.mark.parametrize(
+    ("changes", "error"),
+    [
+        ({"version": 4}, "field of version 5"),
+        ({"author_vouches": False}, "Only an author's own notebook"),
+        ({"notebook": None}, "Only an author's own notebook"),
+    ],
+)
+def test_prepared_data_need_a_version_and_a_place_that_show_them(published, changes, error):
+    fields = {name: getattr(published.method, name) for name in Method.model_fields}
+    with pytest.raises(MethodError, match=error):
+        Method.model_validate(fields | changes)
+
+
+def test_a_method_without_the_step_does_not_fit_the_proofs(published, tmp_path):
+    method = published.method
+    sources = {name: source.model_copy(update={"prepared": None}) for name, source in method.sources.items()}
+    stripped = method._with_fields(sources=sources)
+    assert zkp.check_result(published.result, stripped).status == "failed"
+
+    fields = json.loads(method.to_bytes())
+    for source in fields["sources"].values():
+        source.pop("prepared", None)
+    with pytest.raises(MethodError, match="edited"):
+        Method.from_bytes(json.dumps(fields).encode(), "edited.method")
+
+
+@pytest.mark.slow("methods")
+def test_a_proposal_has_no_prepared_data(publication, tmp_path):
+    proposal = propose(publication, out=tmp_path / "pay.method")
+    assert list(proposal.method.sources) == ["staff"]
+    assert any(
+        "custodian would have to sign the table of cell 2, line 2" in line for line in proposal.lines()
+    )

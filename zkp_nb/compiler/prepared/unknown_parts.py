@@ -1,0 +1,54 @@
+"""Finds out which columns of a stand-in have a translation, and which sources they read."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Sequence
+from typing import NamedTuple, TypeAlias
+
+from zkp_nb.compiler.session import current
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import TRUE, Expr, Opaque, walk
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.table import Table as PandasTable
+from zkp_nb.frontends.polars.table import Table as PolarsTable
+from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.proving.planner.rewriting import pruned
+from zkp_nb.proving.planner.templates import whole_plan
+
+AnyTable: TypeAlias = PandasTable | PolarsTable
+
+
+class Reach(NamedTuple):
+    """What some values depend on."""
+
+    sources: frozenset[str]
+    is_known: bool
+
+
+def cols_of(table: AnyTable) -> list[Col]:
+    """The columns of a stand-in of either library."""
+    return list(table.cols.values() if isinstance(table, PolarsTable) else table.cols)
+
+
+def labels_of(table: AnyTable) -> list[Hashable]:
+    """The labels of those columns."""
+    return list(table.cols if isinstance(table, PolarsTable) else table.columns)
+
+
+def reach_of(rows: Rows, cols: Sequence[Col] = ()) -> Reach:
+    """What some rows depend on, with their order and with these columns."""
+    return reach_of_exprs(rows, [col.expr for col in cols])
+
+
+def reach_of_exprs(rows: Rows, exprs: Sequence[Expr]) -> Reach:
+    """As `reach_of`, for expressions."""
+    named = {f"column {number}": expr for number, expr in enumerate([TRUE, *exprs])}
+    schemas = current().files.schemas
+    try:
+        plan = pruned(whole_plan(rows.result(named.items()), schemas), list(named), schemas)
+    except ZkpError:
+        return Reach(frozenset(), is_known=False)
+    used = (expr for operator in op.operators_of(plan) for expr in op.expressions_of(operator))
+    is_known = not any(isinstance(part, Opaque) for expr in used for part in walk(expr))
+    return Reach(frozenset(op.tables_of(plan)), is_known)

@@ -1,0 +1,191 @@
+"""Decides whom the rows of prepared sources are about, and finds figures that only repeat such rows.
+
+A prepared table often lacks the column that identifies a person, as a column of predictions does. Its rows then get
+the people of the rows that they came from: through the join that attaches them, through the row labels that a split
+keeps, or by position.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from zkp_nb.circuits.plans.integers import Places
+from zkp_nb.errors import StatementError, ZkpError
+from zkp_nb.methods.checks.review.figures import trace_figures
+from zkp_nb.methods.checks.review.people import People, find_people
+from zkp_nb.methods.checks.review.row_sets import EMPTY
+from zkp_nb.methods.checks.review.steps import Tracer
+from zkp_nb.methods.checks.review.witness import TracedLowering
+from zkp_nb.methods.evaluation.outputs import Evaluation
+from zkp_nb.table import Table
+
+_INHERITED: Final = "Assumed: prepared rows are about the people of the rows that they came from."
+
+
+class Lineage(NamedTuple):
+    """Where the rows of a prepared source came from.
+
+    Attributes:
+        files: the tables that its step depends on, other than prepared ones.
+        row_labels: the integers in its index, if it has such an index.
+    """
+
+    files: Sequence[str]
+    adds_columns: bool
+    row_labels: Places | None
+
+
+class PreparedPeople(NamedTuple):
+    """The people of each source of a method, and the prepared sources in which one person may have unseen rows."""
+
+    people: dict[str, People]
+    unknown: set[str]
+
+
+def people_with_prepared(
+    evaluation: Evaluation,
+    unread: Mapping[str, Table],
+    lineages: Mapping[str, Lineage],
+    person: Iterable[str],
+) -> PreparedPeople:
+    """The people of a traced evaluation.
+
+    Args:
+        unread: the tables that only unproven steps read.
+        lineages: of the prepared sources, in the order of the notebook.
+    """
+    sources = {name: bound.table for name, bound in evaluation.tables.items()}
+    people = find_people({**sources, **unread}, person)
+    unsettled = [name for name in lineages if not people[name].column]
+    unknown = set()
+    for name in list(unsettled):
+        files = {file: people[file] for file in lineages[name].files}
+        numbers = _inherited_numbers(people[name], lineages[name], files.values())
+        if numbers is None or lineages[name].adds_columns:
+            joined = _joined_numbers(evaluation, _restricted(people, sources), people, name, unsettled)
+            numbers = numbers if joined is None else joined
+        unsettled.remove(name)
+        if numbers is not None:
+            people[name] = replace(people[name], numbers=numbers, sentence=_INHERITED)
+        elif any(map(_has_repeated_people, files.values())):
+            unknown.add(name)
+    return PreparedPeople(_restricted(people, sources), unknown)
+
+
+def repeats_prepared_rows(
+    evaluation: Evaluation, prepared: Collection[str], outputs: Iterable[str]
+) -> Iterator[str]:
+    """Yields the outputs with a column whose figures mostly come from one prepared row each."""
+    people = {}
+    start = 0
+    for name, bound in evaluation.tables.items():
+        count = bound.table.n_rows
+        numbers = np.arange(start, start + count) if name in prepared else np.full(count, -1)
+        people[name] = People("", numbers, frozenset(), frozenset(), "")
+        start += count
+    tracer = Tracer(people, counts_candidates=True)
+    for name, evaluated in evaluation.evaluated(outputs).items():
+        if isinstance(evaluated, ZkpError):
+            continue
+        assert evaluated.lowered
+        try:
+            figures = trace_figures(tracer, evaluated.lowered, evaluated.result)
+        except (StatementError, RecursionError):
+            continue  # The review reports that it cannot be traced.
+        single_cells = (figures.people == 1).sum(axis=0)
+        if (2 * single_cells > (figures.people > 0).sum(axis=0)).any():
+            yield name
+
+
+def _has_repeated_people(people: People) -> bool:
+    numbers = people.numbers[people.numbers >= 0]
+    return len(np.unique(numbers)) < len(numbers)
+
+
+def _inherited_numbers(own: People, lineage: Lineage, files: Collection[People]) -> Places | None:
+    about_people = [file for file in files if (file.numbers >= 0).any()]
+    if files and not about_people:
+        return np.full(len(own.numbers), -1)
+    if not about_people:
+        return None
+    largest = max(about_people, key=lambda file: len(file.numbers)).numbers
+    labels = lineage.row_labels
+    if labels is not None and labels.min() >= 0 and labels.max() < len(largest):
+        return largest[labels]
+    return largest if len(largest) == len(own.numbers) else None
+
+
+def _restricted(people: Mapping[str, People], names: Collection[str]) -> dict[str, People]:
+    """The people of some tables, with numbers below the count of their rows, as a `Tracer` needs them."""
+    distinct = np.unique(np.concatenate([[-1], *(people[name].numbers for name in names)]))
+    return {
+        name: replace(people[name], numbers=np.searchsorted(distinct, people[name].numbers) - 1)
+        for name in names
+    }
+
+
+def _joined_numbers(
+    evaluation: Evaluation,
+    traced: Mapping[str, People],
+    people: Mapping[str, People],
+    source: str,
+    unsettled: Collection[str],
+) -> Places | None:
+    """The people of a source's rows, from the joins that pair each of them with one other row."""
+    # Rows that are not settled take no part, so that a partner is never counted as two people.
+    hidden = {
+        name: replace(traced[name], numbers=np.full(len(traced[name].numbers), -1))
+        for name in unsettled
+        if name != source
+    }
+    own = replace(traced[source], numbers=np.arange(len(traced[source].numbers)))
+    tracer = Tracer({**traced, **hidden, source: own})
+    starts = np.cumsum([0, *(len(other.numbers) for other in traced.values())])
+    start = int(starts[list(traced).index(source)])
+    original = np.concatenate([people[name].numbers for name in traced])
+    numbers = people[source].numbers.copy()
+    is_joined = False
+    for sides in _joined_sets(evaluation, tracer):
+        for place, sets in enumerate(sides):
+            rows = sets - start
+            is_own = (sets != EMPTY) & (rows >= 0) & (rows < len(numbers))
+            if not is_own.any() or len(np.unique(rows[is_own])) < is_own.sum():
+                continue
+            partners = np.max([other for number, other in enumerate(sides) if number != place], axis=0)[
+                is_own
+            ]
+            is_one = tracer.sets.count_people(partners) == 1
+            # The partner of a row that stands for a group, or for no person, makes it about nobody.
+            numbers[rows[is_own]] = -1
+            numbers[rows[is_own][is_one]] = original[tracer.sets.first_rows(partners[is_one])]
+            is_joined = True
+    return numbers if is_joined else None
+
+
+def _joined_sets(evaluation: Evaluation, tracer: Tracer) -> Iterator[list[Places]]:
+    """Yields, for each join, the source rows that each input contributes to its live rows."""
+    evaluated = evaluation.evaluated(evaluation.method.outputs).values()
+    lowerings = {
+        own.lowered.lowering: None for own in evaluated if not isinstance(own, ZkpError) and own.lowered
+    }
+    for lowering in lowerings:
+        assert isinstance(lowering, TracedLowering)
+        for plan, inputs in lowering.joined.items():
+            relation = lowering.relations.get(plan)
+            if relation is None:
+                continue
+            rows = relation.rows
+            try:
+                sides = []
+                for source, numbers in inputs:
+                    places = np.where(rows.values(numbers.present), rows.values(numbers.number), -1)[
+                        rows.mask
+                    ]
+                    sides.append(tracer.step(lowering, source).rows.take(places).spread(len(places)).sets)
+            except (StatementError, RecursionError, KeyError):
+                continue
+            yield sides
