@@ -52,8 +52,9 @@ def _open(file: Value, mode: str = "r", *args: Value, **options: Value) -> Value
         return _real_open(file, mode, *args, **options)
     current().disk.changed_files.add(Path(os.path.abspath(file)))
     sink = _real_open(os.devnull, mode.replace("x", "w"), *args, **options)
-    binary = getattr(sink, "buffer", sink)
-    getattr(binary, "raw", binary).name = os.fspath(file)  # A table that is written to it gets this name.
+    binary: Value = getattr(sink, "buffer", sink)
+    raw: Value = getattr(binary, "raw", binary)
+    raw.name = os.fspath(file)  # A table that is written to it gets this name.
     return sink
 
 

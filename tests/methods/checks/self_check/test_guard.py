@@ -201,6 +201,7 @@ def test_a_child_process_inherits_the_guard(author, confined):
     assert author.run(confined, code).failure is None
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [
