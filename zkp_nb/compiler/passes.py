@@ -157,6 +157,7 @@ class _Passes:
             self._prepare(preparation)
         if preparation and self._first.session.cutter:
             preparation.last_changes = self._first.session.cutter.last_changes
+            preparation.tables_behind = self._first.session.cutter.aggregates.by_cell
         self._restrictions = self._first.session.restrictions.applied
         self._guard_against_empty_columns()
         self._with_rare_categories: set[Path] = set()

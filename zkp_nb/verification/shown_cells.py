@@ -13,6 +13,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.handovers import Gap
 from zkp_nb.formats.methods.left_out import NarrowedMethod
 from zkp_nb.formats.methods.notebook import (
+    KeptOutput,
     Kind,
     NotebookCell,
     ShownResult,
@@ -51,6 +52,7 @@ class Passage:
         reason: the author's words for why it is unconfirmed.
         left_out: why it is withheld, if its custodian decided that.
         prepared: the prepared sources that its figures rest on.
+        kept: set if it is an output that the author publishes as their own words.
     """
 
     names: list[str]
@@ -62,6 +64,7 @@ class Passage:
     reason: str = ""
     left_out: Gap | None = None
     prepared: Sequence[PreparedSource] = ()
+    kept: KeptOutput | None = None
 
     @property
     def is_left_out(self) -> bool:
@@ -157,7 +160,9 @@ def _wholly_shown(result: ShownResult, tables: Mapping[str, PublishedTable]) -> 
 def _fill_cells(method: Method, published: Published) -> Iterator[ShownCell]:
     room = _MAX_SIZE
     prepared = prepared_results(method)
+    number = 0
     for cell in method.notebook.cells if method.notebook else ():
+        number += cell.kind == "code"
         showings = []
         try:
             _check_room(room if cell.results else 0)
@@ -172,7 +177,12 @@ def _fill_cells(method: Method, published: Published) -> Iterator[ShownCell]:
                 cell, (), f"{error.what} The values of this cell are at the end, as plain tables."
             )
         else:
-            yield ShownCell(cell, _passages_of(showings, prepared))
+            passages = _passages_of(showings, prepared)
+            if cell.kept:
+                passages.append(
+                    Passage([f"cell_{number}_kept"], "text", "constant", [cell.kept.text], kept=cell.kept)
+                )
+            yield ShownCell(cell, passages)
 
 
 def _check_room(room: int) -> None:

@@ -64,6 +64,8 @@ def mark_of(passage: Passage, verdict: str) -> str:
     """The mark of an output. `verdict` is the mark for those that have proven figures."""
     if passage.left_out:
         return "– Left out"
+    if passage.kept:
+        return "Author's output, not checked"
     if passage.prepared and verdict != UNCONFIRMED:
         return f"{PREPARED}, draft" if verdict == DRAFT else PREPARED
     return _MARKS.get(passage.status, verdict)
@@ -73,6 +75,9 @@ def remark_of(passage: Passage) -> str:
     """Our sentence after the mark, if one is needed."""
     if passage.left_out:
         return GAP_SENTENCES[passage.left_out]
+    if passage.kept:
+        pictures = len(passage.kept.pictures)
+        return "No proof covers it." + (f" It has {count_of(pictures, 'picture')}." if pictures else "")
     count = len(passage.names)
     if passage.status == "withheld" and count > 1:
         return f"{count} results would show rows of the data, or the agreement leaves them out."

@@ -1,13 +1,14 @@
 """Draws the Markdown and the code of a method, whose author may be a stranger.
 
 markdown-it-py turns Markdown into HTML, which is then rebuilt from a few tags. Of the author's attributes, only a web
-address and the first number of a list survive. So the text has no colour, picture or script, and cannot imitate a mark.
+address and the first number of a list survive. So the text has no colour or script, and cannot imitate a mark.
+A picture could, so each stands in a frame that says whose it is.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from html.parser import HTMLParser
 from typing import Final, NamedTuple
 
@@ -15,6 +16,7 @@ from markdown_it import MarkdownIt
 from mdit_py_plugins.amsmath import amsmath_plugin
 from mdit_py_plugins.dollarmath import dollarmath_plugin
 
+from zkp_nb.formats.methods.pictures import PICTURE_SCHEME, Picture
 from zkp_nb.verification.shown_text import safe_line, safe_text
 from zkp_nb.views.markup import Content, Element, element, folded
 
@@ -43,7 +45,32 @@ _BARE_ADDRESS: Final = re.compile(r"(https?://[^\s<>\"()]{1,2000}(?<![.,;:!?']))
 _ZERO_WIDTH: Final = re.compile("[\xad\u200b-\u200d\u2060\ufeff]")
 
 
-def markdown_view(source: str, *, as_source: bool = False) -> Element:
+class PictureViews:
+    """Draws the pictures of one notebook. Each is drawn once, since a short text could repeat a large one."""
+
+    def __init__(self, pictures: Sequence[Picture] = ()) -> None:
+        self._waiting = {f"{PICTURE_SCHEME}{number}": picture for number, picture in enumerate(pictures)}
+
+    def take(self, address: str, description: str) -> Element:
+        """Returns the picture with an address such as `picture:0`, or a note that there is none."""
+        picture = self._waiting.pop(address, None)
+        if picture is None:
+            return element("small", f"[Picture left out{': ' if description else ''}{description}]")
+        bitmap = picture.bitmap
+        image = element(
+            "img",
+            src=f"data:{bitmap.media_type};base64,{picture.data}",
+            alt=description or "A picture by the author",
+            width=str(bitmap.width),
+            height=str(bitmap.height),
+            class_="zkp-own-picture",
+        )
+        return element(
+            "span", element("small", "Author's picture, not checked"), image, class_="zkp-picture-frame"
+        )
+
+
+def markdown_view(source: str, *, as_source: bool = False, pictures: PictureViews | None = None) -> Element:
     """Returns a Markdown cell. Unknown HTML in it is shown as text, and with `as_source` all of it is."""
     if as_source:
         return _author_block(element("pre", safe_text(source)))
@@ -57,7 +84,7 @@ def markdown_view(source: str, *, as_source: bool = False) -> Element:
     parser.use(amsmath_plugin)
     try:
         html = _COMMENT.sub("", parser.render(source))
-        return _author_block(_Rebuilder().rebuild(_OTHER_MARKUP.sub("&lt;", html)))
+        return _author_block(_Rebuilder(pictures or PictureViews()).rebuild(_OTHER_MARKUP.sub("&lt;", html)))
     except (RecursionError, ValueError):  # Python refuses a character reference with thousands of digits.
         return markdown_view(source, as_source=True)
 
@@ -86,8 +113,9 @@ class _OpenTag(NamedTuple):
 class _Rebuilder(HTMLParser):
     """Turns HTML into our own elements."""
 
-    def __init__(self) -> None:
+    def __init__(self, pictures: PictureViews) -> None:
         super().__init__()
+        self._pictures = pictures
         self._open = [_OpenTag("", {}, [])]
 
     def rebuild(self, html: str) -> Content:
@@ -129,10 +157,10 @@ class _Rebuilder(HTMLParser):
 
     def _close_innermost(self) -> None:
         tag = self._open.pop()
-        self._open[-1].children.append(_tag_view(tag))
+        self._open[-1].children.append(_tag_view(tag, self._pictures))
 
 
-def _tag_view(tag: _OpenTag) -> Content:
+def _tag_view(tag: _OpenTag, pictures: PictureViews) -> Content:
     if tag.is_formula:
         # Imported on first use: it reads a large table of symbols.
         from zkp_nb.views.formulas import formula_view
@@ -143,8 +171,7 @@ def _tag_view(tag: _OpenTag) -> Content:
         case "a":
             return _link_view(tag.attributes.get("href", ""), tag.children)
         case "img":
-            description = safe_line(tag.attributes.get("alt", ""))
-            return element("small", f"[Picture left out{': ' if description else ''}{description}]")
+            return pictures.take(tag.attributes.get("src", ""), safe_line(tag.attributes.get("alt", "")))
         case "ol" if re.fullmatch("[0-9]{1,9}", tag.attributes.get("start", "")):
             return element("ol", tag.children, start=tag.attributes["start"])
         case "div" | "center":

@@ -35,6 +35,8 @@ _STYLES: Final = {
     ".zkp-quiet": "margin: 0px 0px 4px 0px; font-size: 13px",
     ".zkp-author": "overflow-x: auto; overflow-y: hidden",
     ".zkp-printed": "opacity: 0.75",
+    ".zkp-picture-frame": "display: block; padding: 6px; border: 1px dashed #888888",
+    ".zkp-own-picture": "display: block; max-width: 100%; height: auto",
     ".zkp-scroll": "overflow-x: auto",
     "pre": "margin: 4px 0px; font-family: monospace; white-space: pre-wrap",
     "table": "margin: 4px 0px; table-layout: auto",
@@ -68,7 +70,7 @@ def _for_jupyter(node: Element, is_green: bool = False) -> Element:
     style = "; ".join(_STYLES[selector] for selector in selectors if selector in _STYLES)
     if ".zkp-figure" in selectors:
         style = f"color: #111; font-weight: 700; background-color: {'#b4ecc2' if is_green else '#c4e0f9'}"
-    elif node.tag == "img":
+    elif node.tag == "img" and ".zkp-own-picture" not in selectors:
         style = f"max-width: 100%; height: {node.attributes['height']}px; margin: 0px"
     children = (child if isinstance(child, str) else _for_jupyter(child, is_green) for child in node.children)
     return Element(node.tag, node.attributes | ({"style": style} if style else {}), tuple(children))

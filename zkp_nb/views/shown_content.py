@@ -90,7 +90,12 @@ def _joined(passages: Iterable[Passage]) -> list[Passage]:
             first = joined.pop()
             names = [*dict.fromkeys(first.names + passage.names)]
             outputs = [*dict.fromkeys(first.outputs + passage.outputs)]
-            joined.append(replace(first, names=names, outputs=outputs, blocks=first.blocks + passage.blocks))
+            # The chart is prepared if any of its layers is.
+            prepared = {source.name: source for source in (*first.prepared, *passage.prepared)}
+            blocks = first.blocks + passage.blocks
+            joined.append(
+                replace(first, names=names, outputs=outputs, blocks=blocks, prepared=[*prepared.values()])
+            )
         elif joined and passage.is_left_out and _gap_of(passage) == _gap_of(joined[-1]):
             first = joined.pop()
             reason = first.reason if passage.reason in first.reason else f"{first.reason} {passage.reason}"

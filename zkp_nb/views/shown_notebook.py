@@ -14,6 +14,7 @@ from zkp_nb.formats.methods.explanation.conventions import convention_sentences
 from zkp_nb.formats.methods.explanation.outline import explain_outputs
 from zkp_nb.formats.methods.explanation.sentences import Sentence
 from zkp_nb.formats.methods.explanation.shown_results import result_line
+from zkp_nb.formats.methods.pictures import PICTURE_SCHEME
 from zkp_nb.verification.prepared import PreparedSource, prepared_results
 from zkp_nb.verification.shown_cells import Passage, ShownCell, ShownNotebook
 from zkp_nb.verification.shown_text import (
@@ -25,7 +26,7 @@ from zkp_nb.verification.shown_text import (
     safe_line,
     tally_sentence,
 )
-from zkp_nb.views.author_text import NO_MATH, code_view, markdown_view
+from zkp_nb.views.author_text import NO_MATH, PictureViews, code_view, markdown_view
 from zkp_nb.views.markup import Content, Element, element, folded
 from zkp_nb.views.method import sentence_view
 from zkp_nb.views.shown_content import ContentView
@@ -51,6 +52,7 @@ class NotebookView:
         results = method.notebook.results() if method.notebook else ()
         self._sentences = {result.name: result for result in results if result.values}
         self._content = ContentView()
+        self._pictures = PictureViews(method.notebook.pictures if method.notebook else ())
         self._markdown_size = 0
         self._defined: set[str] = set()
 
@@ -90,7 +92,7 @@ class NotebookView:
     def markdown(self, source: str) -> Element:
         """Returns a Markdown cell."""
         self._markdown_size += len(source)
-        return markdown_view(source, as_source=self._markdown_size > _MAX_MARKDOWN)
+        return markdown_view(source, as_source=self._markdown_size > _MAX_MARKDOWN, pictures=self._pictures)
 
     def cell_outputs(self, passages: Iterable[Passage]) -> list[tuple[Passage, Element]]:
         """Returns the outputs of a cell with their views. Some of its passages may share one."""
@@ -105,6 +107,12 @@ class NotebookView:
         elif status == "confirmed" and self._is_own_data:
             status = "vouched"
         content = [*self._content.draw(passage)]
+        if passage.kept:
+            pictures = [
+                self._pictures.take(f"{PICTURE_SCHEME}{number}", "") for number in passage.kept.pictures
+            ]
+            label = element("p", element("small", mark), class_="zkp-quiet") if content else None
+            return element("div", label, content, pictures, class_=f"zkp-author zkp-kept {NO_MATH}")
         if status == "constant" and not passage.file:
             return element("div", content, class_=f"zkp-author zkp-printed {NO_MATH}", title=mark)
         definition = [*map(self._placement, passage.names), *map(self._definition, passage.outputs)]

@@ -19,6 +19,7 @@ from zkp_nb.compiler.conventions.cut_points import CutPoint, RowsRequest, assign
 from zkp_nb.compiler.conventions.saved_rows import Cells, SavedRows
 from zkp_nb.compiler.objects.constant_tables import is_constant_table
 from zkp_nb.compiler.objects.values import ABSENT, Choice, Foreign, Value
+from zkp_nb.compiler.prepared.aggregates import Aggregates
 from zkp_nb.compiler.prepared.origins import MISSING, Names, Origins, names_in
 from zkp_nb.compiler.prepared.plain_values import LastChange, Preparation
 from zkp_nb.compiler.prepared.tables import Anchor, columns_to_store, stand_in_for
@@ -81,6 +82,7 @@ class Cutter:
         self.is_survey = is_survey
         self.needs_survey = False
         self.last_changes: dict[str, LastChange] = {}
+        self.aggregates = Aggregates()
         self._saved = preparation.values.saved if preparation.values and not is_survey else {}
         self._points: dict[CutPoint, int] = {}
         self._named: dict[int, tuple[str, ...]] = {}
@@ -144,6 +146,8 @@ class Cutter:
             own = self._origins.of([name])
             paths = frozenset(current().files.path_of(source) for source in own - {MISSING})
             self.last_changes[name] = LastChange(line, paths, MISSING in own)
+        if not self.is_survey:
+            self.aggregates.note_statement(statement.location.cell, statement.names, variables)
 
     def note_not_run(self, variables: Sequence[str]) -> None:
         """Notes a part of the running statement that a plain run skips, and that may change these variables."""

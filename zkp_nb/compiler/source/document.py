@@ -32,6 +32,7 @@ class DisplayData(BaseModel):
     html: _Text = Field("", alias="text/html")
     markdown: _Text = Field("", alias="text/markdown")
     png: _Text = Field("", alias="image/png")
+    jpeg: _Text = Field("", alias="image/jpeg")
     plotly: PlotlyFigure = Field(PlotlyFigure(), alias="application/vnd.plotly.v1+json")
 
 
@@ -50,6 +51,7 @@ class Cell(BaseModel):
     source: _Text = ""
     metadata: dict[str, object] = {}
     execution_count: int | None = None
+    attachments: object = Field(None, exclude=True)
     saved: list[object] = Field([], alias="outputs", exclude=True)
 
     @cached_property

@@ -76,12 +76,14 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5]:
     sources = fields.get("sources")
     if isinstance(sources, Mapping) and any(source.prepared for source in sources.values()):
         return 5
+    notebook = fields.get("notebook")
+    if isinstance(notebook, Notebook) and notebook._has_unproven_content:
+        return 5
     if isinstance(rule := fields.get("rule"), OutputRule) and rule.blank:
         return 4
     public_files = fields.get("public_files")
     if isinstance(public_files, Sequence) and len(public_files) > MAX_PUBLIC_FILES_IN_VERSION_3:
         return 4
-    notebook = fields.get("notebook")
     if any(map(fields.get, _VERSION_4_FIELDS)) or (isinstance(notebook, Notebook) and notebook.has_charts):
         return 4
     if isinstance(notebook, Notebook) and any(result.needs_review for result in notebook.results()):
@@ -277,7 +279,7 @@ class Method(Document):
         self._check_paths()
         self._check_templates()
         self._check_sources()
-        self._check_prepared_sources()
+        self._check_authors_additions()
         self._check_endorsements()
         return self
 
@@ -365,11 +367,13 @@ class Method(Document):
         for key in (key for source in self.sources.values() for key in source.signed_by):
             VerifierKey.parse(key, "signer")
 
-    def _check_prepared_sources(self) -> None:
+    def _check_authors_additions(self) -> None:
         steps = [source.prepared for source in self.sources.values() if source.prepared]
         # With a custodian, the analyst supplies no data. Only a notebook has a place for the mark.
         if steps and not (self.author_vouches and self.notebook):
             raise MethodError("Only an author's own notebook can have prepared data.")
+        if self.notebook and self.notebook._has_unproven_content and not self.author_vouches:
+            raise MethodError("Only an author's own notebook can have pictures and unproven outputs.")
         if any(name not in self.sources for step in steps for name in step.inputs):
             raise MethodError("A prepared source of the method names an input that is no source.")
 

@@ -14,6 +14,7 @@ from pydantic import Field, model_validator
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.formats.methods.charts import Chart
+from zkp_nb.formats.methods.pictures import MAX_PICTURES, MAX_TOTAL_BYTES, Picture
 
 MAX_CELLS: Final = 2_000
 MAX_RESULTS: Final = 2_000
@@ -131,22 +132,40 @@ class ShownResult(Frozen):
         return tuple(tables if self.values is None else [self.values, *tables])
 
 
+class KeptOutput(Frozen):
+    """What a cell showed, published as the author's own words. No proof covers it.
+
+    Attributes:
+        pictures: their numbers in `Notebook.pictures`.
+    """
+
+    text: _Text = ""
+    pictures: Annotated[tuple[Annotated[int, Field(ge=0)], ...], Field(max_length=MAX_PICTURES)] = ()
+
+
 class NotebookCell(Frozen):
     """A cell. A script that is no notebook is one code cell.
 
     Attributes:
         source: the Markdown, or the code if the method was made with it.
+        kept: follows the results. From version 5 of methods on.
     """
 
     kind: Literal["markdown", "code"]
     source: _Text = ""
     results: tuple[ShownResult, ...] = ()
+    kept: KeptOutput | None = None
 
 
 class Notebook(Frozen):
-    """The cells of an analysis, in their order."""
+    """The cells of an analysis, in their order.
+
+    Attributes:
+        pictures: those of its Markdown and its kept outputs. From version 5 of methods on.
+    """
 
     cells: Annotated[tuple[NotebookCell, ...], Field(min_length=1, max_length=MAX_CELLS)]
+    pictures: Annotated[tuple[Picture, ...], Field(max_length=MAX_PICTURES)] = ()
 
     @model_validator(mode="after")
     def _check(self) -> Self:
@@ -155,8 +174,13 @@ class Notebook(Frozen):
             raise MethodError(f"A method shows at most {MAX_RESULTS:,} results.", todo="Split the analysis.")
         if len({*names}) < len(names):
             raise MethodError("Two shown results have the same name.")
-        if any(cell.results for cell in self.cells if cell.kind == "markdown"):
+        if any(cell.results or cell.kept for cell in self.cells if cell.kind == "markdown"):
             raise MethodError("A Markdown cell has no results.")
+        kept = [number for cell in self.cells if cell.kept for number in cell.kept.pictures]
+        if len(set(kept)) < len(kept) or max(kept, default=-1) >= len(self.pictures):
+            raise MethodError("A kept output repeats a picture, or names one that the notebook lacks.")
+        if sum(len(picture.bitmap.content) for picture in self.pictures) > MAX_TOTAL_BYTES:
+            raise MethodError(f"The pictures of a method take at most {MAX_TOTAL_BYTES >> 20} MiB together.")
         return self
 
     @property
@@ -164,6 +188,10 @@ class Notebook(Frozen):
         """Whether it says how a table is drawn."""
         parts = (part for result in self.results() for part in result.parts)
         return any(isinstance(part, TablePart) and part.chart for part in parts)
+
+    @property
+    def _has_unproven_content(self) -> bool:
+        return bool(self.pictures) or any(cell.kept for cell in self.cells)
 
     def results(self) -> Iterator[ShownResult]:
         """Yields the results of all cells."""

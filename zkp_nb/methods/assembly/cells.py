@@ -12,8 +12,11 @@ from zkp_nb.compiler.source.script import Script, read_source
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.notebook import MAX_CELLS, MAX_TEXT, Notebook, NotebookCell
 
-_INVISIBLE: Final = re.compile(r"(?s)<!--.*?(-->|\Z)|data:[\w/+.-]{1,80};base64,[\w+/=]+")
-"""Comments, which Jupyter does not show, and embedded images, which the confirmed notebook does not."""
+COMMENT: Final = re.compile(r"(?s)<!--.*?(-->|\Z)")
+REMOVED_INPUT_TAGS: Final = frozenset({"remove-cell", "remove-input"})
+
+_INVISIBLE: Final = re.compile(COMMENT.pattern + r"|data:[\w/+.-]{1,80};base64,[\w+/=]+")
+"""Comments, which Jupyter does not show, and embedded images that are not among the notebook's pictures."""
 
 
 def notebook_of(script: Script, results: Sequence[CompiledResult]) -> Notebook:
@@ -51,7 +54,7 @@ def _cell_sources(script: Script) -> list[tuple[str, str]]:
         return [("code", read_source(path, script.folder).code)]
     sources = []
     for cell in read_document(path).cells:
-        text = "" if cell.tags & {"remove-cell", "remove-input"} else cell.source
+        text = "" if cell.tags & REMOVED_INPUT_TAGS else cell.source
         if cell.cell_type == "code":
             sources.append(("code", text))
         elif cell.cell_type == "markdown" and text:

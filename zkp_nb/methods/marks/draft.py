@@ -22,6 +22,7 @@ from zkp_nb.methods.making.shown import ShownMaker
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.outcomes import Outcome
+from zkp_nb.methods.marks.own_content import OwnContent, is_kept
 from zkp_nb.methods.marks.prepared import prepared_files
 
 LEFT_OUT_AS: Final[dict[State, tuple[Status, str]]] = {
@@ -95,6 +96,21 @@ class Draft:
         templates = (output.template for output in self.compilation.outputs if output.path in own.outputs)
         read = {source for template in templates if template for source in template.sources}
         return [name for name in self.prepared if name in read]
+
+    def kept_outputs(self) -> OwnContent:
+        """The outputs that the author keeps as their own words, given the results that have proofs so far."""
+        content = OwnContent()
+        for number, cell in self.document.code_cells.items():
+            if is_kept(cell) and self.script.shown.is_own_data and number not in self.removed_cells:
+                own = [
+                    compiled
+                    for compiled in self.selection.all_results
+                    if compiled.site.statement.cell == number
+                ]
+                content.keep_output(
+                    number, cell, {compiled.result.kind for compiled in own if compiled.outputs}
+                )
+        return content
 
     def wanted_values(self) -> dict[str, CutPoint]:
         """The variables that only the author's kernel can supply, each with the point of its last change."""

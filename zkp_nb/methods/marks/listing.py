@@ -16,8 +16,10 @@ from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import Draft
 from zkp_nb.methods.marks.mark import Mark
+from zkp_nb.methods.marks.own_content import KEEP_COMMENT
 
 _ROWS: Final = "It shows rows of the data, which stay private."
+_KEPT_ROWS: Final = "Warning: it may show rows of the data, or single people."
 _OTHER_OUTPUT: Final = (
     "This cell's output is not published, because it comes from a widget, a magic or a library that the compiler "
     "does not know. To publish its figures, compute them from constants and the data, and show them with `print`."
@@ -41,12 +43,40 @@ def list_marks(draft: Draft) -> list[Mark]:
             marks.append(_with_problem(Mark("", cell or 1, line, "value", "unconfirmed"), problem))
     marks += _mark_other_pictures(draft, {mark.cell for mark in marks if mark.state != "constant"})
     marks += _mark_other_outputs(draft, {mark.cell for mark in marks})
+    marks = _with_kept_outputs(draft, marks)
     # Fixed text is mostly a heading for the figures of its cell, and then needs no mark.
     others = [mark for mark in marks if mark.state != "constant"]
     marked_cells = {mark.cell for mark in others}
     constants = {mark.cell: mark for mark in reversed(marks) if mark.cell not in marked_cells}
     ordered = sorted([*others, *constants.values()], key=lambda mark: (mark.cell, mark.line))
     return [_on_typed_lines(mark, draft.analysis) for mark in ordered]
+
+
+def _with_kept_outputs(draft: Draft, marks: Sequence[Mark]) -> list[Mark]:
+    """Replaces the marks of the gaps that the author fills with a cell's own output, and offers ways to fill others."""
+    content = draft.kept_outputs()
+    changed = []
+    for mark in marks:
+        is_gap = mark.state in ("unconfirmed", "withheld", "different") and mark.kind != "file"
+        if is_gap and mark.cell in content.kept:
+            mark = mark._replace(
+                state="kept", detail=_KEPT_ROWS if mark.state == "withheld" else "", cause=None
+            )
+        elif is_gap and mark.cell in content.refusals:
+            mark = mark._replace(detail=f"{mark.detail} {content.refusals[mark.cell]}")
+        elif is_gap and mark.state == "unconfirmed" and draft.preparation:
+            mark = mark._replace(
+                detail=f"{mark.detail} {_offer(draft.preparation.tables_behind.get(mark.cell, ()))}"
+            )
+        changed.append(mark)
+    return changed
+
+
+def _offer(tables: Sequence[str]) -> str:
+    keep = f"To publish the output as your own words, add the line `{KEEP_COMMENT}`."
+    if not tables:
+        return keep
+    return f"The table behind it can be proven: add `display({tables[0]})` to this cell. {keep}"
 
 
 def _on_typed_lines(mark: Mark, analysis: Analysis) -> Mark:

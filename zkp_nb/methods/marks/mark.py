@@ -9,7 +9,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 from zkp_nb.formats.methods.notebook import Kind
 
 State: TypeAlias = Literal[
-    "confirmable", "prepared", "pending", "withheld", "unconfirmed", "different", "constant"
+    "confirmable", "prepared", "pending", "withheld", "unconfirmed", "different", "kept", "constant"
 ]
 
 _WORDS: Final[dict[State, tuple[str, str]]] = {
@@ -19,6 +19,7 @@ _WORDS: Final[dict[State, tuple[str, str]]] = {
     "withheld": ("–", "withheld"),
     "unconfirmed": ("✗", "cannot be confirmed"),
     "different": ("≠", "different"),
+    "kept": ("¶", "kept as your own words"),
     "constant": ("¶", "fixed text"),
 }
 
@@ -50,7 +51,7 @@ class Mark(NamedTuple):
     @property
     def is_published(self) -> bool:
         """Whether a reader gets the result."""
-        return self.state in ("confirmable", "prepared", "constant")
+        return self.state in ("confirmable", "prepared", "kept", "constant")
 
     @property
     def explanation(self) -> str:

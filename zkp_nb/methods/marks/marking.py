@@ -30,6 +30,7 @@ from zkp_nb.methods.marks.checks import (
 from zkp_nb.methods.marks.draft import Draft
 from zkp_nb.methods.marks.listing import list_marks
 from zkp_nb.methods.marks.mark import Mark, tally
+from zkp_nb.methods.marks.own_content import OwnContent
 from zkp_nb.methods.marks.prepared import committed_values, start_preparation, with_prepared_steps
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
@@ -54,6 +55,7 @@ class MarkedNotebook:
         person: who counts as a person in it, from the caller and from the notebook.
         evaluation: of the method. Its witnesses give the size of the setup.
         prepared_folder: holds the files of the prepared sources for as long as this record lives.
+        own_content: what the method publishes without a proof, beside the text.
     """
 
     marks: Sequence[Mark]
@@ -65,6 +67,7 @@ class MarkedNotebook:
     person: Sequence[str] = ()
     evaluation: Evaluation | None = field(default=None, repr=False)
     prepared_folder: LastingFolder | None = field(default=None, repr=False)
+    own_content: OwnContent = field(default_factory=OwnContent, repr=False)
 
     def lines(self) -> Iterator[str]:
         """Yields the marks and their tally as text."""
@@ -168,7 +171,8 @@ def mark_notebook(
             )
         if review is None:
             return MarkedNotebook(list_marks(draft))
-        method = _final_method(draft, public_files)
+        own_content = draft.kept_outputs()
+        method = _final_method(draft, own_content, public_files)
     compilation = draft.compilation
     evaluation = draft.evaluation().for_method(method)
     return MarkedNotebook(
@@ -181,6 +185,7 @@ def mark_notebook(
         person,
         evaluation,
         prepared_folder,
+        own_content,
     )
 
 
@@ -189,13 +194,18 @@ def _report_stage(progress: Progress | None, stage: str) -> None:
         progress(stage, 0, 0)
 
 
-def _final_method(draft: Draft, public_files: tuple[PublicFile, ...]) -> Method:
+def _final_method(draft: Draft, own_content: OwnContent, public_files: tuple[PublicFile, ...]) -> Method:
     """The method's code is what the author typed, without the paths of committed frames."""
     script = draft.script
     method = with_prepared_steps(draft.evaluation().method, script, draft.compilation, draft.analysis)
-    draft.document.write(Path(script.path))
-    fields = {name: getattr(method, name) for name in Method.model_fields}
-    method = Method.model_validate(fields | {"notebook": notebook_of(script, draft.selection.results)})
+    document = draft.document
+    if script.shown.is_own_data:
+        document = own_content.with_numbered_pictures(document, script.folder)
+    document.write(Path(script.path))
+    notebook = own_content.added_to(notebook_of(script, draft.selection.results))
+    method = method._with_fields(
+        notebook=notebook, author_vouches=method.author_vouches or notebook._has_unproven_content
+    )
     if not public_files:
         return method
     require_public_files_read(replace(script, path=Path(script.path).name), draft.compilation)

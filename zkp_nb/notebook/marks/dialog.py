@@ -118,6 +118,7 @@ def _review_card(publication: Publication) -> Element:
         left_out and folded("Results that are left out", left_out),
         quiet(
             [
+                *publication.marked.own_content.dropped,
                 *dict.fromkeys(publication.review.assumptions),
                 "Readers are told that you vouch for the data. For an independent custodian, write a proposal.",
                 publication.setup_offer,

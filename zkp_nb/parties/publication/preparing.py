@@ -60,7 +60,7 @@ class Publication:
     @property
     def disclosed(self) -> list[str]:
         """What becomes public."""
-        return [*disclosed_sentences(self.method, self.marked.tables)]
+        return [*disclosed_sentences(self.method, self.marked.tables), *self.marked.own_content.published]
 
     @cached_property
     def warnings(self) -> list[str]:
@@ -68,6 +68,10 @@ class Publication:
         sentences = [finding.summary() for findings in self.file_findings.values() for finding in findings]
         sentences += map(str, self.review.findings)
         sentences += naming_warnings(self.method, self.marked.tables, self.marked.person)
+        kept_rows = (mark.cell for mark in self.marked.marks if mark.state == "kept" and mark.detail)
+        sentences += (
+            f"The kept output of cell {cell} may show rows of the data." for cell in dict.fromkeys(kept_rows)
+        )
         if self.server:
             sentences.append(
                 f"It is filed at {self.server}. You can withdraw its figures, but its text and steps stay there."
@@ -95,6 +99,7 @@ class Publication:
         """Yields the review as text, with the warnings last."""
         marks = self.marked.marks
         yield from (str(mark) for mark in marks if mark.state not in ("confirmable", "constant"))
+        yield from self.marked.own_content.dropped
         yield f"Results: {tally(marks)}."
         yield "This becomes public:"
         yield from (f"  - {sentence}" for sentence in self.disclosed)

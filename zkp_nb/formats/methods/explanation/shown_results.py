@@ -47,6 +47,9 @@ def notebook_sections(notebook: Notebook, *, with_sources: bool) -> Iterator[tup
 def _source_lines(notebook: Notebook, with_sources: bool) -> Iterator[str]:
     cells = [cell for cell in notebook.cells if cell.source]
     kinds = {cell.kind for cell in cells}
+    if notebook._has_unproven_content:
+        kept = sum(cell.kept is not None for cell in notebook.cells)
+        yield f"Pictures: {len(notebook.pictures)}. Cells whose output is kept without a proof: {kept}"
     if with_sources:
         yield from (f"{cell.kind.title()}: {_quote(cell.source)}" for cell in cells)
     elif kinds:
