@@ -21,6 +21,9 @@ CELLS = [
     "import zlib\nstaff['arm'] = staff.pay.map(lambda pay: zlib.adler32(b'secret salt %d' % pay) % 2)",
     "print(staff.pay.sum())\nprint(staff[staff.arm == 1].pay.sum())\nprint('in all')\nprint(len(staff))",
     "staff.groupby('arm').pay.sum().to_csv('arms.csv')",
+    "print(f'The gap is {staff.assign(gap=0.021).gap.mean():.1%}.')",
+    "pd.DataFrame({'rate': [1.5, 2.5]}).rate.sum()",
+    "staff.groupby('sex').agg(pay=('pay', 'sum')).assign(year=2024)",
 ]
 
 
@@ -41,30 +44,39 @@ def checked(published):
 
 
 def test_the_author_is_told_of_the_step(publication):
-    assert "Results: 2 can be confirmed, 2 from prepared data." in list(publication.lines())
+    assert "Results: 5 can be confirmed, 2 from prepared data." in list(publication.lines())
     assert any("is prepared data from cell 2, line 2" in line for line in publication.disclosed)
 
 
 def test_prepared_results_have_their_own_mark_and_count(checked):
     assert checked.status == "confirmed"
-    assert "2 of 4 results rest on data that the author prepared" in checked.summary
+    assert "2 of 7 results rest on data that the author prepared" in checked.summary
     marks = [line.partition(" (")[0] for line in checked.lines() if line.startswith(("Draft", "◐"))]
-    assert marks == ["Draft", "◐ From prepared data, draft", "Draft", "◐ From prepared data, draft"]
+    assert marks == ["Draft", "◐ From prepared data, draft", "Draft", "Draft", "◐ From prepared data, draft"]
+    assert set(checked.prepared) == {"cell_3_2", "arms"}
     assert "(80 rows) is prepared data: the author says that cell 2, line 2" in str(checked)
 
     page = to_html(NotebookView(checked.method, "✓ Confirmed", is_own_data=True).whole(checked._shown))
-    assert page.count("zkp-shown-prepared") == page.count("zkp-shown-vouched") == 2
+    assert page.count("zkp-shown-prepared") == page.count("zkp-shown-typed") == 2
+    assert page.count("zkp-shown-vouched") == 3
     assert "zlib.adler32" in page
 
 
 def test_the_json_keeps_them_apart(checked):
     fields = json.loads(json.dumps(checked.to_json()))
-    assert set(fields["outputs"]) == {"cell_3", "cell_3_4"}
+    assert set(fields["outputs"]) == {"cell_3", "cell_3_4", "cell_5", "cell_6", "cell_7"}
     assert set(fields["prepared"]) == {"cell_3_2", "arms"}
     (step,) = fields["prepared"]["arms"]["steps"].values()
     assert (step["cell"], step["inputs"]) == (2, ["staff"])
-    assert sorted(table.get("prepared", False) for table in fields["published"]) == [False, False, True, True]
+    assert {table["name"] for table in fields["published"] if table.get("prepared")} == {"cell_3_2", "arms"}
     assert fields["outputs"]["cell_3"]["values"] == [[str(staff_table().pay.sum())]]
+
+
+def test_a_typed_figure_does_not_pass_for_one_from_the_data(checked):
+    assert checked.to_json()["typed"] == {"cell_5": ["value"], "cell_6": ["value"], "cell_7": ["year"]}
+    lines = list(checked.lines())
+    assert sum(line.startswith("Typed by the author") for line in lines) == 2
+    assert any(line.startswith("Draft (`cell_7`). Constants that the author typed") for line in lines)
 
 
 def test_no_literal_of_the_step_is_published(published):

@@ -152,6 +152,10 @@ def _dummy_rows(rows: Rows, exprs: Sequence[Expr]) -> list[tuple[Value, ...]] | 
         return None
     try:
         result = rows.result((str(number), expr) for number, expr in enumerate(exprs))
-        return current().files.rows_of(op.Project(input=result.plan, columns=result.columns))
+        plan = op.Project(input=result.plan, columns=result.columns)
+        # Its values would become constants in results that do not read it, and so pass for proven from a file.
+        if current().cutter and any(map(current().files.step_of, op.tables_of(plan))):
+            return None
+        return current().files.rows_of(plan)
     except ZkpError:
         return None

@@ -29,6 +29,7 @@ from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.prepared import PreparedSource, prepared_results, prepared_sources
 from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.shown_values import shown_outputs
+from zkp_nb.verification.typed_figures import typed_figures
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
@@ -52,6 +53,7 @@ class Passage:
         reason: the author's words for why it is unconfirmed.
         left_out: why it is withheld, if its custodian decided that.
         prepared: the prepared sources that its figures rest on.
+        typed: the figures in it that the author typed. `is_typed` says that it has no others.
         kept: set if it is an output that the author publishes as their own words.
     """
 
@@ -64,6 +66,8 @@ class Passage:
     reason: str = ""
     left_out: Gap | None = None
     prepared: Sequence[PreparedSource] = ()
+    typed: Sequence[str] = ()
+    is_typed: bool = False
     kept: KeptOutput | None = None
 
     @property
@@ -133,6 +137,11 @@ def notebook_with(
     notebook = ShownNotebook(cells, others, left_out)
     for passage in notebook.passages():
         passage.prepared = prepared_sources(method, passage.outputs, sources or {})
+        # The reader of an agreement has approved its constants.
+        if method.author_vouches:
+            figures = [typed_figures(method, name) for name in passage.outputs]
+            passage.typed = [column for own in figures for column in own.typed]
+            passage.is_typed = bool(passage.typed) and all(own.typed == own.columns for own in figures)
     return notebook
 
 

@@ -18,7 +18,7 @@ from itertools import groupby, pairwise
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import count_of
+from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
 from zkp_nb.util.text import printable
 from zkp_nb.verification.handovers import GAP_SENTENCES
@@ -39,6 +39,7 @@ PROVEN: Final = "✓ Proven"
 """The analyst's mark. Only a reader's check confirms."""
 
 PREPARED: Final = "◐ From prepared data"
+TYPED: Final = "Typed by the author"
 
 _MARKS: Final = {
     "withheld": "– Withheld",
@@ -48,6 +49,7 @@ _MARKS: Final = {
 _GUILLEMETS: Final = re.compile("[«»‹›≪≫《》⟪⟫⪡⪢❮❯]")
 _COLOURS: Final = re.compile(r"\x1b\[[0-9;]*m")
 _MAX_LINES: Final = 70
+_MAX_NAMES: Final = 8
 
 
 def safe_line(text: str) -> str:
@@ -66,6 +68,8 @@ def mark_of(passage: Passage, verdict: str) -> str:
         return "– Left out"
     if passage.kept:
         return "Author's output, not checked"
+    if passage.is_typed and verdict != UNCONFIRMED:
+        return TYPED
     if passage.prepared and verdict != UNCONFIRMED:
         return f"{PREPARED}, draft" if verdict == DRAFT else PREPARED
     return _MARKS.get(passage.status, verdict)
@@ -78,6 +82,13 @@ def remark_of(passage: Passage) -> str:
     if passage.kept:
         pictures = len(passage.kept.pictures)
         return "No proof covers it." + (f" It has {count_of(pictures, 'picture')}." if pictures else "")
+    if passage.is_typed:
+        return "These figures are constants, and do not depend on the data."
+    if passage.typed:
+        names = listed(
+            first_few([fence(safe_line(name)) for name in dict.fromkeys(passage.typed)], _MAX_NAMES)
+        )
+        return f"Constants that the author typed, and that do not depend on the data: {names}."
     count = len(passage.names)
     if passage.status == "withheld" and count > 1:
         return f"{count} results would show rows of the data, or the agreement leaves them out."

@@ -179,6 +179,8 @@ def _passage_outputs(passages: Sequence[Passage], view: NotebookView) -> list[_J
 
 def _output(passage: Passage, text: str, content: Element) -> _JsonObject:
     about = {"name": passage.names[0], "names": passage.names, "status": passage.status, "kind": passage.kind}
+    if passage.prepared:
+        about["prepared"] = [source.name for source in passage.prepared]
     return {
         "output_type": "display_data",
         "data": {"text/plain": text, "text/html": output_html(content)},

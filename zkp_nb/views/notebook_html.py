@@ -30,6 +30,7 @@ _STYLES: Final = {
     ".zkp-is-vouched": f"{_BADGE}; color: #fff; background-color: #0969da",
     ".zkp-is-draft": f"{_BADGE}; color: #fff; background-color: #0e7490",
     ".zkp-is-prepared": f"{_BADGE}; color: #fff; background-color: #8250df",
+    ".zkp-is-typed": f"{_BADGE}; color: #fff; background-color: #6e7781",
     ".zkp-is-withheld": f"{_BADGE}; color: #fff; background-color: #6e7781",
     ".zkp-is-unconfirmed": f"{_BADGE}; color: #fff; background-color: #9a6700",
     ".zkp-quiet": "margin: 0px 0px 4px 0px; font-size: 13px",

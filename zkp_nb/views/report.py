@@ -185,10 +185,11 @@ def _how_to_check(audit: Audit) -> Content:
 
 def all_published(audit: Audit) -> Content:
     """Returns every published value."""
-    tables = (
-        [element("h3", audit._shown_names[output.id]), all_values(audit._shown_tables[output.id])]
-        for output in published_tables(audit)
-    )
+    tables = []
+    for output in published_tables(audit):
+        name = audit._shown_names[output.id]
+        origin = ", from prepared data" if name in audit.prepared else ""
+        tables.append([element("h3", name, origin), all_values(audit._shown_tables[output.id])])
     return [
         warnings([] if audit.status == "confirmed" else [f"These values are{_CAVEATS[audit.status][1:]}."]),
         tables,

@@ -94,7 +94,15 @@ def _joined(passages: Iterable[Passage]) -> list[Passage]:
             prepared = {source.name: source for source in (*first.prepared, *passage.prepared)}
             blocks = first.blocks + passage.blocks
             joined.append(
-                replace(first, names=names, outputs=outputs, blocks=blocks, prepared=[*prepared.values()])
+                replace(
+                    first,
+                    names=names,
+                    outputs=outputs,
+                    blocks=blocks,
+                    prepared=[*prepared.values()],
+                    typed=[*first.typed, *passage.typed],
+                    is_typed=first.is_typed and passage.is_typed,
+                )
             )
         elif joined and passage.is_left_out and _gap_of(passage) == _gap_of(joined[-1]):
             first = joined.pop()

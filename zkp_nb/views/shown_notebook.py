@@ -19,6 +19,7 @@ from zkp_nb.verification.prepared import PreparedSource, prepared_results
 from zkp_nb.verification.shown_cells import Passage, ShownCell, ShownNotebook
 from zkp_nb.verification.shown_text import (
     DRAFT,
+    TYPED,
     UNCONFIRMED,
     file_of,
     mark_of,
@@ -102,7 +103,9 @@ class NotebookView:
         """Returns one output with its mark and its definition."""
         mark = mark_of(passage, self.verdict)
         status = {UNCONFIRMED: "unconfirmed", DRAFT: "draft"}.get(mark, passage.status)
-        if status == "confirmed" and passage.prepared:
+        if mark == TYPED:
+            status = "typed"
+        elif passage.prepared and status != "unconfirmed":
             status = "prepared"
         elif status == "confirmed" and self._is_own_data:
             status = "vouched"

@@ -136,11 +136,36 @@ def test_a_table_that_unknown_code_only_reads_stays_tied_to_its_file(mark):
 
 def test_labels_that_come_from_the_data_are_not_published(mark):
     marked = mark(
-        "wide = staff.name.str.get_dummies(sep='|').assign(pay=staff.pay).pipe(lambda frame: eval('frame'))",
+        "wide = eval('pd.get_dummies(staff.name).assign(pay=staff.pay).tail(50)')",
         "wide.pay.sum()",
+        "print(list(wide.columns))",
+        "wide.sum()",
+        "print(wide.iloc[:, 0].name)",
     )
-    assert states(marked)[3] in ("prepared", "confirmable")
+    assert [mark.cell for mark in marked.marks if mark.is_published] == [3]
+    assert b"Person" not in marked.method.to_bytes()
     assert not any("Person" in name for bound in marked.tables.values() for name in bound.table.names)
+
+
+def test_a_prepared_value_never_becomes_a_constant_of_a_result_from_the_file(mark):
+    marked = mark(
+        "staff['cut'] = staff.pay.map(checksum) % 3 + 30",
+        "for cut, part in staff.groupby('cut'):\n"
+        "    part.groupby('sex').pay.mean().to_csv(f'{cut}.csv')\n"
+        "    print(staff[staff.age > cut].pay.mean())",
+        "len(staff)",
+    )
+    assert [mark.cell for mark in marked.marks if mark.state == "confirmable"] == [4]
+
+
+def test_a_prepared_lookup_gives_labels_but_no_figures(mark):
+    marked = mark(
+        "ages = eval('pd.DataFrame(dict(age=range(22, 63), band=[f\"b{age}\" for age in range(41)], rate=range(41)))')",
+        "staff.merge(ages, on='age').groupby('band').pay.mean()",
+        "staff.merge(ages, on='age').groupby('band').rate.mean()",
+        person=["none"],
+    )
+    assert states(marked) == {3: "prepared", 4: "withheld"}
 
 
 UNSEEDED = "import numpy as np\nsample = staff.sample(40, random_state=np.random.default_rng())"
@@ -166,6 +191,11 @@ def test_the_kernel_supplies_what_a_second_run_cannot_repeat(mark, tmp_path):
     assert "sample" in asked
     assert states(marked) == {3: "prepared"}
     assert marked.review.results["cell_3"].rows == [(sample.pay.sum(),)]
+
+    written = "sample.groupby('sex').pay.sum().to_csv('sums.csv')\nprint('done')"
+    assert "no output to compare" in detail(
+        mark(seeded, written, edits={2: UNSEEDED}, kernel_values=kernel_values), 3
+    )
 
     other_seed = UNSEEDED.replace("rng()", "rng(8)")
     assert states(mark(other_seed, "sample.pay.sum()", edits={2: UNSEEDED}, kernel_values=kernel_values)) == {
@@ -223,10 +253,21 @@ def test_the_review_knows_the_people_of_prepared_rows(mark, tmp_path, step):
     assert not unattended.review.findings
 
 
-def test_prepared_rows_without_a_trace_of_their_people_get_a_finding(mark, tmp_path):
+@pytest.mark.parametrize(
+    "steps",
+    [
+        "rows = eval('staff[[\"pay\"]].tail(36).reset_index(drop=True)')",
+        'rows = eval(\'staff[["team", "pay"]].sample(frac=1, random_state=0, ignore_index=True)\')',
+        'whole = eval(\'pd.read_csv("staf" "f.csv")\')\n'
+        "rows = eval('whole[[\"pay\"]].tail(36).reset_index(drop=True)')",
+    ],
+    ids=["fewer rows", "shuffled rows", "rows of a prepared table"],
+)
+def test_prepared_rows_without_a_trace_of_their_people_get_a_finding(mark, tmp_path, steps):
     monthly_payroll().to_csv(tmp_path / "staff.csv", index=False)
-    marked = mark("rows = eval('staff[[\"pay\"]].tail(36).reset_index(drop=True)')", "rows.pay.mean()")
+    marked = mark(steps, "rows.pay.mean()", person=["employee_id"])
     assert "does not say whom its rows are about" in detail(marked, 3)
+    assert marked.person == []
 
 
 @pytest.mark.parametrize(

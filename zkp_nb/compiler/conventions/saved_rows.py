@@ -88,9 +88,11 @@ def holds_rows(value: object) -> bool:
     return isinstance(value, pd.DataFrame | pd.Series) or is_of(value, "polars", "DataFrame", "Series")
 
 
-def saved_rows(value: object, earlier: Mapping[str, object]) -> SavedRows | None:
+def saved_rows(
+    value: object, earlier: Mapping[str, object], *, is_any_width: bool = False
+) -> SavedRows | None:
     """The columns of a value, given the variables that its statement started from. None if it is no table."""
-    if not holds_rows(value) or _width_of(value) > MAX_COLUMNS:
+    if not holds_rows(value) or (_width_of(value) > MAX_COLUMNS and not is_any_width):
         return None
     labels, columns = _columns_of(value)
     if not all(map(_is_plain_label, labels)):
@@ -103,7 +105,7 @@ def saved_rows(value: object, earlier: Mapping[str, object]) -> SavedRows | None
     matches = {
         name: _unchanged_columns(labels, columns, other)
         for name, other in earlier.items()
-        if _has_same_rows(value, other)
+        if _has_same_rows(value, other) and not _is_reordered(labels, columns, other)
     }
     if not matches:
         return saved
@@ -182,6 +184,27 @@ def _has_same_rows(value: object, other: object) -> bool:
     if isinstance(value, pd.DataFrame | pd.Series):
         return isinstance(other, pd.DataFrame | pd.Series) and value.index.equals(other.index)
     return isinstance(value, np.ndarray) or is_of(other, "polars", "DataFrame", "Series")
+
+
+def _is_reordered(labels: Sequence[Hashable], columns: Sequence[Cells], other: object) -> bool:
+    """Whether most shared columns hold the other table's values in another order, as after a sort with a new index.
+
+    The privacy review would otherwise give each row the person who stood in its place.
+    """
+    if _width_of(other) > MAX_COLUMNS:
+        return False
+    theirs = dict(zip(*_columns_of(other), strict=True))
+    pairs = [(own, theirs[label]) for label, own in zip(labels, columns, strict=True) if label in theirs]
+    changed = [pair for pair in pairs if not _are_equal(*pair)]
+    if 2 * len(changed) <= len(pairs):
+        return False
+    moved = [own for own, other_column in changed if _hash_total(own) == _hash_total(other_column)]
+    return 2 * len(moved) > len(pairs)
+
+
+def _hash_total(column: Cells) -> int:
+    """Depends on the values, and not on their order."""
+    return int(pd.util.hash_pandas_object(pd.Series(column.to_numpy()).astype(str), index=False).sum())
 
 
 def _unchanged_columns(labels: Sequence[Hashable], columns: Sequence[Cells], other: object) -> dict[int, int]:

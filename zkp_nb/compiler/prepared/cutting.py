@@ -22,7 +22,7 @@ from zkp_nb.compiler.objects.values import ABSENT, Choice, Foreign, Value
 from zkp_nb.compiler.prepared.aggregates import Aggregates
 from zkp_nb.compiler.prepared.origins import MISSING, Names, Origins, names_in
 from zkp_nb.compiler.prepared.plain_values import LastChange, Preparation
-from zkp_nb.compiler.prepared.tables import Anchor, columns_to_store, stand_in_for
+from zkp_nb.compiler.prepared.tables import Anchor, columns_to_store, stand_in_for, with_public_labels
 from zkp_nb.compiler.prepared.unknown_parts import AnyTable, cols_of, labels_of, reach_of
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.source.script import Location, SourceText
@@ -137,7 +137,7 @@ class Cutter:
             name for name in variables if _has_changed(name, statement) and name not in statement.committed
         ]
         origins = self._statement_origins()
-        objects = (name for name in statement.names.changed if _is_mutable(variables.get(name)))
+        objects = [name for name in statement.names.changed if _is_mutable(variables.get(name))]
         self._origins.add([*objects, *changed], origins)
         for name in statement.names.assigned:
             self._origins.by_variable[name] = origins
@@ -147,7 +147,8 @@ class Cutter:
             paths = frozenset(current().files.path_of(source) for source in own - {MISSING})
             self.last_changes[name] = LastChange(line, paths, MISSING in own)
         if not self.is_survey:
-            self.aggregates.note_statement(statement.location.cell, statement.names, variables)
+            names = statement.names._replace(changed=frozenset([*objects, *changed]))
+            self.aggregates.note_statement(statement.location.cell, names, variables)
 
     def note_not_run(self, variables: Sequence[str]) -> None:
         """Notes a part of the running statement that a plain run skips, and that may change these variables."""
@@ -221,10 +222,11 @@ class Cutter:
         session = current()
         anchor = self._anchor(point, value, saved)
         is_outside = not origins and len(saved.labels) <= _MAX_HEADER
+        if not (point.is_committed or is_outside):
+            saved = with_public_labels(saved, _is_known_name, anchor)
         columns = columns_to_store(
             saved,
             anchor,
-            lambda name: point.is_committed or is_outside or _is_known_name(name),
             single_name=self._target_of(point) or "value",
             with_row_labels=not point.is_committed,
         )

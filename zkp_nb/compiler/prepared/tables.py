@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Hashable, Mapping, Sequence
+from dataclasses import replace
 from typing import Final, NamedTuple
 
 import pandas as pd
@@ -29,6 +30,9 @@ from zkp_nb.table.index import name_text
 ROW_LABEL: Final = "row label"
 """The column that holds an unnamed index, such as the row numbers that a split keeps."""
 
+HIDDEN_LABEL: Final = "(hidden label"
+"""The start of each placeholder. A result that shows one differs from the plain run, and so is left out."""
+
 _PLAIN_NAME: Final = re.compile(r"[^\x00-\x1f]{1,60}")
 
 
@@ -43,22 +47,41 @@ class Anchor(NamedTuple):
     kept: Mapping[int, Col]
 
 
+def with_public_labels(
+    saved: SavedRows, is_public: Callable[[str], bool], anchor: Anchor | None
+) -> SavedRows:
+    """The saved value with a placeholder for each label that may be a value of the data, such as someone's name."""
+
+    def public(label: Hashable, place: str) -> Hashable:
+        parts = label if isinstance(label, tuple) else (label,)
+        if all(part is None or part == "" or is_public(name_text(part)) for part in parts):
+            return label
+        hidden = f"{HIDDEN_LABEL} {place})"
+        return (hidden,) * len(parts) if isinstance(label, tuple) else hidden
+
+    is_numbered = list(saved.labels) == list(range(len(saved.labels)))
+    labels = [
+        label if is_numbered or (anchor and position in anchor.kept) else public(label, str(position + 1))
+        for position, label in enumerate(saved.labels)
+    ]
+    levels = saved.levels and [
+        (public(name, f"of level {number}"), cells) for number, (name, cells) in enumerate(saved.levels, 1)
+    ]
+    names = [public(name, f"of heading {number}") for number, name in enumerate(saved.label_names, 1)]
+    return replace(saved, labels=labels, levels=levels, label_names=names)
+
+
 def columns_to_store(
-    saved: SavedRows,
-    anchor: Anchor | None,
-    is_public: Callable[[str], bool],
-    *,
-    single_name: str,
-    with_row_labels: bool,
+    saved: SavedRows, anchor: Anchor | None, *, single_name: str, with_row_labels: bool
 ) -> dict[int, tuple[str, Cells]]:
     """The name and the cells of each column of the source, by position. The levels of an index follow the columns.
 
     Args:
-        is_public: whether a label may be published. One that the code never names may be a value of the data.
-        single_name: for the column of a series or an array, whose own name often comes from its input.
+        single_name: for an unnamed series or array, and for an added one, which often has the name of its input.
     """
     labelled = list(zip(saved.labels, saved.columns, strict=True))
-    if saved.shape in ("series", "array", "polars series"):
+    is_one_column = saved.shape in ("series", "array", "polars series")
+    if is_one_column and (anchor or not saved.labels[0]):
         labelled = [(single_name, saved.columns[0])]
     if anchor is None:
         levels = saved.levels or ()
@@ -73,8 +96,7 @@ def columns_to_store(
         if anchor and _is_one_float(cells):
             continue
         name = "" if label is None else name_text(label)
-        is_usable = _PLAIN_NAME.fullmatch(name) and (name in (ROW_LABEL, single_name) or is_public(name))
-        if not is_usable or any(name == taken for taken, _ in stored.values()):
+        if not _PLAIN_NAME.fullmatch(name) or any(name == taken for taken, _ in stored.values()):
             name = f"column {position + 1}"
         stored[position] = name, cells
     return {position: column for position, column in stored.items() if _can_commit(column[1])}

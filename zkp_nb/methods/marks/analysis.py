@@ -20,7 +20,7 @@ from zkp_nb.compiler.prepared.origins import names_in
 from zkp_nb.compiler.source.document import Cell, Document
 from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.compiler.source.zkp_calls import PACKAGE, ZkpCalls
-from zkp_nb.methods.marks.magics import awaiting_statements, not_run_call, translate_magics
+from zkp_nb.methods.marks.magics import awaiting_statements, folder_after, not_run_call, translate_magics
 from zkp_nb.methods.marks.mark import Mark
 
 _MAGIC: Final = re.compile(r"^([ \t]*(?:[\w, ]+=[ \t]*)?)%zkp(?:_|[ \t]+|$)(\w*)(.*)")
@@ -63,6 +63,7 @@ def extract_analysis(
     if is_own_data:
         for number, typed in lines.items():
             translated = translate_magics(typed, folder)
+            folder = folder_after(typed, folder)
             lines[number] = [line.text for line in translated]
             analysis.line_numbers[number] = [line.number for line in translated]
     for number, offset, magic in _find_magics(lines):

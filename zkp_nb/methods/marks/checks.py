@@ -17,8 +17,9 @@ from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, people_in
 from zkp_nb.methods.making.shown import FAILS_SELF_CHECK
 from zkp_nb.methods.marks.draft import LEFT_OUT_AS, Draft
 from zkp_nb.methods.marks.file_faults import find_file_faults
+from zkp_nb.methods.marks.lineage import lineages_of
 from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_results
-from zkp_nb.methods.marks.prepared import lineages_of, repeat_request, unrepeated_sources
+from zkp_nb.methods.marks.prepared import repeat_request, unrepeated_sources
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
 
@@ -30,7 +31,6 @@ _UNREPEATED: Final = (
     "This step gives other values in each run. Give it a seed, such as `random_state=0`, and run all cells. "
     "Or assign its rows to a variable, and publish from the open notebook, whose kernel has them."
 )
-_UNSEEN: Final = "It rests on a value from the kernel, and its cell shows no output to compare. Run the cell."
 _UNACCEPTED: Final = (
     "A result from prepared data with such a finding needs your answer: publish from the open notebook, "
     "or from a terminal without `--yes`."
@@ -56,6 +56,7 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
     evaluation = draft.evaluation()
     selection = draft.selection
     rows = repeat_request(draft.preparation, draft.compilation)
+    from_kernel = _results_from_kernel(draft)
     outcomes, repeated = compare_results(
         evaluation,
         draft.script,
@@ -65,9 +66,10 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
         worker,
         edited,
         rows,
+        from_kernel,
     )
     draft.unrepeated = unrepeated_sources(draft.preparation, draft.compilation, repeated)
-    outcomes |= _outcomes_without_values(draft)
+    outcomes |= _unrepeated_outcomes(draft)
     faults = find_file_faults(evaluation.method, draft.script.folder, draft.compilation, selection.outputs)
     selection.drop(faults, "Its data file has a fault.")
     # A fault explains a difference, so the mark names the fault.
@@ -110,20 +112,23 @@ def check_privacy(draft: Draft, person: Sequence[str], *, is_attended: bool) -> 
             return review
 
 
-def _outcomes_without_values(draft: Draft) -> dict[str, Outcome]:
-    """The results whose prepared data are not shown to be those of the author's own run."""
+def _results_from_kernel(draft: Draft) -> set[str]:
+    """The results that rest on a variable as the kernel holds it now, which a later cell may have changed."""
     given = draft.preparation.given if draft.preparation else {}
+    sources = {name for name, step in draft.prepared.items() if step.point in given and not step.is_committed}
+    results = draft.selection.all_results if sources else ()
+    return {
+        compiled.result.name for compiled in results if sources.intersection(draft.prepared_behind(compiled))
+    }
+
+
+def _unrepeated_outcomes(draft: Draft) -> dict[str, Outcome]:
     outcomes = {}
-    for compiled in draft.selection.all_results:
-        steps = {name: draft.prepared[name] for name in draft.prepared_behind(compiled) if compiled.outputs}
-        unrepeated = [step for name, step in steps.items() if name in draft.unrepeated]
-        is_from_kernel = any(step.point in given and not step.is_committed for step in steps.values())
-        cell = draft.document.code_cells.get(compiled.site.statement.cell)
-        if unrepeated:
-            _, line, number = unrepeated[0].statement
-            outcomes[compiled.result.name] = Outcome("unconfirmed", _UNREPEATED, (number, line))
-        elif is_from_kernel and not (cell and cell.outputs):
-            outcomes[compiled.result.name] = Outcome("unconfirmed", _UNSEEN)
+    for compiled in draft.selection.all_results if draft.unrepeated else ():
+        unrepeated = [name for name in draft.prepared_behind(compiled) if name in draft.unrepeated]
+        if unrepeated and compiled.outputs:
+            _, line, cell = draft.prepared[unrepeated[0]].statement
+            outcomes[compiled.result.name] = Outcome("unconfirmed", _UNREPEATED, (cell, line))
     return outcomes
 
 
@@ -132,10 +137,10 @@ def _review(draft: Draft, person: Sequence[str]) -> Review:
     method = evaluation.method
     prepared = [name for name in draft.prepared if name in method.sources]
     if not prepared:
-        return Reviewer(
-            evaluation, list(method.outputs), people_in(method, evaluation.tables, person)
-        ).review()
+        people = people_in(method, evaluation.tables, draft.person_in(person, method.sources))
+        return Reviewer(evaluation, list(method.outputs), people).review()
     unread, lineages = lineages_of(draft.compilation, method.sources)
+    person = draft.person_in(person, method.sources, unread)
     people, unknown = people_with_prepared(evaluation, unread, lineages, person)
     review = Reviewer(evaluation, list(method.outputs), people).review()
     findings = list(review.findings)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -10,12 +10,14 @@ from zkp_nb.compiler import compile_script
 from zkp_nb.compiler.compilation import Compilation, CompiledResult
 from zkp_nb.compiler.conventions.cut_points import CutPoint
 from zkp_nb.compiler.prepared.plain_values import Preparation
+from zkp_nb.compiler.prepared.tables import HIDDEN_LABEL
 from zkp_nb.compiler.source.document import Document
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.notebook import Status
 from zkp_nb.methods.assembly.cells import removed_cells
 from zkp_nb.methods.assembly.selection import ShownSelection
 from zkp_nb.methods.checks.report import CheckReport
+from zkp_nb.methods.checks.review.people import EACH_ROW, NO_PEOPLE
 from zkp_nb.methods.checks.review.reviewing import traced_evaluation
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.shown import ShownMaker
@@ -24,6 +26,8 @@ from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.outcomes import Outcome
 from zkp_nb.methods.marks.own_content import OwnContent, is_kept
 from zkp_nb.methods.marks.prepared import prepared_files
+from zkp_nb.table import Table
+from zkp_nb.table.recorded.names import source_name
 
 LEFT_OUT_AS: Final[dict[State, tuple[Status, str]]] = {
     "different": ("unconfirmed", "Its compiled steps did not give what the notebook showed."),
@@ -32,6 +36,8 @@ LEFT_OUT_AS: Final[dict[State, tuple[Status, str]]] = {
     "withheld": ("withheld", ""),
 }
 """The status and the reason in the method. Unlike the detail of a mark, a reason is public."""
+
+_HIDDEN_LABELS: Final = "It shows the column names of prepared data, which may be values of the data."
 
 
 class Draft:
@@ -69,6 +75,10 @@ class Draft:
                 name, "unconfirmed", f"{problem.location}: This step cannot be compiled."
             )
         self.outcomes: dict[str, Outcome] = {}
+        for compiled in self.selection.all_results:
+            # Fixed text is compared with no run, so a placeholder in it would be published.
+            if any(isinstance(part, str) and HIDDEN_LABEL in part for part in compiled.result.parts):
+                self.record({compiled.result.name: Outcome("withheld", _HIDDEN_LABELS)})
         self._maker = ShownMaker(self.script, self.compilation, self.selection, title, {}, signers, None)
         self._evaluation: Evaluation | None = None
         self._evaluated_results: object = None
@@ -96,6 +106,18 @@ class Draft:
         templates = (output.template for output in self.compilation.outputs if output.path in own.outputs)
         read = {source for template in templates if template for source in template.sources}
         return [name for name in self.prepared if name in read]
+
+    def person_in(
+        self, person: Sequence[str], sources: Collection[str], unread: Mapping[str, Table] | None = None
+    ) -> list[str]:
+        """The values of `--person` without those that name a column of only some other table of the notebook."""
+        tables = {name: self.selection.tables[name].table for name in sources} | dict(unread or {})
+        own = {text for name, table in tables.items() for text in _person_texts(name, table.names)}
+        files = {source_name(file.path): file for file in self.compilation._unread} | dict(
+            self.compilation.sources
+        )
+        known = {text for name, file in files.items() for text in _person_texts(name, file.columns)}
+        return [text for text in person if text in own or text not in known]
 
     def kept_outputs(self) -> OwnContent:
         """The outputs that the author keeps as their own words, given the results that have proofs so far."""
@@ -134,6 +156,12 @@ class Draft:
     def drop_differences(self, report: CheckReport, reason: str) -> None:
         """Leaves out the results that fail a check, with this public reason. Raises as `evaluation`."""
         self._maker.without(self.evaluation().method, report, reason)
+
+
+def _person_texts(source: str, columns: Iterable[str]) -> list[str]:
+    """The values of `--person` that apply to a table."""
+    choices = [*columns, EACH_ROW, NO_PEOPLE]
+    return [*choices, *(f"{source}={choice}" for choice in choices)]
 
 
 def _with_complete_categories(compilation: Compilation) -> Compilation:

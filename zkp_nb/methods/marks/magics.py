@@ -50,10 +50,19 @@ def translate_magics(typed: list[str], folder: Path, depth: int = 0) -> list[Lin
     lines: list[Line] = []
     for offset, text in enumerate(typed):
         if offset in unknown and not (_is_timed(text) or cell.lstrip().startswith("%%timeit")):
-            lines += (Line(python, offset + 1) for python in _translate_line(text, folder, depth))
+            python = _translate_line(text, folder_after(typed[:offset], folder), depth)
+            lines += (Line(line, offset + 1) for line in python)
         else:
             lines.append(Line(text, offset + 1))
     return lines
+
+
+def folder_after(typed: Iterable[str], folder: Path) -> Path:
+    """The working directory after these lines, as far as `%cd` at the top level changes it."""
+    for line in typed:
+        if line.startswith("%cd ") and (target := folder / _path_in(line[4:].strip())).is_dir():
+            folder = target
+    return folder
 
 
 def awaiting_statements(module: ast.Module) -> Iterator[ast.stmt]:

@@ -182,7 +182,7 @@ def mark_notebook(
         evaluation.tables,
         [*method_notes(method, compilation)],
         review,
-        person,
+        draft.person_in(person, method.sources),
         evaluation,
         prepared_folder,
         own_content,

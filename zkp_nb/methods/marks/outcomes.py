@@ -37,6 +37,10 @@ _NO_PEOPLE: Final = (
     "If the rows are not about people, add a cell with `%load_ext zkp_nb` and `%zkp_marks --person none`. "
     "If they are, `--person COLUMN` there names the column that identifies them."
 )
+_UNSEEN: Final = (
+    "It rests on a value from the kernel, and its cell has no output to compare it with. "
+    "Show it as a table or as text, and run the cell."
+)
 _MAY_BE_STALE: Final = "This output may be out of date. Run all cells from the top to see what is published."
 
 
@@ -57,10 +61,14 @@ def compare_results(
     worker: Worker,
     edited: Collection[int],
     rows: RowsRequest | None,
+    from_kernel: Collection[str],
 ) -> tuple[dict[str, Outcome], Mapping[CutPoint, Path]]:
     """The outcome of each result that has outputs, and the values that `rows` asks the run for.
 
     The run ends before the first edited cell.
+
+    Args:
+        from_kernel: the results that rest on the kernel's values. Only a saved output shows that the author saw them.
     """
     method = evaluation.method
     first_edited = min(edited, default=sys.maxsize)
@@ -115,6 +123,8 @@ def compare_results(
             return Outcome(
                 "unconfirmed", f"It cannot be compared with a run from the top, because {comparison.failure}."
             )
+        if name not in saved and name in from_kernel:
+            return Outcome("unconfirmed", _UNSEEN)
         if name not in saved and (any(saved.values()) or not document.has_run_in_order):
             return Outcome("confirmable", _MAY_BE_STALE)
         notes = [tie_sentence(comparison.ties), further.get(cell, "")]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import sys
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from tempfile import mkdtemp
@@ -16,18 +16,15 @@ from zkp_nb.compiler.conventions.cut_points import CutPoint, RowsRequest
 from zkp_nb.compiler.conventions.saved_rows import Cells, SavedRows
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.prepared.plain_values import PlainValues, Preparation
-from zkp_nb.compiler.prepared.tables import ROW_LABEL
 from zkp_nb.compiler.source.script import Location, Script, SourceText, read_source
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.prepared import MAX_CODE, MAX_INPUTS, PreparedStep
-from zkp_nb.methods.checks.review.prepared_rows import Lineage
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.rerun import TIME_LIMIT
 from zkp_nb.methods.running.runs import Request, Worker
 from zkp_nb.methods.running.shown_records import ShownRequest
 from zkp_nb.proving.disclosure.source import shape
-from zkp_nb.table import Table, from_frame
-from zkp_nb.table.recorded.names import source_names
+from zkp_nb.table.recorded.libraries import Frame
 from zkp_nb.util.lazy_polars import pl
 
 
@@ -100,6 +97,9 @@ def with_prepared_steps(
     text = _text_of(script)
     names = _names_by_path(compilation, method.sources)
     columns = {column for name in method.sources for column in compilation.sources[name].columns}
+    frames = [
+        file.frame for file in (*compilation.sources.values(), *compilation._unread) if file.frame is not None
+    ]
     sources: dict[str, MethodSource] = {**method.sources}
     for name, step in steps.items():
         _, line, cell = step.statement
@@ -111,35 +111,13 @@ def with_prepared_steps(
         described = PreparedStep(
             cell=cell,
             line=analysis.typed_line(cell, line),
-            code=_masked_code(text, step.statement, columns),
+            code=_masked_code(text, step.statement, columns, frames),
             inputs=tuple(inputs[:MAX_INPUTS]),
             adds_columns=step.adds_columns,
             is_committed=step.is_committed,
         )
         sources[name] = sources[name].model_copy(update={"prepared": described})
     return method._with_fields(sources=sources, author_vouches=True)
-
-
-def lineages_of(
-    compilation: Compilation, sources: Collection[str]
-) -> tuple[dict[str, Table], dict[str, Lineage]]:
-    """The files that only the prepared ones among some sources were made from, and the lineage of each of those."""
-    steps = {name: step for name, step in prepared_files(compilation).items() if name in sources}
-    inputs = {path for step in steps.values() for path in step.inputs}
-    names = _names_by_path(compilation, sources)
-    unread = {}
-    for file in (*compilation.sources.values(), *compilation._unread):
-        if file.path in inputs and file.path not in names and not file._prepared:
-            name = names[file.path] = source_names([(file.path, "")], names.values())[0]
-            unread[name] = from_frame(file.frame)
-    lineages = {}
-    for name, step in steps.items():
-        files = [names[path] for path in step.inputs if path in names and names[path] not in steps]
-        frame = compilation.sources[name].frame
-        labels = frame.get(ROW_LABEL) if isinstance(frame, pd.DataFrame) else None
-        numbers = labels.to_numpy() if labels is not None and labels.dtype == "int64" else None
-        lineages[name] = Lineage(files, step.adds_columns, numbers)
-    return unread, lineages
 
 
 def _names_by_path(compilation: Compilation, sources: Collection[str]) -> dict[Path, str]:
@@ -164,11 +142,26 @@ def _text_of(script: Script) -> SourceText:
     return read_source(script.folder / script.path, script.folder)
 
 
-def _masked_code(text: SourceText, statement: Location, columns: Collection[str]) -> str:
+def _masked_code(
+    text: SourceText, statement: Location, columns: Collection[str], frames: Sequence[Frame]
+) -> str:
     """The code of a step as an asserted step shows it: without comments, and without literals but column names."""
     nodes = [node for node in ast.parse(text.code).body if text.location(node.lineno) == statement]
     code = "\n".join(map(ast.unparse, nodes))
     if MARKS in code:
         return ""
-    masked = shape(code, is_public=columns.__contains__, is_private=lambda _: False)
+    attributes = {part.attr for node in nodes for part in ast.walk(node) if isinstance(part, ast.Attribute)}
+    private = _values_among(attributes - {*columns}, frames)
+    masked = shape(code, is_public=columns.__contains__, is_private=private.__contains__)
     return masked if len(masked) <= MAX_CODE else masked[: MAX_CODE - 4] + " ..."
+
+
+def _values_among(words: Collection[str], frames: Sequence[Frame]) -> set[str]:
+    """The words that are cells of the data, as in `wide.Alice`."""
+    values: set[str] = set()
+    for frame in frames:
+        table = frame if isinstance(frame, pd.DataFrame) else frame.to_pandas()
+        for _, column in table.items():
+            if column.dtype.kind == "O":
+                values.update(column[column.isin(list(words))])
+    return values

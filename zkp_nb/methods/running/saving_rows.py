@@ -84,7 +84,7 @@ class RowSaver:
         path = self._request.folder / f"{len(self.saved)}.pickle"
         # A value of any library may get here. If it cannot be saved, the results that need it stay unconfirmed.
         with suppress(Exception):
-            rows = saved_rows(value, self._earlier)
+            rows = saved_rows(value, self._earlier, is_any_width=point.is_committed)
             if (
                 rows
                 and point.variable

@@ -42,7 +42,9 @@ def disclosed_sentences(method: Method, tables: Tables) -> Iterator[str]:
     for name, source in method.sources.items():
         if step := source.prepared:
             shape = f", and this code: {fence(' '.join(step.code.split()))}" if step.code else ""
-            yield f"That {fence(name)} is prepared data from cell {step.cell}, line {step.line}{shape}."
+            columns = listed(map(fence, tables[name].table.names))
+            place = f"cell {step.cell}, line {step.line}"
+            yield f"That {fence(name)} is prepared data from {place}, with the columns {columns}{shape}."
     yield from method_value_sentences(method)
 
 

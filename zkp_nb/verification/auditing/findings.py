@@ -254,6 +254,13 @@ class Audit:
             return ""
         return coverage_sentence(self.left_out, len(outputs_by_result(self.method)))
 
+    @cached_property
+    def prepared(self) -> Mapping[str, tuple[str, ...]]:
+        """The outputs that rest on data which the author prepared in unproven steps, each with those sources."""
+        method = self.method
+        sources = {name: tuple(method._prepared_sources([name])) for name in method.outputs} if method else {}
+        return {name: own for name, own in sources.items() if own}
+
     @property
     def _has_no_figures(self) -> bool:
         if self.method is None:
@@ -406,6 +413,15 @@ class Audit:
 
     __repr__ = __str__
 
+    def _typed_columns(self) -> dict[str, list[str]]:
+        """For an author's own method, the figures of each output that do not depend on the data."""
+        if not (self.method and self.method.author_vouches):
+            return {}
+        from zkp_nb.verification.typed_figures import typed_figures
+
+        figures = {name: typed_figures(self.method, name).typed for name in self._outputs}
+        return {name: columns for name, columns in figures.items() if columns}
+
     def _outputs_json(self) -> tuple[dict[str, object], dict[str, object]]:
         """The outputs that are proven from the author's datasets, and those that rest on prepared data."""
         outputs: dict[str, object] = {}
@@ -424,6 +440,7 @@ class Audit:
     def to_json(self) -> dict[str, Any]:
         """Returns the audit as JSON values, as `zkp audit --json` prints it."""
         outputs, prepared = self._outputs_json()
+        typed = self._typed_columns()
         prepared_ids = {self._outputs[name].id for name in prepared}
         return {
             "ok": self.ok,
@@ -439,6 +456,7 @@ class Audit:
             ],
             **({"outputs": outputs} if outputs or prepared else {}),
             **({"prepared": prepared} if prepared else {}),
+            **({"typed": typed} if typed else {}),
             "findings": [asdict(finding) | {"steps": [*finding.steps]} for finding in self.findings],
             "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in self.unaccounted],
             "handovers": [statement.model_dump() for statement in self.handovers.values()],

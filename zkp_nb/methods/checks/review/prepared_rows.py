@@ -2,7 +2,7 @@
 
 A prepared table often lacks the column that identifies a person, as a column of predictions does. Its rows then get
 the people of the rows that they came from: through the join that attaches them, through the row labels that a split
-keeps, or by position.
+keeps, or by position. The last two count only if the columns that both tables have agree.
 """
 
 from __future__ import annotations
@@ -15,9 +15,11 @@ import numpy as np
 
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.errors import StatementError, ZkpError
-from zkp_nb.methods.checks.review.figures import trace_figures
+from zkp_nb.formats.cells.vectors import Mask
+from zkp_nb.methods.checks.review.figures import Figures, trace_figures
+from zkp_nb.methods.checks.review.origins import Role
 from zkp_nb.methods.checks.review.people import People, find_people
-from zkp_nb.methods.checks.review.row_sets import EMPTY
+from zkp_nb.methods.checks.review.row_sets import EMPTY, RowSets
 from zkp_nb.methods.checks.review.steps import Tracer
 from zkp_nb.methods.checks.review.witness import TracedLowering
 from zkp_nb.methods.evaluation.outputs import Evaluation
@@ -30,13 +32,14 @@ class Lineage(NamedTuple):
     """Where the rows of a prepared source came from.
 
     Attributes:
-        files: the tables that its step depends on, other than prepared ones.
-        row_labels: the integers in its index, if it has such an index.
+        ancestors: the tables that its step depends on, other than prepared columns.
+        parent, parent_rows: one of them, and the row of it that each prepared row came from, if that is known.
     """
 
-    files: Sequence[str]
+    ancestors: Sequence[str]
     adds_columns: bool
-    row_labels: Places | None
+    parent: str = ""
+    parent_rows: Places | None = None
 
 
 class PreparedPeople(NamedTuple):
@@ -56,22 +59,23 @@ def people_with_prepared(
 
     Args:
         unread: the tables that only unproven steps read.
-        lineages: of the prepared sources, in the order of the notebook.
+        lineages: of all prepared tables, in the order of the notebook.
     """
     sources = {name: bound.table for name, bound in evaluation.tables.items()}
     people = find_people({**sources, **unread}, person)
     unsettled = [name for name in lineages if not people[name].column]
-    unknown = set()
+    unknown: set[str] = set()
     for name in list(unsettled):
-        files = {file: people[file] for file in lineages[name].files}
-        numbers = _inherited_numbers(people[name], lineages[name], files.values())
-        if numbers is None or lineages[name].adds_columns:
-            joined = _joined_numbers(evaluation, _restricted(people, sources), people, name, unsettled)
+        lineage = lineages[name]
+        numbers = _inherited_numbers(people[name], lineage, people, unknown)
+        if name in sources and (numbers is None or lineage.adds_columns):
+            hidden = [other for other in unsettled if other in sources]
+            joined = _joined_numbers(evaluation, _restricted(people, sources), people, name, hidden)
             numbers = numbers if joined is None else joined
         unsettled.remove(name)
         if numbers is not None:
             people[name] = replace(people[name], numbers=numbers, sentence=_INHERITED)
-        elif any(map(_has_repeated_people, files.values())):
+        elif any(other in unknown or _has_repeated_people(people[other]) for other in lineage.ancestors):
             unknown.add(name)
     return PreparedPeople(_restricted(people, sources), unknown)
 
@@ -84,9 +88,10 @@ def repeats_prepared_rows(
     start = 0
     for name, bound in evaluation.tables.items():
         count = bound.table.n_rows
-        numbers = np.arange(start, start + count) if name in prepared else np.full(count, -1)
-        people[name] = People("", numbers, frozenset(), frozenset(), "")
+        people[name] = People("", np.arange(start, start + count), frozenset(), frozenset(), "")
         start += count
+    tables = np.repeat(np.arange(len(people)), [len(own.numbers) for own in people.values()])
+    is_prepared = np.array([name in prepared for name in people])
     tracer = Tracer(people, counts_candidates=True)
     for name, evaluated in evaluation.evaluated(outputs).items():
         if isinstance(evaluated, ZkpError):
@@ -96,9 +101,30 @@ def repeats_prepared_rows(
             figures = trace_figures(tracer, evaluated.lowered, evaluated.result)
         except (StatementError, RecursionError):
             continue  # The review reports that it cannot be traced.
-        single_cells = (figures.people == 1).sum(axis=0)
-        if (2 * single_cells > (figures.people > 0).sum(axis=0)).any():
+        if _repeats_rows(figures, tracer.sets, tables, is_prepared):
             yield name
+
+
+def _repeats_rows(figures: Figures, sets: RowSets, tables: Places, is_prepared: Mask) -> bool:
+    """A label may come from one prepared row, as from a lookup table, if a figure beside it aggregates.
+
+    Args:
+        tables: the number of the source of each row.
+        is_prepared: for each source.
+    """
+
+    def is_one_prepared_row(number: int) -> bool:
+        # A row of a prepared column comes with the rows that it is joined to, one from each table.
+        counts = np.bincount(tables[sets.rows_in(number)], minlength=len(is_prepared))
+        return bool(counts.max() == 1 and counts[is_prepared].any())
+
+    cells = figures.origins.sets
+    is_filled = cells != EMPTY
+    is_single = is_filled.copy()
+    is_single[is_filled] = [*map(is_one_prepared_row, cells[is_filled].tolist())]
+    is_repeating = 2 * is_single.sum(axis=0) > is_filled.sum(axis=0)
+    is_label = ((figures.origins.roles == Role.LABEL) | ~is_filled).all(axis=0)
+    return bool((is_repeating & ~is_label).any() or (is_repeating.any() and is_label.all()))
 
 
 def _has_repeated_people(people: People) -> bool:
@@ -106,17 +132,15 @@ def _has_repeated_people(people: People) -> bool:
     return len(np.unique(numbers)) < len(numbers)
 
 
-def _inherited_numbers(own: People, lineage: Lineage, files: Collection[People]) -> Places | None:
-    about_people = [file for file in files if (file.numbers >= 0).any()]
-    if files and not about_people:
+def _inherited_numbers(
+    own: People, lineage: Lineage, people: Mapping[str, People], unknown: Collection[str]
+) -> Places | None:
+    about_people = [name for name in lineage.ancestors if (people[name].numbers >= 0).any()]
+    if lineage.ancestors and not about_people:
         return np.full(len(own.numbers), -1)
-    if not about_people:
-        return None
-    largest = max(about_people, key=lambda file: len(file.numbers)).numbers
-    labels = lineage.row_labels
-    if labels is not None and labels.min() >= 0 and labels.max() < len(largest):
-        return largest[labels]
-    return largest if len(largest) == len(own.numbers) else None
+    if lineage.parent in about_people and lineage.parent not in unknown:
+        return people[lineage.parent].numbers[lineage.parent_rows]
+    return None
 
 
 def _restricted(people: Mapping[str, People], names: Collection[str]) -> dict[str, People]:
