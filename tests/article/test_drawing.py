@@ -18,7 +18,7 @@ from zkp_nb.verification.shown_text import remark_of
 from zkp_nb.views import shown_content
 from zkp_nb.views.charts.images import chart_images
 from zkp_nb.views.charts.shared_scales import SharedScales
-from zkp_nb.views.markup import to_html
+from zkp_nb.views.markup import element, to_html
 
 
 def chart_of(mark, rows, headings=("n",), roles=("position",), **options):
@@ -232,3 +232,28 @@ def test_results_that_are_left_out_alike_share_a_line():
 def test_bars_stay_visible_beside_a_far_outlier():
     bars = picture_of("bar", [(1, 3), (2, 5), (8400, 1)], is_continuous=True).bars()
     assert [float(bar.get("width")) for bar in bars] == [1, 1, 1]
+
+
+def drawn_html(chart):
+    table = ShownTable("frame", [["n"]], [["1"]], 0, chart=chart)
+    passage = Passage(["cell_1"], "chart", "confirmed", [table])
+    return to_html(element("div", shown_content.ContentView().draw(passage)))
+
+
+def test_a_blank_is_never_drawn_as_zero():
+    rows = [["a", 40], ["b", 30], ["c", None]]
+    assert chart_images(chart_of("pie", rows[:2]))
+    assert not chart_images(chart_of("pie", rows))
+    assert "need not be 0" in drawn_html(chart_of("bar", rows))
+    assert "need not be 0" not in drawn_html(chart_of("bar", rows[:2]))
+
+
+@pytest.mark.parametrize("name", ["Men".ljust(500), "Men" + "_" * 497, "Men (M) " + "a " * 240])
+@pytest.mark.parametrize("is_horizontal", [False, True])
+def test_no_name_pushes_its_proven_label_out(name, is_horizontal):
+    rows = [["Not employed", 1], ["Employed", 2]]
+    chart = chart_of("bar", rows, position=Scale(names=(name, name)), is_horizontal=is_horizontal)
+    (image,) = chart_images(chart)
+    for layout in (0, 1):
+        words = " ".join(text.text for text in Picture(image, layout).all("text"))
+        assert "(Not employed)" in words

@@ -24,6 +24,7 @@ from zkp_nb.formats.methods.notebook import (
 )
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.verification.output_files.grid import Published
+from zkp_nb.verification.output_files.proven_digits import ProvenDigits
 from zkp_nb.verification.output_files.shown import Block, Showing, showings_of
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.prepared import PreparedSource, prepared_results, prepared_sources
@@ -99,16 +100,24 @@ class ShownNotebook(NamedTuple):
 
 
 def fill_notebook(
-    method: Method, trace: Trace, table_ids: Mapping[str, str], *, as_committed: bool = False
+    method: Method,
+    trace: Trace,
+    table_ids: Mapping[str, str],
+    *,
+    as_committed: bool = False,
+    has_all_digits: bool = False,
 ) -> ShownNotebook | None:
-    """Returns the cells, or None if an output has no published values. The arguments are those of `shown_outputs`."""
+    """Returns the cells, or None if an output has no published values.
+
+    The arguments are those of `shown_outputs` and `notebook_with`.
+    """
     outputs = shown_outputs(method, trace, table_ids, as_committed=as_committed)
     if len(outputs) < len(method.outputs):
         return None
     tables = {name: output.table for name, output in outputs.items()}
     published = {name: (output.record, output.rows) for name, output in outputs.items()}
     sources = {name: trace.records[table_ids[name]] for name in method.sources if name in table_ids}
-    return notebook_with(method, tables, published, sources)
+    return notebook_with(method, tables, published, sources, has_all_digits=has_all_digits)
 
 
 def notebook_with(
@@ -116,13 +125,16 @@ def notebook_with(
     tables: Mapping[str, PublishedTable],
     published: Published,
     sources: Mapping[str, DatasetRecord] | None = None,
+    *,
+    has_all_digits: bool = False,
 ) -> ShownNotebook:
     """Returns the cells with the values of all outputs, which are given both as tables and with their records.
 
     Args:
         sources: the records of the sources, if they are committed.
+        has_all_digits: also show digits that are not proven, as the reports of earlier releases do.
     """
-    cells = [*_fill_cells(method, published)]
+    cells = [*_fill_cells(method, published, None if has_all_digits else ProvenDigits(method))]
     shown = {
         name
         for cell, _, problem in cells
@@ -166,7 +178,7 @@ def _wholly_shown(result: ShownResult, tables: Mapping[str, PublishedTable]) -> 
             yield name
 
 
-def _fill_cells(method: Method, published: Published) -> Iterator[ShownCell]:
+def _fill_cells(method: Method, published: Published, proven: ProvenDigits | None) -> Iterator[ShownCell]:
     room = _MAX_SIZE
     prepared = prepared_results(method)
     number = 0
@@ -175,7 +187,7 @@ def _fill_cells(method: Method, published: Published) -> Iterator[ShownCell]:
         showings = []
         try:
             _check_room(room if cell.results else 0)
-            for showing in showings_of(cell.results, method.files, published):
+            for showing in showings_of(cell.results, method.files, published, proven):
                 room -= len(showing.text) + _SHOWING_SIZE
                 _check_room(room)
                 showings.append(showing)

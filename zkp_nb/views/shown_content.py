@@ -21,6 +21,8 @@ from zkp_nb.views.markup import Content, Element, element, folded
 _MAX_DRAWING: Final = 100_000
 """Points that are drawn for one notebook. Later charts are shown as their tables."""
 
+_BLANKS: Final = "Some values of its table are blank. They are not drawn, and need not be 0."
+
 
 @dataclass
 class _Plot:
@@ -76,6 +78,7 @@ class ContentView:
         return [
             element("div", images),
             _note(f"Not drawn: {omitted}.") if omitted else None,
+            _note(_BLANKS) if _has_blanks(plot.chart) else None,
             folded("Table", tables),
         ]
 
@@ -135,6 +138,12 @@ def _with_plots(paragraphs: Iterable[Paragraph]) -> list[Paragraph | _Plot]:
         else:
             parts.append(_Plot(paragraph.chart, [paragraph]))
     return parts
+
+
+def _has_blanks(chart: ShownChart) -> bool:
+    """Whether it lacks a mark whose absence reads as 0."""
+    starts_at_zero = chart.description.mark in ("bar", "histogram", "area")
+    return starts_at_zero and any(None in point.values for point in chart.points)
 
 
 def _note(sentence: str) -> Element:

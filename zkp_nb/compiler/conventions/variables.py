@@ -10,6 +10,11 @@ def variable_path(name: str) -> str:
     return f"out/{name}.csv"
 
 
+def model_decimals(results: Any, column: str) -> int:
+    """The decimals that the summary of a fitted model shows in a column of `model_table`."""
+    return 4 if column == "coef" or hasattr(type(results), "tstats") else 3
+
+
 def model_table(results: Any) -> Any:
     """The coefficients of a fitted model of statsmodels or linearmodels, with the digits of its summary."""
     limits = results.conf_int()

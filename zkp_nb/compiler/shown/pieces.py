@@ -12,15 +12,16 @@ import pandas as pd
 
 from zkp_nb.compiler.control_flow.merging import is_scalar
 from zkp_nb.compiler.conventions.containers import container_pieces
-from zkp_nb.compiler.conventions.variables import model_table
+from zkp_nb.compiler.conventions.variables import model_decimals, model_table
 from zkp_nb.compiler.libraries.library_calls import LibraryError, settle
 from zkp_nb.compiler.objects.values import Choice, Items, is_constant, is_open
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.formats import format_col
-from zkp_nb.compiler.shown.log import LOG, Piece
+from zkp_nb.compiler.shown.log import LOG, Piece, Tabulated
 from zkp_nb.compiler.shown.styles import Styled
 from zkp_nb.compiler.shown.tables import DEFAULTS, WHOLE, single_option, tabulate
 from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.notebook import NumberFormat
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.formatting import conversions_of
 from zkp_nb.frontends.pandas.loops import Turns
@@ -65,7 +66,7 @@ def _pieces_of(value: object, spec: str, is_quoted: bool) -> Sequence[Piece]:
     if is_open(value):
         return [tabulate(settle(value))]
     if is_model(value):
-        return [tabulate(model_table(value), {**DEFAULTS, **WHOLE})]
+        return [_model_summary(value)]
     if isinstance(value, Symbolic):
         return [tabulate(value)]
     if isinstance(value, np.ndarray | np.generic | pd.Index):
@@ -79,6 +80,13 @@ def _pieces_of(value: object, spec: str, is_quoted: bool) -> Sequence[Piece]:
         todo="If it presents figures, show them as a table, "
         "or draw them with pandas, matplotlib, seaborn, plotly or Altair.",
     )
+
+
+def _model_summary(results: object) -> Tabulated:
+    """Each column has a format, so that no zeros pad it beyond the digits of the summary."""
+    table = tabulate(model_table(results), {**DEFAULTS, **WHOLE})
+    formats = {name: NumberFormat(spec=f".{model_decimals(results, name)}f") for name in table.frame.columns}
+    return table._replace(part=table.part.model_copy(update={"formats": formats}))
 
 
 def is_model(value: object) -> bool:

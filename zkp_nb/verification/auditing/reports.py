@@ -73,7 +73,11 @@ def _shows_proven_figures(html: bytes, method: Method, trace: Trace, table_ids: 
     from zkp_nb.verification.shown_cells import fill_notebook
     from zkp_nb.verification.shown_text import figure_texts
 
-    notebooks = (fill_notebook(method, trace, table_ids, as_committed=is_older) for is_older in (False, True))
+    # Earlier releases showed all digits, and the earliest also kept the prover's types.
+    notebooks = (
+        fill_notebook(method, trace, table_ids, as_committed=as_committed, has_all_digits=has_all_digits)
+        for as_committed, has_all_digits in ((False, False), (False, True), (True, True))
+    )
     texts = [unescape(text.decode(errors="replace")) if end_tag else None for text, end_tag in figures]
     return any(shown is not None and texts == [*figure_texts(shown)] for shown in notebooks)
 

@@ -9,6 +9,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.files import FileTable, OutputFile
 from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart, iteration_column
 from zkp_nb.verification.output_files.grid import Grid, Published
+from zkp_nb.verification.output_files.proven_digits import ProvenDigits
 from zkp_nb.verification.output_files.shown_tables import ShownTable, format_value, shown_table
 
 _MAX_SIZE: Final = 20_000_000
@@ -48,9 +49,15 @@ class Turn(NamedTuple):
 
 
 def showings_of(
-    results: Sequence[ShownResult], files: Iterable[OutputFile], published: Published
+    results: Sequence[ShownResult],
+    files: Iterable[OutputFile],
+    published: Published,
+    proven: ProvenDigits | None = None,
 ) -> Iterator[Showing]:
     """Yields what the results of a cell or a file show, in the order in which the script shows it.
+
+    Args:
+        proven: limits the digits that are shown. A text file has none of these limits, since its bytes are fixed.
 
     Raises:
         TableError: the outputs do not have the columns that the results name, or the text would be too long.
@@ -73,12 +80,14 @@ def showings_of(
         for part in result.parts:
             if isinstance(part, TablePart):
                 grid = grids[part.output]
-                blocks.append(table := shown_table(part, grid, iterations[place][row]))
+                blocks.append(table := shown_table(part, grid, iterations[place][row], proven))
                 size += len(grid.rows) + len(table.text)
             elif isinstance(part, ValuePart):
                 grid = grids[result.values or ""]
                 value = grid.rows[row][_column_number(grid, part.column)]
-                blocks.append(figure := Figure(format_value(value, part.spec, is_quoted=part.is_quoted)))
+                is_bounded = proven is not None and proven.of(grid.table.output, part.column).is_bounded
+                text = format_value(value, part.spec, is_quoted=part.is_quoted, is_bounded=is_bounded)
+                blocks.append(figure := Figure(text))
                 size += len(figure.text) + 1
             else:
                 blocks.append(part)

@@ -19,6 +19,7 @@ NULL_LABEL: Final = "NaN"
 ROW_NUMBER: Final = "#"
 """Starts the label of a bar or slice that the script gives only a place, such as `#0` for the first."""
 
+_MAX_NAME: Final = 100
 _WHOLE_FLOAT: Final = re.compile(r"(-?[0-9]+)\.0+")
 
 AxisKind: TypeAlias = Literal["category", "number", "time"]
@@ -218,10 +219,17 @@ def _with_names(labels: Sequence[str], scale: Scale) -> list[str]:
     """The author names labels by their place, which the data may change. So a name never hides a proven label."""
     if len(scale.names) != len(labels):
         return [*labels]
+    names = map(_short_name, scale.names)
     return [
         name if label in ("", name, f"{ROW_NUMBER}{place}") else f"{name} ({label})" if name else label
-        for place, (name, label) in enumerate(zip(scale.names, labels, strict=True))
+        for place, (name, label) in enumerate(zip(names, labels, strict=True))
     ]
+
+
+def _short_name(name: str) -> str:
+    """A view cuts long texts, so a padded name would push its proven label out."""
+    words = " ".join(name.split())
+    return words if len(words) <= _MAX_NAME else f"{words[: _MAX_NAME - 1]}…"
 
 
 def _with_empty_bins(chart: Chart, points: Sequence[Point]) -> list[Point]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -12,10 +13,12 @@ from typing import Final
 from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.notebook import ROW_COUNT, TablePart, TableStyle, iteration_column
 from zkp_nb.verification.output_files.grid import Cell, Grid, Time, is_number
+from zkp_nb.verification.output_files.proven_digits import BOUNDED_DIGITS, Digits, ProvenDigits, bounded_text
 from zkp_nb.verification.output_files.shown_charts import ShownChart, shown_chart
 
 _GAP: Final = "..."
 _MAX_PADDING: Final = 100
+_FIXED_FORMAT: Final = re.compile(r"(?:\.([0-9]+))?([f%])$")
 
 
 @dataclass(frozen=True)
@@ -74,8 +77,18 @@ def _item_text(cells: Sequence[str]) -> str:
     return cells[0] if len(cells) == 1 else f"({', '.join(cells)})"
 
 
-def format_value(value: Cell, spec: str = "", *, is_quoted: bool = False) -> str:
-    """As Python's `format`. A value that the format does not fit is shown plainly."""
+def format_value(value: Cell, spec: str = "", *, is_quoted: bool = False, is_bounded: bool = False) -> str:
+    """As Python's `format`. A value that the format does not fit is shown plainly.
+
+    Args:
+        is_bounded: a number has a tolerance, and loses the digits that are not proven.
+    """
+    if is_bounded and isinstance(value, float | Decimal):
+        fixed = _FIXED_FORMAT.search(spec)
+        if not fixed:
+            return bounded_text(value)
+        most = BOUNDED_DIGITS - 2 if fixed[2] == "%" else BOUNDED_DIGITS
+        spec = f"{spec[: fixed.start()]}.{min(int(fixed[1] or 6), most)}{fixed[2]}"
     plain = value.text if isinstance(value, Time) else float("nan") if value is None else value
     if is_quoted and isinstance(plain, str):
         return repr(plain)
@@ -87,8 +100,10 @@ def format_value(value: Cell, spec: str = "", *, is_quoted: bool = False) -> str
         return str(plain)
 
 
-def shown_table(part: TablePart, grid: Grid, iteration: tuple[int, ...]) -> ShownTable:
-    """The table of one iteration.
+def shown_table(
+    part: TablePart, grid: Grid, iteration: tuple[int, ...], proven: ProvenDigits | None
+) -> ShownTable:
+    """The table of one iteration. `proven` is as for `showings_of`.
 
     Raises:
         TableError: the output lacks the labels that number its iterations and count its rows.
@@ -104,9 +119,10 @@ def shown_table(part: TablePart, grid: Grid, iteration: tuple[int, ...]) -> Show
         raise TableError("The length of a shown table is not a number.")
 
     names = [*[None] * len(grid.index), *grid.names]
-    columns = [
-        _column_texts([row[number] for row in rows], part, names[number]) for number in range(end, len(names))
-    ]
+    columns = []
+    for number, name in enumerate(names[end:], end):
+        digits = proven.of(part.output, name) if proven and name is not None else Digits()
+        columns.append(_column_texts([row[number] for row in rows], part, name, digits))
     if grid.table.row_numbers:
         skipped = length - len(rows)
         numbers = (place if place < part.edge_rows else place + skipped for place in range(len(rows)))
@@ -136,16 +152,17 @@ def _header_of(grid: Grid, part: TablePart) -> list[list[str]]:
     return grid.level_rows(len(grid.index) - 1) + grid.index_row()
 
 
-def _column_texts(cells: Sequence[Cell], part: TablePart, name: str | None) -> list[str]:
+def _column_texts(cells: Sequence[Cell], part: TablePart, name: str | None, digits: Digits) -> list[str]:
     """The texts of a column. One without a name holds labels."""
     if part.style in ("list", "dict"):
-        return [format_value(cell, is_quoted=True) for cell in cells]
+        return [format_value(cell, is_quoted=True, is_bounded=digits.is_bounded) for cell in cells]
     fractions = [Decimal(str(cell)) for cell in cells if isinstance(cell, float | Decimal)]
     chosen = None if name is None else part.formats.get(name, part.float_format if fractions else None)
     # pandas gives all floats of a column the same number of decimals.
     decimals = max((len(f"{number:f}".partition(".")[2].rstrip("0")) for number in fractions), default=0)
     if part.decimals and 0 in fractions:  # It may be a tiny number, so it shows how far it was rounded.
-        decimals = max(decimals, part.decimals)
+        rounded_to = part.decimals if digits.decimals is None else min(part.decimals, digits.decimals)
+        decimals = max(decimals, rounded_to)
     spec = f".{max(decimals, 1)}f" if fractions and part.decimals is not None and name is not None else ""
 
     def spell(cell: Cell) -> str:
@@ -154,7 +171,9 @@ def _column_texts(cells: Sequence[Cell], part: TablePart, name: str | None) -> l
         if not is_number(cell):
             return format_value(cell)
         if chosen:
-            return chosen.prefix + format_value(cell, chosen.spec) + chosen.suffix
-        return format_value(cell, spec if not isinstance(cell, int) else "")
+            return (
+                chosen.prefix + format_value(cell, chosen.spec, is_bounded=digits.is_bounded) + chosen.suffix
+            )
+        return format_value(cell, spec if not isinstance(cell, int) else "", is_bounded=digits.is_bounded)
 
     return [*map(spell, cells)]

@@ -148,6 +148,8 @@ def _key(series: int, label: str, x: float, y: float) -> list[Element]:
 
 def _pie(chart: ShownChart, panel: int, width: int) -> Drawing:
     """The slices run clockwise from the top, in the order of the legend."""
+    if any(None in point.values for point in chart.points):
+        raise ValueError("Without the blank values, the shares are not known.")
     slices = sorted(
         (int(point.position), point.values[0] or 0) for point in chart.points if point.panel == panel
     )

@@ -67,7 +67,7 @@ def text(words: str, x: float, y: float, anchor: str = "middle", class_: str = "
 
 def one_line(words: str) -> str:
     """Text of the author or the data, made safe to draw."""
-    return safe_line(" ".join(words[:_MAX_TEXT].split()))
+    return safe_line(" ".join(words.split())[:_MAX_TEXT])
 
 
 def text_width(words: str) -> float:
@@ -87,6 +87,11 @@ def shortened(words: str, width: float) -> str:
     """The text, without its middle if it is too wide. Similar labels often differ at their end."""
     if text_width(words) <= width:
         return words
+    # In "Women (F)", the name is the author's and the label is proven, so the name is cut first.
+    name, opening, label = words.rpartition(" (")
+    room = width - text_width(opening + label)
+    if opening and label.endswith(")") and room >= text_width("…"):
+        return shortened(name, room) + opening + label
     for length in range(min(len(words) // 2, int(width / 7)), 0, -1):
         short = f"{words[:length]}…{words[-length:]}"
         if text_width(short) <= width:
