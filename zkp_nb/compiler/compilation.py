@@ -119,7 +119,10 @@ class CompiledResult:
         file: the text file that it is written to. That has an `encoding` if the script writes it in one go.
         omitted: the problems of the lines of its text that are left out. The other lines are confirmed.
         changed_at: the last later statement that changes its chart.
-        is_new_chart: a method of version 3 may have no result for it.
+        is_new: a method of an earlier release may have no result for it.
+        advice: sentences on what the compiler has guessed, in case the result differs from a plain run.
+        has_unknown_style: the compiler has ignored an option or a call of its chart.
+        is_relabelled: the script may name the ticks or the legend of its chart, in a way that the compiler knows.
     """
 
     result: ShownResult
@@ -131,7 +134,10 @@ class CompiledResult:
     encoding: str | None = None
     omitted: tuple[Problem, ...] = ()
     changed_at: Location | None = None
-    is_new_chart: bool = False
+    is_new: bool = False
+    advice: tuple[str, ...] = ()
+    has_unknown_style: bool = False
+    is_relabelled: bool = False
 
 
 @dataclass(frozen=True)

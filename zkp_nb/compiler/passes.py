@@ -42,7 +42,7 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of
 from zkp_nb.formats.plan.guards import with_guards
-from zkp_nb.frontends.categories import Spread, Spreads
+from zkp_nb.frontends.categories import PLACEHOLDER, Spread, Spreads
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.symbolic import Emptied, TypeUses
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template
@@ -395,7 +395,7 @@ class _Passes:
         schemas, listing = self._files.schemas, Template(plan=self._canonical(plan))
         if self._first.spreads and (general := self._general.plan_of(path)):
             template = general_template(general, self._general.spreads, listing, schemas)
-            if template:
+            if template and not self._must_list_order(path, general):
                 return self._general, general, template
         numbers = relevant_pivots(len(self._first.spreads), partial(self._ignored_among, path, listing.plan))
         spreads = [self._first.spreads[number] for number in numbers]
@@ -411,12 +411,26 @@ class _Passes:
             if spread.is_unstacked
         )
         is_shown = any(path in result.outputs for result in self._first.shown)
-        if is_shown and any(
-            spread.has_empty_category or self._files.has_rare_value(self._canonical(spread.rows))
-            for spread in spreads
-        ):
+        if is_shown and any(map(self._has_rare_category, spreads)):
             self._with_rare_categories.add(path)
         return self._first, plan, listing_template(plan, spreads, schemas)
+
+    def _must_list_order(self, path: Path, general: op.Project) -> bool:
+        """Whether an output has columns in the script's own order. A template for any categories sorts them."""
+        options = self._script.shown
+        names = " ".join(column.name for column in general.columns)
+        numbers = {int(match["rule"]) for match in PLACEHOLDER.finditer(names)}
+        spreads = [self._general.spreads[number] for number in numbers]
+        if options.is_version_3 or not any(spread.has_own_order for spread in spreads):
+            return False
+        if not all(spread.is_ordered for spread in self._first.spreads):
+            return False
+        # Other data must have all listed categories, or the output fails. Only a shown result can be left out then.
+        is_shown = any(path in result.outputs for result in self._first.shown)
+        return options.is_own_data or (is_shown and not any(map(self._has_rare_category, spreads)))
+
+    def _has_rare_category(self, spread: Spread) -> bool:
+        return spread.has_empty_category or self._files.has_rare_value(self._canonical(spread.rows))
 
     def _ignored_among(self, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:
         """The spreads among these that an output ignores, as far as one run with placeholders for them shows."""

@@ -31,6 +31,7 @@ class Spread(NamedTuple):
         is_ordered: the real columns are in the order of the labels.
         has_empty_category: the code lists a category, such as a bin, that the data lack.
         is_unstacked: pandas orders the columns by first appearance if the index has lost one of its labels.
+        has_own_order: the code lists its categories in another order than the ascending one.
     """
 
     name: str
@@ -41,6 +42,7 @@ class Spread(NamedTuple):
     is_ordered: bool = True
     has_empty_category: bool = False
     is_unstacked: bool = False
+    has_own_order: bool = False
 
     @property
     def named(self) -> list[Literal]:
@@ -75,12 +77,12 @@ class Spreads:
         floats: bool,
         drop_first: bool = False,
         is_ordered: bool = True,
-        listed: int = 0,
+        listed: Sequence[object] = (),
     ) -> list[object]:
         """The labels of the columns that an expression spreads into. With `floats`, numbers are of that type.
 
         Args:
-            listed: how many categories the code has given it.
+            listed: the categories that the code has given it.
         """
         key = rows.members, expr, drop_first
         number = self._numbers.get(key, len(self.all))
@@ -90,11 +92,19 @@ class Spreads:
             plan = Project(input=result.plan, columns=result.columns)
             values = self._values_of(number, plan)
             labels = [_label(value, floats) for value in values[drop_first:]]
+            has_own_order = bool(listed) and [label for label in listed if label in labels] != labels
             labels = [*filter(is_written, labels)] if is_written else labels
             name = expr.name.partition("#")[0] if isinstance(expr, Column) else "category"
-            self.all.append(
-                Spread(name, plan, values, labels, drop_first, has_empty_category=len(values) < listed)
+            spread = Spread(
+                name,
+                plan,
+                values,
+                labels,
+                drop_first,
+                has_empty_category=len(values) < len(listed),
+                has_own_order=has_own_order,
             )
+            self.all.append(spread)
             self._numbers[key] = number
         if not is_ordered:
             self.all[number] = self.all[number]._replace(is_ordered=False)

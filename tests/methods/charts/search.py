@@ -8,6 +8,7 @@ import argparse
 import sys
 from collections import Counter
 from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -31,15 +32,16 @@ FIRST_CELL = 3
 
 
 @sharing_work()
-def compare_cells(folder, worker, cells, seed=0):
-    """For each cell, its outcome and the cause of that."""
+def compare_cells(folder, worker, cells, seed=0, *, checks_styles=False):
+    """For each cell, its outcome and the cause of that. With `checks_styles`, each is taken to have an unknown one."""
     write_notebook(folder, [PRELUDE, *cells, "len(df)"], staff(100, seed, has_nulls=bool(seed % 2)))
     script = Script("job.ipynb", folder, shown=ShownOptions(is_on=True))
     compilation = compile_script(script)
     selection = ShownSelection(script, compilation, ())
     method = ShownMaker(script, compilation, selection, "job", {}, (), None).assemble()
     staff(45, seed + 1).to_csv(folder / "staff.csv", index=False)
-    shown = ShownResults(method, compilation)
+    results = (replace(compiled, has_unknown_style=checks_styles) for compiled in compilation.shown)
+    shown = ShownResults(method, replace(compilation, shown=tuple(results)))
     request = shown.request()._replace(draws=True, is_repeat=True)
     run = worker.run(Request(script, {}, frozenset(), method.files, request), 600).shown
     evaluation = Evaluation(method, {"staff": pd.read_csv(folder / "staff.csv")})
@@ -79,7 +81,7 @@ def _compare(frames, evaluation, outputs):
     return "equal", ""
 
 
-def search(first_seed, calls):
+def search(first_seed, calls, *, checks_styles=False):
     """Yields the code, the outcome and the cause of at least so many calls that their libraries accept."""
     with (
         TemporaryDirectory() as scratch,
@@ -91,7 +93,9 @@ def search(first_seed, calls):
             cells = sorted(
                 map(draw_call, range(first_seed, first_seed + BATCH)), key=lambda code: "rcParams" in code
             )
-            outcomes = compare_cells(Path(folder), worker, cells, first_seed // BATCH)
+            outcomes = compare_cells(
+                Path(folder), worker, cells, first_seed // BATCH, checks_styles=checks_styles
+            )
             accepted = [
                 (code, *outcome)
                 for code, outcome in zip(cells, outcomes, strict=True)
@@ -108,9 +112,12 @@ def main():
     parser.add_argument("--calls", type=int, default=500)
     parser.add_argument("--seed", type=int, default=0)
     parser.add_argument("--show", action="store_true", help="also print the calls that are not confirmed")
+    parser.add_argument(
+        "--styles", action="store_true", help="compare each chart as one with an unknown style"
+    )
     options = parser.parse_args()
     counts = Counter()
-    for code, outcome, cause in search(options.seed, options.calls):
+    for code, outcome, cause in search(options.seed, options.calls, checks_styles=options.styles):
         counts[outcome] += 1
         if outcome == "DIFFERENT" or (options.show and cause):
             print(f"{outcome}: {code!r}: {cause}", flush=True)

@@ -7,7 +7,14 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple
 
-from zkp_nb.compiler.charts.arguments import COMPUTE_FIRST, Arguments, constant_list, refuse_option
+from zkp_nb.compiler.charts.arguments import (
+    COMPUTE_FIRST,
+    Arguments,
+    constant_list,
+    ignore_or_raise,
+    ignore_or_refuse,
+    refuse_option,
+)
 from zkp_nb.compiler.charts.canvas import Axes, Plot
 from zkp_nb.compiler.charts.statistics import (
     WHISKER_REACH,
@@ -112,7 +119,9 @@ def _channel(value: object, table: Table) -> _Channel:
         refuse_option("encode")
     field = parts[2] or parts[3] or ""
     given.options.setdefault("aggregate", parts[1])
-    aggregate = given.choice("aggregate", *_AGGREGATES)
+    aggregate = given.take("aggregate", "")
+    if not (isinstance(aggregate, str) and aggregate in _AGGREGATES):
+        refuse_option("aggregate")
     kind = parts[4] or given.choice("type", "", "nominal", "ordinal", "quantitative", "temporal")[:1].upper()
     sort = given.options.pop("sort", "ascending")
     if isinstance(sort, dict) or isinstance(LOG.get().meaning_of(sort), Chain):
@@ -180,7 +189,10 @@ def altair_plot(chain: Chain, axes: Axes) -> Plot:
                 todo="Show each part on its own with `display(...)`, and leave out layers of text or rules.",
             )
         elif not re.fullmatch(r"interactive|configure_(axis\w*|header|legend|title|view)", name):
-            raise Unsupported(f"A chart of Altair with `{name}` is not supported.", todo=COMPUTE_FIRST)
+            error = Unsupported(f"A chart of Altair with `{name}` is not supported.", todo=COMPUTE_FIRST)
+            if re.fullmatch(r"(transform|mark)_\w+|facet|repeat|[hv]concat|\w+Chart", name):
+                raise error
+            ignore_or_raise(error)
     if mark is None:
         refuse_option("mark")
     table = table_of(data, "data")
@@ -195,19 +207,32 @@ def _class_name(value: object) -> str:
 
 def _channels(encodings: dict[str, object], table: Table) -> dict[str, _Channel]:
     tooltips = encodings.pop("tooltip", [])
-    channels = {
-        name: _channel(value, table)
-        for name, value in encodings.items()
-        if not (name in ("color", "opacity", "size") and _class_name(value) == "value")
-    }
-    tips = [_channel(tip, table) for tip in (tooltips if isinstance(tooltips, list) else [tooltips])]
+    channels = {}
+    for name, value in encodings.items():
+        if name in ("color", "opacity", "size") and _class_name(value) == "value":
+            continue
+        if name in ("x", "y", "theta"):
+            channels[name] = _channel(value, table)
+        elif channel := _optional_channel(value, table):
+            channels[name] = channel
+    given_tips = tooltips if isinstance(tooltips, list) else [tooltips]
+    tips = [channel for tip in given_tips if (channel := _optional_channel(tip, table))]
     # The field of a tooltip splits the groups of an aggregate, as that of any channel does.
     if any(channel.aggregate for channel in (*channels.values(), *tips)):
         groups = {channel.field for channel in channels.values() if not channel.aggregate}
         is_split = any(not tip.aggregate and tip.field not in groups for tip in tips)
         if is_split or not any(channel.aggregate for channel in channels.values()):
-            refuse_option("tooltip")
+            ignore_or_refuse("tooltip")
     return channels
+
+
+def _optional_channel(value: object, table: Table) -> _Channel | None:
+    """A channel that may be only a style, such as a colour that highlights one bar. None if it is ignored."""
+    try:
+        return _channel(value, table)
+    except Unsupported as error:
+        ignore_or_raise(error)
+        return None
 
 
 def _axes_of(mark: Mark, channels: Mapping[str, _Channel]) -> tuple[str, str, str]:
@@ -231,9 +256,12 @@ def _plot(mark: Mark, table: Table, channels: dict[str, _Channel]) -> Plot:
         refuse_option(f"{axis}Offset")
     roles: dict[str, Role] = {axis: "position", coloured: "series", "row": "panel", "column": "panel"}
     is_continuous = position.type in "QT"
-    for name, channel in channels.items():
-        if name not in roles or channel.aggregate or (channel.type in "QT" and name != axis):
-            refuse_option(name)
+    if position.aggregate:
+        refuse_option(axis)
+    for name, channel in list(channels.items()):
+        if name != axis and (name not in roles or channel.aggregate or channel.type in "QT"):
+            ignore_or_refuse(name)
+            del channels[name]
     if is_continuous and mark in ("pie", "heatmap"):
         raise Unsupported(
             "The labels of this chart are on a continuous scale.", todo="Give them the type `O`."
@@ -274,7 +302,7 @@ def _key(role: Role, channel: _Channel, table: Table) -> Key:
     listed = constant_list(channel.sort)
     is_ascending = isinstance(channel.sort, str) and channel.sort == "ascending"
     if role != "position" and not (is_ascending or listed):
-        refuse_option("sort")
+        ignore_or_refuse("sort")
     col = replace(table[channel.field].col, categories=None)
     order: Order = "ascending" if is_ascending else "appearance"
     return Key(role, channel.field, col, order, tuple(map(label_text, listed or ())))

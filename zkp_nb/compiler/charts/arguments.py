@@ -1,4 +1,4 @@
-"""The arguments of a plotting call. Each must be taken or ignored by name, or the call is refused."""
+"""The arguments of a plotting call. One that is not taken or ignored by name goes to `ignore_or_refuse`."""
 
 from __future__ import annotations
 
@@ -7,8 +7,11 @@ from typing import Final, NoReturn, TypeVar
 
 import numpy as np
 
-from zkp_nb.compiler.objects.values import is_constant
+from zkp_nb.compiler.objects.values import is_constant, parts_of
+from zkp_nb.compiler.session import current
+from zkp_nb.compiler.shown.log import LOG
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.frontends.symbolic import Symbolic, Unknown
 
 _T = TypeVar("_T")
 
@@ -30,14 +33,33 @@ _REWRITES: Final = {
     "secondary_y": _EACH_COLUMN,
     "subplots": _EACH_COLUMN,
 }
+_LEAVE_OUT: Final = "Leave it out, or compute the table first."
 
 
 def refuse_option(name: str) -> NoReturn:
     """Raises `Unsupported`. The reason is published, so it does not quote the value."""
-    raise Unsupported(
-        f"A chart with this `{name}` is not supported.",
-        todo=_REWRITES.get(name, "Leave it out, or compute the table first."),
-    )
+    raise _unsupported_option(name)
+
+
+def _unsupported_option(name: str) -> Unsupported:
+    return Unsupported(f"A chart with this `{name}` is not supported.", todo=_REWRITES.get(name, _LEAVE_OUT))
+
+
+def is_own_data() -> bool:
+    """Whether the library's own chart, on the only data that the method will get, can decide on an unknown style."""
+    return current().script.shown.is_own_data
+
+
+def ignore_or_raise(error: Unsupported) -> None:
+    """Raises the error, unless the data are the author's own. It then explains a chart that turns out to differ."""
+    if not is_own_data():
+        raise error
+    LOG.get().canvas.ignored.append(f"{error.what} {error.todo}")
+
+
+def ignore_or_refuse(name: str) -> None:
+    """Handles an option that may be only a style, as `ignore_or_raise` does."""
+    ignore_or_raise(_unsupported_option(name))
 
 
 class Arguments:
@@ -63,12 +85,13 @@ class Arguments:
         return default if value is None else value
 
     def choice(self, name: str, default: _T, *others: _T) -> _T:
-        """An argument that must be one of some constants."""
+        """An argument that is one of some constants. Another value that is ignored counts as the default."""
         value = self.take(name, default)
         for option in (default, *others):
             if isinstance(value, str | int | float | None) and value == option:
                 return option
-        refuse_option(name)
+        ignore_or_refuse(name)
+        return default
 
     def flag(self, name: str, *, default: bool = False) -> bool:
         """An argument that is true or false."""
@@ -83,7 +106,8 @@ class Arguments:
         """An argument that is a dictionary of constants."""
         value = self.take(name, {})
         if not (isinstance(value, dict) and is_constant(value)):
-            refuse_option(name)
+            ignore_or_refuse(name)
+            return {}
         return value
 
     def ignore(self, *groups: str) -> bool:
@@ -92,14 +116,21 @@ class Arguments:
         return any(value is not None and value is not False for value in values)
 
     def finish(self) -> None:
-        """Raises `Unsupported` if an argument is left."""
+        """Ignores or refuses the arguments that are left."""
         if self.args:
-            raise Unsupported(
+            error = Unsupported(
                 "A chart with so many positional arguments is not supported.",
                 todo="Name them, and draw each series in a call of its own.",
             )
+            ignore_or_raise(error)
         for name in filter(self.has, self.options):
-            refuse_option(name)
+            ignore_or_refuse(name)
+
+    @property
+    def has_data(self) -> bool:
+        """Whether an argument holds values of the data."""
+        parts = parts_of([self.args, self.options])
+        return any(isinstance(part, Symbolic) and not isinstance(part, Unknown) for part in parts)
 
 
 def constant_list(value: object) -> list[object] | None:

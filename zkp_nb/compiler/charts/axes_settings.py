@@ -1,4 +1,4 @@
-"""The calls that change matplotlib's axes without drawing data. Any that is not listed refuses their charts."""
+"""The calls that change matplotlib's axes without drawing data. Any that is not listed is an unknown call."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Final
 
-from zkp_nb.compiler.charts.arguments import Arguments
+from zkp_nb.compiler.charts.arguments import Arguments, ignore_or_raise, is_own_data
 from zkp_nb.compiler.charts.canvas import Axes
 from zkp_nb.compiler.charts.matplotlib_plots import are_places
 from zkp_nb.compiler.charts.units import TickFormat, formatter_unit
@@ -26,6 +26,10 @@ _HARMLESS: Final = re.compile(
     |margins|minorticks_o(n|ff)|pause|savefig|subplots_adjust|ticklabel_format|tight_layout""",
     re.VERBOSE,
 )
+_ONLY_SETS: Final = re.compile(r"(.*\.)?((set|update|for_each)(_\w+)?|remove)")
+"""The unknown methods that add nothing to a chart."""
+
+_TITLE_TEXT: Final = re.compile(r"([xy])axis\.label\.set_text")
 
 
 def change_axes(axes: Axes, method: str, arguments: Arguments) -> None:
@@ -34,8 +38,21 @@ def change_axes(axes: Axes, method: str, arguments: Arguments) -> None:
         if match := re.fullmatch(pattern, method):
             handler(axes, arguments, *filter(None, match.groups()))
             return
-    if not _HARMLESS.fullmatch(method):
-        raise Unsupported(f"`{method}` may change what the chart shows.", todo="Leave it out.")
+    if is_own_data() and (match := _TITLE_TEXT.fullmatch(method)):
+        _set_title(axes, arguments, match[1])
+    elif not _HARMLESS.fullmatch(method):
+        unknown_call(axes, method, arguments)
+
+
+def unknown_call(axes: Axes, method: str, arguments: Arguments) -> None:
+    """Ignores or refuses a method. The comparison sees what it changes in a plot, but not what else it draws."""
+    error = Unsupported(f"`{method}` may change what the chart shows.", todo="Leave it out.")
+    may_draw = not _ONLY_SETS.fullmatch(method)
+    if may_draw and arguments.has_data:
+        raise error
+    ignore_or_raise(error)
+    if may_draw:
+        _add_artist(axes, arguments)
 
 
 def _set_properties(axes: Axes, arguments: Arguments, method: str) -> None:
@@ -114,6 +131,8 @@ def _change_legend(axes: Axes, arguments: Arguments) -> None:
     arguments.bind("handles labels" if arguments.args[1:] else "labels")
     if arguments.has("title"):
         axes.change("series", "title", text_pieces(arguments.take("title")))
+    if arguments.has("labels") or arguments.has("handles"):
+        axes.change("series", "names_series", True)
     labels = tick_labels(arguments.take("labels"))
     # Without a certain order of the handles, the series keep their proven labels.
     is_plain = not (axes.has_other_artists or arguments.has("handles"))

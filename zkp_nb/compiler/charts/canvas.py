@@ -65,7 +65,7 @@ class Layer:
     """A plot, with the settings that its axes got before they were shown.
 
     Attributes:
-        is_new: as `CompiledResult.is_new_chart`.
+        is_new: as `CompiledResult.is_new`.
     """
 
     plot: Plot | Unknown
@@ -75,6 +75,17 @@ class Layer:
     is_in_loop: bool = field(default_factory=lambda: loop_depth() > 0)
     is_changed: bool = False
     is_new: bool = False
+
+    @property
+    def ignored(self) -> tuple[str, ...]:
+        """The advice on each unknown option and call."""
+        advice = (str(setting.value) for setting in self.settings if setting.name == "ignored")
+        return tuple(dict.fromkeys(advice))
+
+    @property
+    def is_relabelled(self) -> bool:
+        """Whether a known call may name its ticks or the entries of its legend."""
+        return any(setting.name in ("labels", "unit", "names_series") for setting in self.settings)
 
 
 @dataclass(eq=False)
@@ -135,11 +146,13 @@ class Canvas:
         figures: the open ones. The last is the current one.
         subplots: by the numbers that `plt.subplots` gave them.
         has_other_defaults: `rcParams` may have other bins or whiskers.
+        ignored: the advice on each unknown option of the running call.
     """
 
     figures: list[Figure] = field(default_factory=list)
     subplots: dict[int, Axes] = field(default_factory=dict)
     has_other_defaults: bool = False
+    ignored: list[str] = field(default_factory=list)
     numbers: Iterator[int] = field(default_factory=lambda: count(1))
 
     def new_figure(self) -> Figure:
@@ -164,6 +177,12 @@ class Canvas:
         """`plt.gca()`."""
         figure = self.current_figure()
         return figure.active or self.new_axes(figure)
+
+    def note_ignored(self, axes: Axes) -> None:
+        """Ends a call on some axes. Whatever it has ignored may affect all their charts."""
+        for advice in self.ignored:
+            axes.change("chart", "ignored", advice)
+        self.ignored = []
 
     def end_cell(self, following: int) -> None:
         """Jupyter shows all figures. The numbers of a cell's axes must not depend on how many earlier cells make."""

@@ -59,7 +59,7 @@ def chart_pieces(layer: Layer) -> list[Piece]:
 
 def _settings_of(layer: Layer) -> Iterator[Setting]:
     for setting in layer.settings:
-        if both(layer.guard, setting.guard) is False:
+        if setting.name in ("ignored", "names_series") or both(layer.guard, setting.guard) is False:
             continue
         is_certain = both(layer.guard, negate(setting.guard)) is False
         if is_certain or setting.name in ("omitted", "has_value_labels", "refusal", "reach", "group"):

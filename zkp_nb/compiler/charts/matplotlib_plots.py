@@ -11,7 +11,13 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.compiler.charts.arguments import ARTIST_STYLES, Arguments, constant_list, refuse_option
+from zkp_nb.compiler.charts.arguments import (
+    ARTIST_STYLES,
+    Arguments,
+    constant_list,
+    ignore_or_refuse,
+    refuse_option,
+)
 from zkp_nb.compiler.charts.canvas import Axes, Plot
 from zkp_nb.compiler.charts.histograms import histogram
 from zkp_nb.compiler.charts.statistics import box_numbers, box_plot, transform, whisker_reach, with_values
@@ -28,7 +34,7 @@ from zkp_nb.compiler.charts.variables import (
     table_of,
 )
 from zkp_nb.compiler.charts.words import fixed_text, tick_labels
-from zkp_nb.compiler.objects.values import is_open
+from zkp_nb.compiler.objects.values import is_constant, is_open
 from zkp_nb.compiler.shown.log import LOG
 from zkp_nb.formats.methods.charts import Mark, Scale
 from zkp_nb.frontends.pandas import cols as c
@@ -219,11 +225,14 @@ def _errorbar(arguments: Arguments, axes: Axes) -> Plot:
 
 
 def ignore_point_styles(arguments: Arguments) -> None:
-    """Accepts one size and one colour for all points. Several would be further variables."""
+    """Accepts one size and one colour for all points. Those from the data would be further variables."""
     arguments.ignore("marker")
     for name in ("s", "c"):
-        if not isinstance(arguments.take(name), str | int | float | None):
+        style = arguments.take(name)
+        if not is_constant(style):
             refuse_option(name)
+        if not isinstance(style, str | int | float | None):
+            ignore_or_refuse(name)
 
 
 def _scatter(arguments: Arguments, _: Axes) -> Plot:

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 
 from zkp_nb.compiler.charts import matplotlib_plots, plotly_plots, seaborn_plots
 from zkp_nb.compiler.charts.altair_plots import Chain, Step, altair_plot
-from zkp_nb.compiler.charts.arguments import COMPUTE_FIRST, Arguments
+from zkp_nb.compiler.charts.arguments import COMPUTE_FIRST, Arguments, ignore_or_raise
 from zkp_nb.compiler.charts.axes_settings import change_axes
 from zkp_nb.compiler.charts.canvas import Axes, Figure, Plot, Setting, path_condition
 from zkp_nb.compiler.charts.matplotlib_plots import PLACES
@@ -113,7 +113,7 @@ def observe_assignment(owner: object, key: object) -> None:
         case Handle(str()):
             _note_defaults(key)
         case Handle(_PlotlyFigure(axes)):
-            axes.refuse("An assignment changes this chart.", "Use `update_layout`.")
+            _change_unseen(axes, "An assignment changes this chart.", "Use `update_layout`.")
         case Handle(Chain(steps)):
             steps.append(Step("=", (), {}))
 
@@ -163,7 +163,17 @@ def observe_chart_call(
         )
     elif isinstance(function, Foreign) and function.is_display and _CHANGES_ARTIST.fullmatch(function.name):
         for axes in log.canvas.current_figure().axes.values():
-            axes.refuse(f"`{function.name}` may change what the chart shows.")
+            cause = f"`{function.name}` may change what the chart shows."
+            _change_unseen(axes, cause, "Leave that out, or display the table too.")
+
+
+def _change_unseen(axes: Axes, cause: str, rewrite: str) -> None:
+    """Something changes the marks of a chart in an unknown way."""
+    try:
+        ignore_or_raise(Unsupported(cause, todo=rewrite))
+    except Unsupported:
+        axes.refuse(cause, rewrite)
+    LOG.get().canvas.note_ignored(axes)
 
 
 def _call(handle: Handle, arguments: Arguments) -> object:
@@ -252,6 +262,7 @@ def _draw(
         return []
 
     unknowns = [piece for piece in attempt(compute) if isinstance(piece, Unknown)]
+    LOG.get().canvas.note_ignored(axes)
     layer = axes.add(unknowns[0] if unknowns else plots[0])
     layer.is_new = isinstance(owner, Chain) or (owner is None and function in NEW_CHART_FUNCTIONS)
     LOG.get().show("chart", unknowns, layer=layer)
@@ -266,6 +277,7 @@ def _change(
 
     for unknown in attempt(compute):
         axes.change("chart", "refusal", unknown)
+    LOG.get().canvas.note_ignored(axes)
 
 
 def _call_axes(axes: Axes, path: tuple[str, ...], arguments: Arguments) -> object:

@@ -11,7 +11,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from zkp_nb.compiler.charts.arguments import Arguments, constant_list, refuse_option
+from zkp_nb.compiler.charts.arguments import Arguments, constant_list, ignore_or_refuse, refuse_option
+from zkp_nb.compiler.charts.axes_settings import unknown_call
 from zkp_nb.compiler.charts.canvas import Axes, Plot
 from zkp_nb.compiler.charts.matplotlib_plots import heat_map, with_label
 from zkp_nb.compiler.charts.statistics import (
@@ -318,7 +319,7 @@ def change_figure(axes: Axes, method: str, arguments: Arguments) -> None:
         for name, value in _flatten(properties, prefixes[method]):
             _set_property(axes, name, value)
     elif not re.fullmatch(r"(write|to)_\w+|update_(annotations|coloraxes)", method):
-        raise Unsupported(f"`{method}` may change what the chart shows.", todo="Leave it out.")
+        unknown_call(axes, method, arguments)
 
 
 def _set_property(axes: Axes, name: str, value: object) -> None:
@@ -329,7 +330,8 @@ def _set_property(axes: Axes, name: str, value: object) -> None:
         mode = given.choice(name, "relative", "stack", "group")
         axes.change("chart", "stacking", "grouped" if mode == "group" else "stacked")
     elif name[1:] == "axis_type":
-        axes.change(name[0], "is_log", given.choice(name, "log") == "log")
+        axes.change(name[0], "is_log", isinstance(value, str) and value == "log")
+        given.require(**{name: "log"})
     elif name[1:] == "axis_autorange":
         axes.change(name[0], "inverts", given.choice(name, True, "reversed") == "reversed")
     elif re.fullmatch(r"[xy]axis_tick(format|prefix|suffix|text)", name):
@@ -339,7 +341,7 @@ def _set_property(axes: Axes, name: str, value: object) -> None:
     elif name[1:] == "axis_categoryorder":
         raise Unsupported("The browser sorts the categories of this chart.", todo="Sort its table instead.")
     elif not _HARMLESS_PROPERTY.fullmatch(name):
-        refuse_option(name)
+        ignore_or_refuse(name)
 
 
 PLOTS: Final[Mapping[str, Callable[[Arguments, Axes], Plot]]] = {

@@ -7,7 +7,14 @@ from dataclasses import replace
 from functools import partial
 from typing import Final, NamedTuple
 
-from zkp_nb.compiler.charts.arguments import ARTIST_STYLES, Arguments, constant_list, refuse_option
+from zkp_nb.compiler.charts.arguments import (
+    ARTIST_STYLES,
+    Arguments,
+    constant_list,
+    ignore_or_raise,
+    ignore_or_refuse,
+    refuse_option,
+)
 from zkp_nb.compiler.charts.canvas import Axes, Plot
 from zkp_nb.compiler.charts.histograms import histogram
 from zkp_nb.compiler.charts.matplotlib_plots import (
@@ -140,12 +147,17 @@ class _Grouping:
             self._ranking = table_of(order, option)
         elif not labels or len({*labels}) < len(labels):
             refuse_option(option)
-        elif key.role == "series" and _is_numeric(key.col):
-            refuse_option(option)  # It applies only with some palettes.
         elif any(isinstance(label, str) != (key.col.kind in c.TEXT) for label in labels):
             raise Unsupported(
                 f"The labels in `{option}` have another type than their column.", todo="Give them its type."
             )
+        elif key.role == "series" and _is_numeric(key.col):
+            # seaborn applies it only with some palettes, or if the numbers are 0 and 1.
+            error = Unsupported(
+                f"A chart with a `{option}` of numbers is not supported.",
+                todo="Convert the column and the labels to strings.",
+            )
+            ignore_or_raise(error)
         values = Variables(self._table, [], []).series(key.col)
         col = values.where(values.isin(labels or self._ranking)).col
         self._keys.append(
@@ -332,7 +344,7 @@ def _take_style(arguments: Arguments) -> None:
     style = arguments.take("style")
     hue = arguments.options.get("hue")
     if style is not None and not (isinstance(style, str) and isinstance(hue, str) and style == hue):
-        refuse_option("style")
+        ignore_or_refuse("style")
 
 
 def _lineplot(arguments: Arguments, axes: Axes) -> Plot:

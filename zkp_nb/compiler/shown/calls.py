@@ -14,6 +14,7 @@ from zkp_nb.compiler.charts.observing import observe_chart_call, observe_display
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.loops import visit
 from zkp_nb.compiler.conventions.containers import joined
+from zkp_nb.compiler.conventions.rich_text import without_markup
 from zkp_nb.compiler.conventions.summaries import summary_table
 from zkp_nb.compiler.file_access.files import OpenFile, path_of
 from zkp_nb.compiler.objects.containers import entries_of
@@ -73,6 +74,9 @@ def observe_call(
 def _function_name(function: object) -> str:
     """The name of a built-in function, or of one that only shows things. Otherwise empty."""
     if isinstance(function, Foreign):
+        # Among the libraries that only show things, rich has such a function, and its consoles such a method.
+        if function.is_display and function.name == "print" and not is_version_3():
+            return "rich.print"
         return (
             function.name if function.is_display and function.name not in ("str", "format", "print") else ""
         )
@@ -115,10 +119,16 @@ def _print(call: Call) -> None:
     separator = call.options.get("sep")
     end = call.options.get("end")
     pieces = joined(map(pieces_of, call.args), pieces_of(" " if separator is None else separator))
-    _write(call.options.get("file"), pieces + pieces_of("\n" if end is None else end))
+    file = call.options.get("file")
+    is_rich = call.name == "rich.print"
+    if is_rich and file is not None:
+        return  # rich wraps the lines of a file, so its text is not known.
+    if is_rich and call.options.get("markup") is not False:
+        pieces = without_markup(pieces)
+    _write(file, pieces + pieces_of("\n" if end is None else end), is_new=is_rich)
 
 
-def _write(file: object, pieces: Sequence[Piece]) -> None:
+def _write(file: object, pieces: Sequence[Piece], *, is_new: bool = False) -> None:
     log = LOG.get()
     if isinstance(file, OpenFile) and (file.path.suffix == ".log" or str(file.path) == os.devnull):
         return
@@ -128,7 +138,7 @@ def _write(file: object, pieces: Sequence[Piece]) -> None:
         log.encodings.setdefault(file.path, {})[id(file)] = encoding
         log.show("file", pieces, file.path)
     elif file is None or (isinstance(file, Foreign) and file.name == "stdout"):
-        log.show("text", pieces)
+        log.show("text", pieces, is_new=is_new)
 
 
 def _write_method(call: Call) -> None:
@@ -204,7 +214,7 @@ def _same_text(call: Call) -> None:
 
 
 _FUNCTIONS: Final[dict[str, Callable[[Call], None]]] = {
-    "print": _print,
+    **dict.fromkeys(("print", "rich.print"), _print),
     "clear_output": _clear,
     "tabulate": _table_text,
     **dict.fromkeys(("display", "pprint"), _display),

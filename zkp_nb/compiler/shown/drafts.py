@@ -42,7 +42,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.table import Level
-from zkp_nb.frontends.symbolic import Unknown, is_version_3
+from zkp_nb.frontends.symbolic import CONTEXT, Unknown, is_version_3
 
 FOLDER: Final = "shown"
 
@@ -149,9 +149,18 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
     is_once = call.guard is True and is_reached is True and not call.loops
     file = shown.file.name if shown.file else ""
     result = ShownResult(name=name, kind=shown.site.kind, status="unconfirmed", file=file)
-    compiled = CompiledResult(result, shown.site, is_once, file=shown.file)
+    advice = tuple(dict.fromkeys(CONTEXT.get().advice))
+    compiled = CompiledResult(
+        result, shown.site, is_once, file=shown.file, is_new=shown.is_new, advice=advice
+    )
     if shown.layer:
-        compiled = replace(compiled, is_new_chart=shown.layer.is_new)
+        compiled = replace(
+            compiled,
+            is_new=shown.layer.is_new,
+            advice=(*shown.layer.ignored, *advice),
+            has_unknown_style=bool(shown.layer.ignored),
+            is_relabelled=shown.layer.is_relabelled,
+        )
     if shown.site.kind in ("text", "value") and not is_version_3():
         pieces, omitted = without_unknown_lines(shown.pieces, partial(_problems_of, call))
         shown = replace(shown, pieces=pieces)

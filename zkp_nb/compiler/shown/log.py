@@ -46,6 +46,7 @@ class Shown:
     Attributes:
         number: increases from call to call.
         layer: that of a chart, whose pieces later calls can change.
+        is_new: as `CompiledResult.is_new`.
     """
 
     number: int
@@ -53,6 +54,7 @@ class Shown:
     pieces: Sequence[Piece]
     file: Path | None
     layer: Layer | None = None
+    is_new: bool = False
 
 
 class ShownFrame(NamedTuple):
@@ -105,7 +107,13 @@ class Log:
         self.meanings[id(value)] = value, meaning
 
     def show(
-        self, kind: Kind, pieces: Sequence[Piece], file: Path | None = None, layer: Layer | None = None
+        self,
+        kind: Kind,
+        pieces: Sequence[Piece],
+        file: Path | None = None,
+        layer: Layer | None = None,
+        *,
+        is_new: bool = False,
     ) -> None:
         """Notes that the running line shows these pieces."""
         session = current()
@@ -118,9 +126,9 @@ class Log:
                 "Show it in a loop over groups or constants.",
             )
             causes = [piece for piece in pieces if isinstance(piece, Unknown)] or [unknown]
-            self.uncounted.setdefault(site, Shown(next(self.numbers), site, causes, file))
+            self.uncounted.setdefault(site, Shown(next(self.numbers), site, causes, file, is_new=is_new))
         else:
-            session.shown.append(Shown(next(self.numbers), site, pieces, file, layer))
+            session.shown.append(Shown(next(self.numbers), site, pieces, file, layer, is_new))
 
 
 LOG: Final = ContextVar[Log]("shown results")

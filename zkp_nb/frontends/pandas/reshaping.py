@@ -55,7 +55,7 @@ def spread_labels(rows: Rows, col: Col, drop_first: bool = False) -> list[Any] |
             floats=col.kind == "float",
             drop_first=drop_first,
             is_ordered=not col.is_unsorted,
-            listed=len(col.categories or ()),
+            listed=col.categories or (),
         )
         if spreads
         else None

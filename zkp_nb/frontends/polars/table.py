@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
-from typing import Any, Self
+from typing import Any, Final, Self
 
 from zkp_nb.formats.plan.expressions import Expr, Unsupported
 from zkp_nb.frontends.numpy.arrays import as_array
@@ -17,7 +17,12 @@ from zkp_nb.frontends.polars import nans
 from zkp_nb.frontends.polars.expressions import condition, evaluated
 from zkp_nb.frontends.polars.values import Scope, Value, masked, sort_keys
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import Result, Symbolic, ignore
+from zkp_nb.frontends.symbolic import CONTEXT, Result, Symbolic, ignore
+
+_NO_ORDER: Final = (
+    "If it takes the first or last rows after a `join`, sort them after the join, "
+    'or pass `maintain_order="left"`: polars otherwise promises no order.'
+)
 
 
 class Table(Symbolic):
@@ -120,6 +125,8 @@ class Table(Symbolic):
         if offset < 0:
             last = self.tail(-offset)
             return last if length is None else last.head(length)
+        if self.rows.firm == 0 and CONTEXT.get().is_own_data:
+            CONTEXT.get().advice.append(_NO_ORDER)
         return self.with_rows(self.rows.limit(length, offset))
 
     def head(self, n: int = 5) -> Self:

@@ -70,7 +70,7 @@ class ShownSelection:
                 todo="Run the command without --with-rows and --without to see the names, such as cell_4.",
             )
         self.tables = bind_frames({name: source.frame for name, source in compilation.sources.items()})
-        self._identifiers = Identifiers(self.tables)
+        self._identifiers = Identifiers(self.tables, is_version_3=options.is_version_3)
         self._removed_cells = removed_cells(script)
         for name in self._results:
             self._screen(name)
@@ -202,7 +202,8 @@ class ShownSelection:
         """A table that is shown twice is proven once."""
         first_paths: dict[object, Path] = {}
         for name, compiled in self._results.items():
-            if compiled.result.file or len(compiled.outputs) != 1:
+            # A guess of the compiler that turns out to be wrong must not cost another result.
+            if compiled.result.file or len(compiled.outputs) != 1 or compiled.advice:
                 continue
             output = self._outputs[compiled.outputs[0]]
             assert output.template

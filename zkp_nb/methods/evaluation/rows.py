@@ -15,7 +15,16 @@ from typing import Final
 from zkp_nb.circuits.plans.shared.steps import separate
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
-from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, columns_of, substitute
+from zkp_nb.formats.plan.expressions import (
+    NULL,
+    Call,
+    Column,
+    Expr,
+    Literal,
+    columns_of,
+    distinct_nodes,
+    substitute,
+)
 from zkp_nb.formats.plan.functions import FUNCTIONS, UNKNOWN
 from zkp_nb.methods.evaluation.identifiers import Identifiers, NoIdentifiers
 
@@ -41,6 +50,7 @@ class _Relation:
         numbering: the windows that number the rows of each group, by the name of that number.
         frequencies: the columns that count the rows of each group, by which a mode is chosen.
         keys: if it has only the first row of each of a few groups, as `unique` gives, the keys of those.
+        common_tests: comparisons with one of `extremes` that many rows pass, such as `outcome == outcome.max()`.
     """
 
     has_rows: bool = False
@@ -53,6 +63,7 @@ class _Relation:
     numbering: Mapping[str, op.Window] = field(default_factory=dict)
     frequencies: frozenset[str] = frozenset()
     keys: tuple[Expr, ...] = ()
+    common_tests: frozenset[Expr] = frozenset()
 
     def holds_cells(self, expr: Expr) -> bool:
         """Whether an expression reads cells other than through `keys`."""
@@ -69,6 +80,11 @@ class _Relation:
                 return any(map(self.holds_names, args))
         return False
 
+    def compares_with_extreme(self, expr: Expr) -> bool:
+        """Whether an expression is a test that the least or the greatest value passes."""
+        is_test = isinstance(expr, Call) and expr.function in ("=", "not_distinct", "in", "<=", ">=")
+        return is_test and _reads([expr], self.extremes)
+
     def picks(self, expr: Expr) -> bool:
         """Whether an expression singles out a few rows."""
         match without_checks(expr):
@@ -82,10 +98,8 @@ class _Relation:
                 float(bound) > _FEW_ROWS
             ):
                 return False
-            case Call(function="=" | "not_distinct" | "in" | "<=" | ">=") as test if _reads(
-                [test], self.extremes
-            ):
-                return True
+            case test if self.compares_with_extreme(test):
+                return test not in self.common_tests
             case Call(function="=" | "in", args=(Column(name=name), *_)) if name in self.names:
                 return True
             case Call(function="=" | "not_distinct" | "in" | "<" | "<=" | ">" | ">=") as test:
@@ -119,6 +133,10 @@ def shows_rows(plan: op.Project, identifiers: Identifiers, lookups: Container[st
     schemas = identifiers.schemas
 
     def step(operator: op.Plan, inputs: list[_Relation]) -> _Relation:
+        if isinstance(operator, op.Project | op.Aggregate | op.Window):
+            inputs = [_with_common_tests(inputs[0], operator, identifiers)]
+        elif isinstance(operator, op.Filter):  # It counts the rows that pass all its tests together.
+            inputs = [replace(inputs[0], common_tests=frozenset())]
         match operator:
             case op.Scan() if operator.table not in lookups:
                 places = frozenset([operator.position] if operator.position else [])
@@ -159,6 +177,22 @@ def shows_rows(plan: op.Project, identifiers: Identifiers, lookups: Container[st
 
 def _reads(exprs: Iterable[Expr], names: frozenset[str]) -> bool:
     return bool(names) and not names.isdisjoint(columns_of(*map(without_checks, exprs)))
+
+
+def _with_common_tests(
+    relation: _Relation, operator: op.Project | op.Aggregate | op.Window, identifiers: Identifiers
+) -> _Relation:
+    """The input of an operator, with those of its comparisons that have the form of a pick and keep many rows."""
+    if identifiers.is_version_3 or not (relation.has_rows and relation.extremes):
+        return relation
+    nodes = distinct_nodes([without_checks(expr) for expr in op.expressions_of(operator)])
+    common = set()
+    for test in nodes:
+        if isinstance(test, Call) and relation.compares_with_extreme(test):
+            rows = op.Filter(input=operator.input, predicate=test)
+            if identifiers.count_rows(rows) > _FEW_ROWS:
+                common.add(test)
+    return replace(relation, common_tests=frozenset(common))
 
 
 def _pick(relation: _Relation, picks: bool) -> _Relation:

@@ -20,7 +20,7 @@ from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_run, run_again, tie_sentence
-from zkp_nb.methods.marks.saved_outputs import SavedOutputs
+from zkp_nb.methods.marks.saved_outputs import SavedOutputs, display_decimals
 from zkp_nb.methods.marks.saved_pictures import OTHER_PICTURE, picture_difference, saved_pictures
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.proving.bound_table import uncommitted
@@ -93,10 +93,13 @@ def compare_results(
     }
     saved: dict[str, str] = {}
     further: dict[int, str] = {}
+    decimals = display_decimals(document)
     for number, cell in document.code_cells.items():
         if cell.outputs:
             own = [compiled.result for compiled in results if compiled.site.statement.cell == number]
-            differences, further[number] = _compare_cell(own, cell.outputs, method, evaluation, comparisons)
+            differences, further[number] = _compare_cell(
+                own, cell.outputs, method, evaluation, comparisons, decimals
+            )
             saved |= differences
     for number, drawn in run.shown.rendered.pictures.items():
         is_repeatable = (
@@ -182,13 +185,16 @@ def _compare_cell(
     method: Method,
     evaluation: Evaluation,
     comparisons: Mapping[str, Comparison],
+    decimals: int | None,
 ) -> tuple[dict[str, str], str]:
     """How the cell's outputs differ from each printed or displayed result, or "", and a note on further figures."""
     has_chart = any(result.kind == "chart" for result in results)
     texts = [result for result in results if result.kind in ("text", "value")]
     results = [result for result in texts if result.outputs]
     differences = {result.name: "" for result in results}
-    saved = SavedOutputs(outputs, {table.output: table for file in method.files for table in file.tables})
+    saved = SavedOutputs(
+        outputs, {table.output: table for file in method.files for table in file.tables}, decimals
+    )
     try:
         published = {}
         for output in (output for result in results for output in result.outputs):

@@ -13,6 +13,10 @@ from zkp_nb.compiler.source.document import Output
 _CELL_END: Final = "\N{UNIT SEPARATOR}"
 """Follows each cell of an HTML table. Python takes it for white space."""
 
+_RICH_HTML: Final = '<pre style="white-space:pre;'
+_RICH_WIDTH: Final = 115
+"""The columns of rich's console in Jupyter."""
+
 
 def output_lines(outputs: Sequence[Output]) -> list[str]:
     """What a cell has printed and displayed, without its errors and warnings."""
@@ -20,11 +24,25 @@ def output_lines(outputs: Sequence[Output]) -> list[str]:
     for output in outputs:
         if output.name == "stdout":
             texts.append(output.text)
+        elif output.data and output.data.html.startswith(_RICH_HTML):
+            texts.append(_rich_text(output.data.plain))
         elif data := output.data:
             is_source = data.plain == "<IPython.core.display.HTML object>"  # A method shows its source text.
             html = data.html if is_source else _HtmlText(data.html).text.strip(" \n")
             texts.append(f"\n{data.markdown or html or data.plain}\n")
     return [*_unwrap_tables("".join(texts).splitlines())]
+
+
+def _rich_text(coloured: str) -> str:
+    """What rich was asked to print. It colours the parts of a number separately, and wraps long lines."""
+    text = ""
+    width = 0
+    for line in re.sub(r"\x1b\[[0-9;]*m|\x1b\]8;.*?\x1b\\", "", coloured).splitlines():
+        first_word = line.partition(" ")[0]
+        is_wrapped = bool(first_word) and width + len(first_word) >= _RICH_WIDTH
+        text += (" " if is_wrapped else "\n") + line
+        width = len(line)
+    return f"{text}\n"
 
 
 def find_tables(lines: Sequence[str]) -> Iterator[range]:

@@ -83,6 +83,8 @@ def compare_run(
             comparisons[output] = Comparison(
                 f"The method differs from plain Python: {str(error).rstrip('.')}."
             )
+        if difference := comparisons[output].difference:
+            comparisons[output] = Comparison(" ".join([difference, *shown.advice_on(output)]))
     return comparisons
 
 

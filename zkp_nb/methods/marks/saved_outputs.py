@@ -18,7 +18,7 @@ from textwrap import shorten
 from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.compiler.compilation import OMITTED_LINE
-from zkp_nb.compiler.source.document import Output
+from zkp_nb.compiler.source.document import Document, Output
 from zkp_nb.formats.methods.files import FileTable
 from zkp_nb.formats.methods.notebook import TablePart
 from zkp_nb.methods.marks.output_text import find_tables, output_lines
@@ -45,6 +45,13 @@ _UNCUT_WIDTH: Final = 28
 _LIBRARY_DECIMALS: Final = 3
 """A number with at least so many decimals may have been rounded by the library that shows it."""
 
+_DISPLAY_PRECISION: Final = re.compile(
+    r"""^[^#\n]*?(?:%precision\s+|float_precision\W+|styler\.format\.precision\W+
+    |printoptions\([^)]*?precision\s*=\s*|printoptions\()["'%.,]*([0-9]{1,2})""",
+    re.VERBOSE | re.MULTILINE,
+)
+"""The settings of IPython, polars, a Styler and numpy that round what they display. A method does not follow them."""
+
 _QUOTE_WIDTH: Final = 120
 
 
@@ -60,14 +67,26 @@ class _Expected(NamedTuple):
     is_markdown: bool = False
 
 
+def display_decimals(document: Document) -> int | None:
+    """The fewest decimals to which a display setting of a notebook rounds. None if it has no such setting."""
+    cells = document.code_cells.values()
+    return min(
+        (int(digits) for cell in cells for digits in _DISPLAY_PRECISION.findall(cell.source)), default=None
+    )
+
+
 class SavedOutputs:
     """The outputs of one cell, less what has been matched.
 
     Args:
         layouts: of the method's tables, by their outputs.
+        decimals: as from `display_decimals`.
     """
 
-    def __init__(self, outputs: Sequence[Output], layouts: Mapping[str, FileTable]) -> None:
+    def __init__(
+        self, outputs: Sequence[Output], layouts: Mapping[str, FileTable], decimals: int | None = None
+    ) -> None:
+        self._decimals = decimals
         self._layouts = layouts
         self._lines = output_lines(outputs)
         self._tokens = [*map(_tokenize, self._lines)]
@@ -182,7 +201,7 @@ class SavedOutputs:
         """Removes them from the line that has the fewest others. The search starts at the last match."""
         rests = {}
         for number in (*range(self._position, len(self._lines)), *range(self._position)):
-            rest = _without(self._unmatched[number], tokens, ties)
+            rest = _without(self._unmatched[number], tokens, ties, self._decimals)
             if rest is not None:
                 rests[number] = rest
             if rest == []:
@@ -217,19 +236,21 @@ def _parse_number(text: str) -> Decimal:
     return (_Scientific if "e" in text else Decimal)(text.replace(",", ""))
 
 
-def _without(line: Sequence[_Token], tokens: Sequence[_Token], ties: Sequence[Tie]) -> list[_Token] | None:
+def _without(
+    line: Sequence[_Token], tokens: Sequence[_Token], ties: Sequence[Tie], decimals: int | None = None
+) -> list[_Token] | None:
     """The rest of a line, or None if the tokens are no subsequence of it."""
     rest = []
     matched = 0
     for shown in line:
-        if matched < len(tokens) and _is_same(shown, tokens[matched], ties):
+        if matched < len(tokens) and _is_same(shown, tokens[matched], ties, decimals):
             matched += 1
         else:
             rest.append(shown)
     return rest if matched == len(tokens) else None
 
 
-def _is_same(shown: _Token, expected: _Token, ties: Sequence[Tie]) -> bool:
+def _is_same(shown: _Token, expected: _Token, ties: Sequence[Tie], decimals: int | None) -> bool:
     if shown == expected or isinstance(shown, str) or isinstance(expected, str):
         return shown == expected
     if ties and ((shown, expected) in ties or (shown / 100, expected / 100) in ties):
@@ -239,6 +260,11 @@ def _is_same(shown: _Token, expected: _Token, ties: Sequence[Tie]) -> bool:
     coarser = max(shown_exponent, expected_exponent)
     is_rounded = isinstance(shown, _Scientific) or coarser <= -_LIBRARY_DECIMALS
     if is_rounded and abs(shown - expected) <= Decimal(5).scaleb(coarser - 1):
+        return True
+    # numpy drops trailing zeros, so the setting may have more decimals than are shown.
+    if decimals is not None and abs(shown - expected) <= Decimal(5).scaleb(
+        min(shown_exponent, -decimals) - 1
+    ):
         return True
     has_float_noise = min(shown_exponent, expected_exponent) < -_LIBRARY_DECIMALS
     return has_float_noise and math.isclose(shown, expected, rel_tol=1e-9, abs_tol=1e-9)

@@ -26,6 +26,7 @@ from zkp_nb.compiler.compilation import ShownSite
 from zkp_nb.compiler.conventions.chart_calls import ALTAIR_OUTPUTS, CHART_FUNCTIONS, PLOT_METHODS
 from zkp_nb.compiler.conventions.containers import joined
 from zkp_nb.compiler.conventions.cut_points import CUT, RowsRequest, mark_cut_points
+from zkp_nb.compiler.conventions.rich_text import without_markup
 from zkp_nb.compiler.conventions.statement_marks import MARKS, mark, mark_statements, on_line
 from zkp_nb.compiler.conventions.summaries import summary_table
 from zkp_nb.compiler.source.script import Location, SourceText, read_source
@@ -207,7 +208,9 @@ class ShownCapture:
         module = str(getattr(function, "__module__", ""))
         if function is print:
             return partial(self._print, self._caller())
-        if name in ("display", "pprint") and module.startswith(("IPython", "pprint", "zkp_nb")):
+        if name == "print" and module in ("rich", "rich.console"):
+            return partial(self._print_rich, self._caller(), function)
+        if name in ("display", "pprint") and module.startswith(("IPython", "pprint", "rich.", "zkp_nb")):
             return partial(self._display_all, self._caller(), 1 if name == "pprint" else None)
         if name in ("write", "writelines", "write_text") and isinstance(owner, io.TextIOWrapper | PurePath):
             return partial(self._write, self._caller(), function, owner)
@@ -264,6 +267,16 @@ class ShownCapture:
         if file is not None:
             print(*values, sep=sep, end=end, file=file, flush=flush)
 
+    def _print_rich(self, location: Location, write: Function, /, *values: object, **options: object) -> None:
+        console = getattr(write, "__self__", None)
+        file = options.get("file") if console is None else console.file
+        if file in (None, sys.stdout):
+            pieces = joined(map(self._texts.pieces_of, values), [str(options.get("sep", " "))])
+            if options.get("markup") is not False:
+                pieces = without_markup(pieces)
+            self._record(location, "text", [*pieces, str(options.get("end", "\n"))])
+        write(*values, **options)
+
     def _write(
         self,
         location: Location,
@@ -305,7 +318,9 @@ class ShownCapture:
         is_chart = is_pandas or name in CHART_FUNCTIONS or name in PLOT_METHODS
         try:
             if not is_chart:
-                return draw(*args, **options)
+                result = draw(*args, **options)
+                self._drawings.after_call(name, [*args, *options.values()], result)
+                return result
             result, drawing = self._drawings.call(draw, name, args, options)
         except Exception as error:
             # A plot that fails on test data must not keep the later results from being compared.

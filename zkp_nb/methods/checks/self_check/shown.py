@@ -48,6 +48,7 @@ class ShownResults:
             {result.name: result for result in method.notebook.results()} if method.notebook else {}
         )
         compilation = replace(compilation, shown=_with_names_of(self.results, compilation.shown))
+        self.compiled = {compiled.result.name: compiled for compiled in compilation.shown}
         self.sites = {compiled.result.name: compiled.site for compiled in compilation.shown}
         self.last_cells = {
             compiled.result.name: (compiled.changed_at or compiled.site.statement).cell
@@ -61,6 +62,11 @@ class ShownResults:
             for output in result.outputs if result.name in self.sites else ():
                 self.by_output.setdefault(output, []).append(result)
         self.layouts = {table.output: table for file in method.files for table in file.tables}
+
+    def advice_on(self, output: str) -> list[str]:
+        """Sentences on what may have made an output differ from a plain run."""
+        results = self.by_output.get(output, ())
+        return [sentence for result in results for sentence in self.compiled[result.name].advice]
 
     def request(self) -> ShownRequest | None:
         """What a run must record."""
@@ -215,7 +221,8 @@ class ShownFrames:
             rows = [row for row in own.rows if row[width : width + len(iteration)] == iteration]
             table = ChartTable(own.columns[:width], rows, is_ordered)
             if part.chart:
-                drawn += drawn_rows(part.chart, table, real.drawing, is_finished=is_finished)
+                compiled = self._shown.compiled[result.name]
+                drawn += drawn_rows(part.chart, table, real.drawing, compiled, is_finished=is_finished)
             else:
                 check_table(table, real.drawing)
                 drawn += rows
@@ -225,7 +232,7 @@ class ShownFrames:
 def _with_names_of(
     results: Mapping[str, ShownResult], shown: Sequence[CompiledResult]
 ) -> tuple[CompiledResult, ...]:
-    """Earlier releases counted fewer calls as charts, so the later results of their cells had other numbers."""
+    """Earlier releases counted fewer calls as results, so the later results of their cells had other numbers."""
 
     def group_of(result: ShownResult) -> tuple[str, ...]:
         return *result.name.split("_")[:2], result.kind
@@ -237,7 +244,7 @@ def _with_names_of(
     renamed = []
     for compiled in shown:
         group = group_of(compiled.result)
-        is_new = compiled.is_new_chart and surplus[group] > 0
+        is_new = compiled.is_new and surplus[group] > 0
         surplus[group] -= is_new
         name = names[group].pop(0) if names.get(group) and not is_new else ""
         renamed.append(replace(compiled, result=compiled.result.model_copy(update={"name": name})))

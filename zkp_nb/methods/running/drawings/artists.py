@@ -10,6 +10,7 @@ import numpy as np
 import numpy.typing as npt
 import pandas as pd
 from matplotlib import dates
+from matplotlib.artist import Artist
 from matplotlib.axes import Axes
 from matplotlib.axis import Axis
 from matplotlib.category import StrCategoryLocator
@@ -21,6 +22,7 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch, Polygon, Wedge
 from matplotlib.ticker import FixedFormatter, FixedLocator, FuncFormatter
 
+from zkp_nb.methods.running.drawings.appearances import appearance_of
 from zkp_nb.methods.running.drawings.records import Drawing, DrawnPoint, Unreadable
 from zkp_nb.methods.running.drawings.watching import Watch
 
@@ -61,11 +63,13 @@ class _Ticks:
 def read_artists(watch: Watch, function: str) -> Drawing:
     """What the artists of a call show now."""
     drawing = Drawing(has_tie=watch.has_tie, titles=[])
+    marks: list[Artist] = []
     for axes, artists in watch.added.items():
         if axes.name != "rectilinear":
             raise Unreadable("it is not on plain axes")
         reader = _Reader(watch, axes, artists, drawing)
         drawing.points += reader.points(function)
+        marks += reader.marks
         titles = [
             axes.get_title(),
             axes.get_title("left"),
@@ -73,6 +77,7 @@ def read_artists(watch: Watch, function: str) -> Drawing:
             axes.figure.get_suptitle(),
         ]
         drawing.titles = [*(drawing.titles or ()), *titles]
+    drawing.appearance = appearance_of(watch, drawing.mark, marks)
     if watch.plotter is None:
         drawing.series_order = [*dict.fromkeys(point.series for point in drawing.points)]
     elif "hue" in watch.plotter.variables:
@@ -81,9 +86,10 @@ def read_artists(watch: Watch, function: str) -> Drawing:
 
 
 class _Reader:
-    """The new artists of one axes."""
+    """The new artists of one axes. `marks` are those that have given points."""
 
     def __init__(self, watch: Watch, axes: Axes, artists: Sequence[object], drawing: Drawing) -> None:
+        self.marks: set[Artist] = set()
         self._watch = watch
         self._axes = axes
         self._artists = artists
@@ -127,6 +133,7 @@ class _Reader:
     def _point(self, artist: Any, place: float, *values: float, reach: float = 0.5) -> DrawnPoint:
         if not artist.get_visible() or artist.axes is None:
             raise Unreadable("a part of it is hidden")
+        self.marks.add(artist)
         ticks = self._ticks[bool(self._drawing.is_horizontal)]
         group = self._watch.groups.get(id(artist), {})
         panel = tuple(group[name] for name in ("row", "col") if name in group)
@@ -204,6 +211,7 @@ class _Reader:
 
     def _cells(self) -> Iterator[DrawnPoint]:
         (mesh,) = self._meshes()
+        self.marks.add(mesh)
         middle = 0.5 if isinstance(mesh, QuadMesh) else 0
         across, down = self._ticks
         cells: npt.NDArray[np.float64] = np.ma.array(mesh.get_array(), float).filled(np.nan)

@@ -19,6 +19,7 @@ class DrawingRecorder:
 
     def __init__(self) -> None:
         self._open: list[tuple[Sequence[object], Callable[[], None]]] = []
+        self._loose_traces: dict[int, tuple[object, Drawing]] = {}
 
     def call(
         self, function: Callable[..., Any], name: str, args: Sequence[object], options: Mapping[str, object]
@@ -49,7 +50,9 @@ class DrawingRecorder:
 
     def _record_plotly(self, figure: Any) -> Drawing:
         if not hasattr(figure, "layout"):
-            return _attempt(partial(read_traces, [figure]))
+            drawing = _attempt(partial(read_traces, [figure]))
+            self._loose_traces[id(figure)] = figure, drawing
+            return drawing
         drawing = Drawing()
         traces = figure.data
         self._open.append(
@@ -59,6 +62,19 @@ class DrawingRecorder:
             )
         )
         return drawing
+
+    def after_call(self, name: str, arguments: Sequence[object], figure: Any) -> None:
+        """Follows the traces that a figure of plotly has copied, since its layout decides how they look."""
+        if name not in ("Figure", "add_trace", "add_traces") or not self._loose_traces:
+            return
+        given = []
+        for argument in arguments:
+            items = argument if isinstance(argument, list | tuple) else [argument]
+            given += [item for item in items if hasattr(item, "plotly_name") and hasattr(item, "type")]
+        for trace, copy in zip(reversed(given), reversed(getattr(figure, "data", ())), strict=False):
+            if id(trace) in self._loose_traces:
+                _, drawing = self._loose_traces[id(trace)]
+                self._open.append(([figure], partial(_add_appearance, drawing, copy, figure)))
 
     def finish(self, holder: object = None) -> None:
         """Reads the charts on a figure or on axes for the last time, or else all charts."""
@@ -103,14 +119,28 @@ def _attempt(read: Callable[[], Drawing]) -> Drawing:
         return Drawing(problem=f"it has an unknown form ({type(error).__name__})")
 
 
+def _add_appearance(drawing: Drawing, trace: object, figure: Any) -> None:
+    def content_of(own: Drawing) -> str:
+        return repr([(point.series, point.label, point.values) for point in own.points])
+
+    final = _attempt(partial(read_traces, [trace], figure.layout))
+    drawing.appearance = final.appearance
+    if final.problem or final.mark != drawing.mark or content_of(final) != content_of(drawing):
+        drawing.appearance.distortion = final.problem or "it is changed after it is drawn"
+
+
 def _add_final_state(drawing: Drawing, final: Drawing) -> None:
     def geometry_of(own: Drawing) -> str:
-        return repr([(point.place, point.values) for point in own.points])
+        # A bar that gets another width keeps its middle only up to a rounding error.
+        return repr([(round(point.place, 9) + 0, point.values) for point in own.points])
 
     if final.problem or geometry_of(drawing) != geometry_of(final):
         drawing.problem = drawing.problem or final.problem or "it is changed after it is drawn"
         return
     drawing.titles = final.titles
+    drawing.appearance = final.appearance
+    if repr([point.base for point in drawing.points]) != repr([point.base for point in final.points]):
+        drawing.appearance.distortion = "it is changed after it is drawn"
     drawing.points = [
         point._replace(name=last.name, series_name=last.series_name)
         for point, last in zip(drawing.points, final.points, strict=True)

@@ -36,6 +36,36 @@ class DrawnPoint(NamedTuple):
     series_name: str | None = None
 
 
+class DrawnAxis(NamedTuple):
+    """An axis, whose `name` is `x` or `y`. Its `scale` is `linear`, `log` or the library's name for another.
+
+    Attributes:
+        has_own_ticks: their texts come from a list or a function, and need not be their numbers.
+    """
+
+    name: str
+    scale: str
+    is_inverted: bool
+    has_own_ticks: bool = False
+
+
+@dataclass
+class Appearance:
+    """What a style can change about a chart, beside its points.
+
+    Attributes:
+        axes: those of all its panels.
+        is_stacked: whether a browser puts its series on top of each other. None if the points have their bases.
+        is_split: its points are on several axes.
+        distortion: why a person does not see its points as they are read, such as "a part of it is invisible".
+    """
+
+    axes: set[DrawnAxis] = field(default_factory=set)
+    is_stacked: bool | None = None
+    is_split: bool = False
+    distortion: str = ""
+
+
 @dataclass
 class Drawing:
     """The points of one call.
@@ -48,6 +78,7 @@ class Drawing:
         has_tie: a value lies on the edge of a bin, so rounding errors decide on its side.
         problem: why it was not read.
         has_failed: the library has raised an error, as pandas does for an empty table.
+        appearance: that of the finished chart.
     """
 
     mark: str = ""
@@ -58,3 +89,4 @@ class Drawing:
     has_tie: bool = False
     problem: str = ""
     has_failed: bool = False
+    appearance: Appearance = field(default_factory=Appearance)

@@ -9,12 +9,13 @@ from typing import Any, Final
 import numpy as np
 import pandas as pd
 
-from zkp_nb.methods.running.drawings.records import Drawing, DrawnPoint, Unreadable
+from zkp_nb.methods.running.drawings.records import Appearance, Drawing, DrawnAxis, DrawnPoint, Unreadable
 from zkp_nb.methods.running.drawings.summaries import box_values, is_quantity, present, stacks
 
 _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{1,2}(-[0-9]{1,2}.*)?")
 _FUNCTIONS: Final[Mapping[str, Callable[[Any], Any]]] = {"sum": sum, "avg": np.mean, "min": min, "max": max}
 _UNREAD: Final = ("base", "groupnorm", "histnorm", "quartilemethod", "visible")
+_RECOMPUTING: Final = {"lowerfence", "q1", "sizemode", "transforms", "transpose", "xperiod", "yperiod"}
 
 
 def read_traces(traces: Sequence[Any], layout: Any = None) -> Drawing:
@@ -49,7 +50,53 @@ def read_traces(traces: Sequence[Any], layout: Any = None) -> Drawing:
             )
             drawing.points.append(DrawnPoint(place, label, numbers, trace.name or None, _panel_of(trace)))
     drawing.series_order = [*dict.fromkeys(point.series for point in drawing.points)]
+    drawing.appearance = _appearance_of(traces, layout)
     return drawing
+
+
+def _appearance_of(traces: Sequence[Any], layout: Any) -> Appearance:
+    if layout is None:
+        return Appearance(distortion="its figure is not known")
+    appearance = Appearance()
+    for trace in traces:
+        appearance.distortion = appearance.distortion or _distortion_of(trace, layout)
+        if trace.type in ("bar", "histogram"):
+            appearance.is_stacked = layout.barmode in ("stack", "relative")
+        for name, axis in _axes_of(trace, layout).items():
+            scale = "log" if axis.get("type") == "log" else "linear"
+            appearance.axes.add(DrawnAxis(name, scale, "reversed" in str(axis.get("autorange"))))
+            appearance.is_split |= "overlaying" in axis
+    return appearance
+
+
+def _axes_of(trace: Any, layout: Any) -> dict[str, dict[str, object]]:
+    """The properties of its `x` and `y` axes. A trace names the axis `yaxis2` as `y2`."""
+    axes = {}
+    for name in "xy":
+        if f"{name}axis" in trace:
+            key = f"{name}axis" + (trace[f"{name}axis"] or name)[1:]
+            axes[name] = layout[key].to_plotly_json() if key in layout else {}
+    return axes
+
+
+def _distortion_of(trace: Any, layout: Any) -> str:
+    """Why the browser does not draw the points that `read_traces` gives, or ""."""
+    properties = trace.to_plotly_json()
+    marker = properties.get("marker", {})
+    is_transparent = any(np.any(np.equal(part.get("opacity", 1), 0)) for part in (properties, marker))
+    if trace.parent is None or is_transparent or layout.hiddenlabels:
+        return "a part of it is invisible"
+    if any("labelalias" in axis for axis in _axes_of(trace, layout).values()):
+        return "the browser renames its labels"
+    if trace.parent.frames or properties.keys() & _RECOMPUTING or properties.get("boxpoints") is False:
+        return "the browser changes its numbers"
+    if trace.type.startswith("scatter") and np.ndim(marker.get("size")):
+        return "its points show a further variable"
+    if trace.type == "bar" and layout.barmode == "overlay":
+        labels = _items(trace.y if _is_horizontal(trace) else trace.x)
+        if len(set(labels)) < len(labels):
+            return "its bars cover each other"
+    return ""
 
 
 def _items(vector: Any) -> list[Any]:

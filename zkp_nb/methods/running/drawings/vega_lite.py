@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import pandas as pd
 
-from zkp_nb.methods.running.drawings.records import Drawing, DrawnPoint, Unreadable
+from zkp_nb.methods.running.drawings.records import Appearance, Drawing, DrawnAxis, DrawnPoint, Unreadable
 from zkp_nb.methods.running.drawings.summaries import box_values, present, stacks
 
 _MARKS: Final = {"arc": "pie", "boxplot": "box", "circle": "point", "rect": "heatmap", "square": "point"}
@@ -20,6 +20,10 @@ _AGGREGATES: Final[Mapping[str, Callable[[Sequence[float]], float]]] = {
     "min": min,
     "sum": sum,
 }
+_READ_CHANNELS: Final = {"x", "y", "theta", "color", "xOffset", "yOffset", "row", "column"}
+_OPACITIES: Final = ("opacity", "fillOpacity")
+_COLOURS: Final = ("color", "fill")
+_RECOMPUTING: Final = ("extent", "impute", "theta2", "x2", "y2")
 
 
 def read_specification(chart: Any) -> Drawing:
@@ -68,7 +72,45 @@ def read_specification(chart: Any) -> Drawing:
             raise Unreadable("it is sorted by numbers that it does not draw")
         position = {**position, "sort": f"-{measured}" if sort.get("order") == "descending" else measured}
     placed = sorted(_placed(points, position), key=lambda point: point.place)
-    return Drawing(mark, placed, measured == "x", titles=titles)
+    appearance = Appearance(distortion=_distortion_of(spec))
+    for name in encoding.keys() & {"x", "y"}:
+        scale = encoding[name].get("scale") or {}
+        appearance.axes.add(DrawnAxis(name, scale.get("type", "linear"), bool(scale.get("reverse"))))
+    return Drawing(mark, placed, measured == "x", titles=titles, appearance=appearance)
+
+
+def _distortion_of(spec: Mapping[str, Any]) -> str:
+    """Why the browser does not draw the points that `read_specification` gives, or ""."""
+    encoding = spec["encoding"]
+    settings = {name: part for name, part in spec.items() if name != "datasets"}
+    for name, value in _properties_in(settings):
+        is_transparent = name in _OPACITIES and value in (0, {"value": 0})
+        if is_transparent or (name in _COLOURS and value in ("transparent", {"value": "transparent"})):
+            return "a part of it is invisible"
+        if name in _RECOMPUTING or (name == "condition" and "field" in dict(_properties_in(value))):
+            return "the browser changes its numbers"
+        if name == "labelExpr":
+            return "the browser renames its labels"
+    for name in encoding.keys() & {"x", "y"}:
+        is_discrete = encoding[name].get("type") in ("nominal", "ordinal")
+        if is_discrete and "domain" in (encoding[name].get("scale") or {}):
+            return "the browser chooses its labels"
+    drawn = {encoding[name].get("field") for name in encoding.keys() & _READ_CHANNELS}
+    for name in encoding.keys() - _READ_CHANNELS - {"tooltip", "order", "href"}:
+        if "field" in encoding[name] and encoding[name]["field"] not in drawn:
+            return f"its `{name}` shows a further variable"
+    return ""
+
+
+def _properties_in(part: object) -> Iterator[tuple[str, object]]:
+    """Yields the properties at any depth."""
+    if isinstance(part, dict):
+        for name, value in part.items():
+            yield name, value
+            yield from _properties_in(value)
+    elif isinstance(part, list):
+        for item in part:
+            yield from _properties_in(item)
 
 
 def _roles(mark: str, encoding: Mapping[str, Any]) -> tuple[str, str, str]:

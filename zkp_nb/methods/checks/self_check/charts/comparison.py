@@ -13,10 +13,12 @@ from datetime import date, timedelta
 from itertools import pairwise
 from typing import NamedTuple
 
+from zkp_nb.compiler.compilation import CompiledResult
 from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.charts import Chart
 from zkp_nb.methods.checks.self_check.charts.labels import find_label, has_words
 from zkp_nb.methods.checks.self_check.charts.pairing import Pair, is_close, pair_points
+from zkp_nb.methods.checks.self_check.charts.styles import check_style
 from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.proving.evaluation.cells import Cell
@@ -41,7 +43,7 @@ class ChartTable(NamedTuple):
 
 
 def drawn_rows(
-    description: Chart, table: ChartTable, drawing: Drawing, *, is_finished: bool
+    description: Chart, table: ChartTable, drawing: Drawing, compiled: CompiledResult, *, is_finished: bool
 ) -> list[list[Cell]]:
     """The rows of the table, with the library's numbers.
 
@@ -66,6 +68,9 @@ def drawn_rows(
     if not rows or not pairs:
         return rows
     _check_form(chart, drawing, pairs)
+    if compiled.has_unknown_style:
+        check_style(chart, drawing, pairs, is_relabelled=compiled.is_relabelled)
+        drawing = replace(drawing, series_order=())  # The order of a legend is a style.
     if is_finished:
         _check_words(chart, drawing, pairs)
     if not table.is_ordered or _has_same_order(chart, drawing, pairs):
