@@ -178,7 +178,9 @@ def _wholly_shown(result: ShownResult, tables: Mapping[str, PublishedTable]) -> 
             yield name
 
 
-def _fill_cells(method: Method, published: Published, proven: ProvenDigits | None) -> Iterator[ShownCell]:
+def _fill_cells(
+    method: Method, published: Published, proven: ProvenDigits | None = None
+) -> Iterator[ShownCell]:
     room = _MAX_SIZE
     prepared = prepared_results(method)
     number = 0
