@@ -160,6 +160,7 @@ class Compilation:
         table_count: how many tables it reads, including those that no output uses.
         splits_patterns: each listed file is a source of its own, as some output depends on their number.
         _unread: the tables that only an unproven step reads, which the privacy review of prepared data needs.
+        _unset_variables: the environment variables that it reads, and that are not set.
     """
 
     sources: Mapping[str, SourceFile] = field(default_factory=dict)
@@ -178,3 +179,4 @@ class Compilation:
     opened_files: frozenset[Path] = frozenset()
     shown: tuple[CompiledResult, ...] = ()
     _unread: tuple[SourceFile, ...] = ()
+    _unset_variables: frozenset[str] = frozenset()

@@ -187,6 +187,7 @@ class _Passes:
             shown=tuple(shown),
             typed_columns=frozenset(session.types.families),
             exactly_typed_columns=frozenset(session.types.exact),
+            _unset_variables=frozenset(session.notes.unset_variables),
         )  # fmt: skip
 
     def _best_run(self) -> _Run:

@@ -241,6 +241,7 @@ class Observations:
     """
 
     assumptions: list[str] = field(default_factory=list)
+    unset_variables: set[str] = field(default_factory=set)
     constants: set[object] = field(default_factory=set)
     branches: set[Location] = field(default_factory=set)
     fallible: set[Location] = field(default_factory=set)

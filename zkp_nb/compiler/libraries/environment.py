@@ -28,6 +28,7 @@ def get_variable(key: Value, default: Value = None) -> Value:
         )
     if key in os.environ:
         return from_environment(key, os.environ[key])
+    session.notes.unset_variables.add(key)
     session.notes.assumptions.append(
         f"{session.location()} reads the variable {key}. The method takes it as not set."
     )

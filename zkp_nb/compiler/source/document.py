@@ -37,11 +37,12 @@ class DisplayData(BaseModel):
 
 
 class Output(BaseModel):
-    """An output of a cell. A stream has a `name` and a `text`, and a displayed value has `data`."""
+    """An output of a cell. A stream has a `name` and a `text`, a displayed value `data`, and an error an `ename`."""
 
     name: str = ""
     text: _Text = ""
     data: DisplayData | None = None
+    ename: str = ""
 
 
 class Cell(BaseModel):
@@ -83,6 +84,11 @@ class Document(BaseModel):
     def code_cells(self) -> dict[int, Cell]:
         """By their numbers, from 1."""
         return dict(enumerate((cell for cell in self.cells if cell.cell_type == "code"), 1))
+
+    @property
+    def has_outputs(self) -> bool:
+        """Whether any cell has a saved output."""
+        return any(cell.saved for cell in self.cells)
 
     @property
     def has_run_in_order(self) -> bool:

@@ -20,7 +20,14 @@ from zkp_nb.compiler.prepared.origins import names_in
 from zkp_nb.compiler.source.document import Cell, Document
 from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.compiler.source.zkp_calls import PACKAGE, ZkpCalls
-from zkp_nb.methods.marks.magics import awaiting_statements, folder_after, not_run_call, translate_magics
+from zkp_nb.methods.marks.magics import (
+    as_ipython_reads,
+    awaiting_statements,
+    folder_after,
+    not_run_call,
+    translate_magics,
+    variables_among,
+)
 from zkp_nb.methods.marks.mark import Mark
 
 _MAGIC: Final = re.compile(r"^([ \t]*(?:[\w, ]+=[ \t]*)?)%zkp(?:_|[ \t]+|$)(\w*)(.*)")
@@ -59,6 +66,10 @@ def extract_analysis(
     cells = analysis.document.code_cells
     for cell in filter(_was_skipped, cells.values()):
         cell.source = ""
+    if is_own_data:
+        code = "\n".join(cell.source for cell in cells.values())
+        for cell in cells.values():
+            cell.source = as_ipython_reads(cell.source, code)
     lines = {number: re.split(r"\r\n?|\n", _without_indent(cell.source)) for number, cell in cells.items()}
     if is_own_data:
         for number, typed in lines.items():
@@ -85,7 +96,7 @@ def extract_analysis(
         try:
             cell.source = _without_zkp_calls(lines[number], calls, skips_await=is_own_data)
         except SyntaxError as error:
-            cell.source = ""
+            cell.source = _unread_cell(cell) if is_own_data else ""
             detail = f"This is not valid Python: {error.msg}."
             analysis.problems.append(Mark("", number, error.lineno or 1, "value", "unconfirmed", detail))
     return analysis
@@ -93,8 +104,14 @@ def extract_analysis(
 
 def _was_skipped(cell: Cell) -> bool:
     """nbclient skips a cell with this tag, but the author may have run it by hand."""
-    tags = cell.metadata.get("tags")
-    return isinstance(tags, list) and "skip-execution" in tags and cell.execution_count is None
+    return "skip-execution" in cell.tags and cell.execution_count is None
+
+
+def _unread_cell(cell: Cell) -> str:
+    """The code for a cell that is not valid Python. If the kernel accepted it, it may have changed what it names."""
+    if not cell.execution_count or any(output.ename for output in cell.outputs):
+        return ""
+    return not_run_call("magic", variables_among(re.findall(r"\w+", cell.source)))
 
 
 def _without_indent(source: str) -> str:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.published import output_name
 from zkp_nb.methods.checks.rehearsal import rehearse
@@ -19,7 +20,9 @@ from zkp_nb.methods.marks.draft import LEFT_OUT_AS, Draft
 from zkp_nb.methods.marks.file_faults import find_file_faults
 from zkp_nb.methods.marks.lineage import lineages_of
 from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_results
+from zkp_nb.methods.marks.own_content import KEEP_COMMENT
 from zkp_nb.methods.marks.prepared import repeat_request, unrepeated_sources
+from zkp_nb.methods.marks.untyped_text import fixed_texts
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
 
@@ -31,6 +34,11 @@ _UNREPEATED: Final = (
     "This step gives other values in each run. Give it a seed, such as `random_state=0`, and run all cells. "
     "Or assign its rows to a variable, and publish from the open notebook, whose kernel has them."
 )
+_UNTYPED: Final = (
+    "It has words that your notebook does not spell, such as {}, so they come from the data or from this machine. "
+    f"To publish the cell's output as your own words, add the line `{KEEP_COMMENT}`."
+)
+_CLEARED: Final = "Your notebook does not show this text. Run the cell to publish it."
 _UNACCEPTED: Final = (
     "A result from prepared data with such a finding needs your answer: publish from the open notebook, "
     "or from a terminal without `--yes`."
@@ -70,6 +78,7 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
     )
     draft.unrepeated = unrepeated_sources(draft.preparation, draft.compilation, repeated)
     outcomes |= _unrepeated_outcomes(draft)
+    draft.remarks = {name: outcome.detail for name, outcome in outcomes.items() if outcome.detail}
     faults = find_file_faults(evaluation.method, draft.script.folder, draft.compilation, selection.outputs)
     selection.drop(faults, "Its data file has a fault.")
     # A fault explains a difference, so the mark names the fault.
@@ -110,6 +119,32 @@ def check_privacy(draft: Draft, person: Sequence[str], *, is_attended: bool) -> 
         draft.record(left_out or outcomes)
         if not left_out:
             return review
+
+
+def check_fixed_text(draft: Draft, edited: Collection[int]) -> None:
+    """Leaves out the fixed text that the author did not type, or that the saved notebook does not show."""
+    typed = draft.typed_words()
+    cells = draft.document.code_cells
+    for compiled in draft.selection.all_results:
+        result = compiled.result
+        cell = cells.get(compiled.site.statement.cell)
+        text = "".join(fixed_texts(result))
+        if result.status != "constant" or not (cell and text.strip()):
+            continue
+        # A number may follow from typed ones. The preview lists it.
+        words = [word for word in typed.untyped_in(text, cell) if not word.isdigit()]
+        if words:
+            detail = _UNTYPED.format(listed(first_few([*map(fence, words)], 3)))
+            draft.record({result.name: Outcome("withheld", detail)})
+        elif draft.document.has_outputs and not (cell.saved or result.file):
+            is_new = compiled.site.statement.cell in edited
+            draft.record(
+                {
+                    result.name: Outcome("pending", "Run this cell.")
+                    if is_new
+                    else Outcome("withheld", _CLEARED)
+                }
+            )
 
 
 def _results_from_kernel(draft: Draft) -> set[str]:

@@ -26,6 +26,7 @@ from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.outcomes import Outcome
 from zkp_nb.methods.marks.own_content import OwnContent, is_kept
 from zkp_nb.methods.marks.prepared import prepared_files
+from zkp_nb.methods.marks.untyped_text import TypedWords
 from zkp_nb.table import Table
 from zkp_nb.table.recorded.names import source_name
 
@@ -48,6 +49,7 @@ class Draft:
         preparation: None if the method is for other data too.
         prepared: the prepared sources.
         outcomes: what the checks have found so far, by the name of a result.
+        remarks: what the comparison says about a result that passes it, by its name.
         unrepeated: the prepared sources for which a second run gave other values.
     """
 
@@ -66,6 +68,7 @@ class Draft:
         self.compilation = _with_complete_categories(compile_script(script, _preparation=preparation))
         self.prepared = prepared_files(self.compilation)
         self.unrepeated: set[str] = set()
+        self.remarks: dict[str, str] = {}
         self.script = replace(script, answers=self.compilation.answers)
         self.removed_cells = removed_cells(script)
         self.selection = ShownSelection(self.script, self.compilation, ())
@@ -118,6 +121,10 @@ class Draft:
         )
         known = {text for name, file in files.items() for text in _person_texts(name, file.columns)}
         return [text for text in person if text in own or text not in known]
+
+    def typed_words(self) -> TypedWords:
+        """The author's own words, given the results that are left. Raises as `evaluation`."""
+        return TypedWords([self.document, self.analysis.document], self.compilation, self.evaluation().method)
 
     def kept_outputs(self) -> OwnContent:
         """The outputs that the author keeps as their own words, given the results that have proofs so far."""

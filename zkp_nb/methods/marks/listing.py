@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.compilation import ADD_DUMMY_DATA, CompiledResult, PreparedFile, Problem
 from zkp_nb.compiler.conventions.statement_marks import MARKS
@@ -50,6 +51,20 @@ def list_marks(draft: Draft) -> list[Mark]:
     constants = {mark.cell: mark for mark in reversed(marks) if mark.cell not in marked_cells}
     ordered = sorted([*others, *constants.values()], key=lambda mark: (mark.cell, mark.line))
     return [_on_typed_lines(mark, draft.analysis) for mark in ordered]
+
+
+def list_cautions(draft: Draft) -> Iterator[str]:
+    """Yields what an author should know about the results that are published, beside the review's findings."""
+    cells_by_remark: dict[str, dict[int, None]] = {}
+    for compiled in draft.selection.all_results:
+        if compiled.outputs and (remark := draft.remarks.get(compiled.result.name)):
+            cells_by_remark.setdefault(remark, {})[compiled.site.statement.cell] = None
+    for remark, cells in cells_by_remark.items():
+        yield f"{listed(f'cell {cell}' for cell in sorted(cells)).capitalize()}: {remark}"
+    for variable in sorted(draft.compilation._unset_variables):
+        yield f"The notebook reads the environment variable {fence(variable)}, which is taken as not set."
+    if not draft.document.has_outputs:
+        yield "The notebook has no saved outputs, so its figures come from a run from the top."
 
 
 def _with_kept_outputs(draft: Draft, marks: Sequence[Mark]) -> list[Mark]:

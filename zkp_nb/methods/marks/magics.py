@@ -34,11 +34,35 @@ _OUTPUT_OPTION: Final = re.compile(r"(\w+)\s*<<|--(?:out|err)[ =]+(\w+)")
 _INPUT: Final = re.compile(r"(?:-i|--input)[ =]+\S+|\{[^}]*\}|[-$]+\w+")
 
 
+_AUTOMAGIC: Final = re.compile(
+    r"\s*(cd|pushd|popd|run|env|set_env|store|reset|time|timeit|matplotlib|load_ext|config|precision|pip|conda|ls|ll|"
+    r"pwd|whos?|cat|cp|mv|rm|mkdir)(?: +[^\s=,(].*)?\s*"
+)
+_PROMPT: Final = re.compile(r"^(?:>>>|\.\.\.|In \[\d+\]:| *\.{3,}:)(?: |$)", re.MULTILINE)
+
+
 class Line(NamedTuple):
     """A line of code, with the number of the typed line that it stands for."""
 
     text: str
     number: int
+
+
+def as_ipython_reads(cell: str, notebook: str) -> str:
+    """A cell without pasted prompts, and with the `%` that IPython supplies in a cell of one line.
+
+    Args:
+        notebook: all its code. A variable hides the magic of the same name.
+    """
+    if cell.lstrip().startswith((">>> ", "In [")):
+        return _PROMPT.sub("", cell)
+    magic = _AUTOMAGIC.fullmatch(cell)
+    if not magic:
+        return cell
+    binding = (
+        rf"\b(?:import|as|def|class|for) +(?:\w+, *)*{magic[1]}\b|(?<![\w.]){magic[1]}(?:, *\w+)* *=(?!=)"
+    )
+    return cell if re.search(binding, notebook) else f"%{cell.strip()}"
 
 
 def translate_magics(typed: list[str], folder: Path, depth: int = 0) -> list[Line]:
@@ -81,6 +105,12 @@ def not_run_call(kind: str, variables: Iterable[str]) -> str:
     """The code that stands for a line of this kind, which may change these variables."""
     arguments = ", ".join(map(repr, [kind, *variables]))
     return f"{MARKS}.not_run({arguments}); pass"
+
+
+def variables_among(words: Iterable[str]) -> list[str]:
+    """The words that could be the names of the author's variables."""
+    names = filter(str.isidentifier, dict.fromkeys(words))
+    return [name for name in names if not (keyword.iskeyword(name) or hasattr(builtins, name))]
 
 
 def _is_timed(line: str) -> bool:
@@ -142,9 +172,4 @@ def _not_run(command: str) -> str:
     if not is_shell and "sql" not in magic["name"]:
         # Any other magic may assign what its first line names, as `%store -r df` and `%%R -o df` do.
         words += re.findall(r"\w+", _INPUT.sub(" ", arguments))
-    variables = [
-        word
-        for word in dict.fromkeys(words)
-        if word.isidentifier() and not (keyword.iskeyword(word) or hasattr(builtins, word))
-    ]
-    return not_run_call("shell" if is_shell else "magic", variables)
+    return not_run_call("shell" if is_shell else "magic", variables_among(words))

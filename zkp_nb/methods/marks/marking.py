@@ -9,6 +9,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory, mkdtemp
 from typing import NamedTuple, TypeAlias
 
+from zkp_nb.compiler.compilation import CompiledResult
 from zkp_nb.compiler.conventions.cut_points import CutPoint
 from zkp_nb.compiler.source.document import read_document
 from zkp_nb.compiler.source.script import Script, ShownOptions
@@ -23,15 +24,18 @@ from zkp_nb.methods.marks.analysis import extract_analysis
 from zkp_nb.methods.marks.checks import (
     check_against_notebook,
     check_aggregates,
+    check_fixed_text,
     check_on_generated_tables,
     check_privacy,
     check_provable,
 )
 from zkp_nb.methods.marks.draft import Draft
-from zkp_nb.methods.marks.listing import list_marks
+from zkp_nb.methods.marks.hidden_content import without_hidden_content
+from zkp_nb.methods.marks.listing import list_cautions, list_marks
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.own_content import OwnContent
 from zkp_nb.methods.marks.prepared import committed_values, start_preparation, with_prepared_steps
+from zkp_nb.methods.marks.untyped_text import TypedWords, fixed_texts
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
 from zkp_nb.proving.evaluation.plans import Tables
@@ -56,6 +60,9 @@ class MarkedNotebook:
         evaluation: of the method. Its witnesses give the size of the setup.
         prepared_folder: holds the files of the prepared sources for as long as this record lives.
         own_content: what the method publishes without a proof, beside the text.
+        cautions: what else the author should know before publishing. None of them stops it.
+        untyped_words: those of the method's fixed text that the notebook does not spell.
+        constants: the numbers and strings in the notebook's code.
     """
 
     marks: Sequence[Mark]
@@ -68,6 +75,9 @@ class MarkedNotebook:
     evaluation: Evaluation | None = field(default=None, repr=False)
     prepared_folder: LastingFolder | None = field(default=None, repr=False)
     own_content: OwnContent = field(default_factory=OwnContent, repr=False)
+    cautions: Sequence[str] = ()
+    untyped_words: Sequence[str] = field(default=(), repr=False)
+    constants: frozenset[object] = field(default=frozenset(), repr=False)
 
     def lines(self) -> Iterator[str]:
         """Yields the marks and their tally as text."""
@@ -122,6 +132,8 @@ def mark_notebook(
         ZkpError: the notebook or a public file cannot be read, or an option is wrong.
     """
     document = read_document(notebook, content)
+    if not check:
+        document = without_hidden_content(document)
     folder = notebook.parent.resolve()
     analysis = extract_analysis(document, frames or {}, folder, is_own_data=not check)
     person = [*dict.fromkeys([*person, *analysis.person])]
@@ -155,7 +167,10 @@ def mark_notebook(
                 check_against_notebook(draft, worker, edited)
                 _report_stage(progress, "Counting the people behind them")
                 check_aggregates(draft)
-                return draft, check_privacy(draft, person, is_attended=is_attended)
+                review = check_privacy(draft, person, is_attended=is_attended)
+                if not check:
+                    check_fixed_text(draft, edited)
+                return draft, review
             except ScriptRefused:
                 if draft.selection.outputs:
                     raise
@@ -172,7 +187,8 @@ def mark_notebook(
         if review is None:
             return MarkedNotebook(list_marks(draft))
         own_content = draft.kept_outputs()
-        method = _final_method(draft, own_content, public_files)
+        typed = draft.typed_words()
+        method = _final_method(draft, own_content, typed, public_files)
     compilation = draft.compilation
     evaluation = draft.evaluation().for_method(method)
     return MarkedNotebook(
@@ -186,6 +202,9 @@ def mark_notebook(
         evaluation,
         prepared_folder,
         own_content,
+        [*list_cautions(draft)],
+        _untyped_words(method, typed),
+        compilation.constants,
     )
 
 
@@ -194,15 +213,36 @@ def _report_stage(progress: Progress | None, stage: str) -> None:
         progress(stage, 0, 0)
 
 
-def _final_method(draft: Draft, own_content: OwnContent, public_files: tuple[PublicFile, ...]) -> Method:
+def _untyped_words(method: Method, typed: TypedWords) -> list[str]:
+    assert method.notebook
+    texts = [text for result in method.notebook.results() for text in fixed_texts(result)]
+    shown = {output for result in method.notebook.results() for output in result.outputs}
+    texts += (file.path for file in method.files if file.tables[0].output not in shown)
+    return typed.untyped_in("\n".join(texts))
+
+
+def _with_typed_file_name(compiled: CompiledResult, typed: TypedWords) -> CompiledResult:
+    """The name of a file that is left out may still hold a value, as in a file for each person."""
+    if compiled.outputs or not compiled.result.file:
+        return compiled
+    return replace(
+        compiled, result=compiled.result.model_copy(update={"file": typed.masked(compiled.result.file)})
+    )
+
+
+def _final_method(
+    draft: Draft, own_content: OwnContent, typed: TypedWords, public_files: tuple[PublicFile, ...]
+) -> Method:
     """The method's code is what the author typed, without the paths of committed frames."""
     script = draft.script
     method = with_prepared_steps(draft.evaluation().method, script, draft.compilation, draft.analysis)
     document = draft.document
+    results = draft.selection.results
     if script.shown.is_own_data:
+        results = [_with_typed_file_name(compiled, typed) for compiled in results]
         document = own_content.with_numbered_pictures(document, script.folder)
     document.write(Path(script.path))
-    notebook = own_content.added_to(notebook_of(script, draft.selection.results))
+    notebook = own_content.added_to(notebook_of(script, results))
     method = method._with_fields(
         notebook=notebook, author_vouches=method.author_vouches or notebook._has_unproven_content
     )

@@ -7,6 +7,8 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.compilation import Compilation, CompiledResult
 from zkp_nb.compiler.conventions.cut_points import CutPoint, RowsRequest
 from zkp_nb.compiler.source.document import Document, Output
@@ -20,9 +22,10 @@ from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_run, run_again, tie_sentence
+from zkp_nb.methods.marks.saved_files import have_same_table, is_left_by_run
 from zkp_nb.methods.marks.saved_outputs import SavedOutputs, display_decimals
 from zkp_nb.methods.marks.saved_pictures import OTHER_PICTURE, picture_difference, saved_pictures
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.methods.running.runs import Run, Worker
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.table import from_frame
 from zkp_nb.verification.output_files.shown import showings_of
@@ -40,6 +43,10 @@ _NO_PEOPLE: Final = (
 _UNSEEN: Final = (
     "It rests on a value from the kernel, and its cell has no output to compare it with. "
     "Show it as a table or as text, and run the cell."
+)
+_OWN_SOURCE: Final = (
+    "The notebook saves over {}, which it also reads, so each run may give other figures. "
+    "These come from the data as they are now."
 )
 _MAY_BE_STALE: Final = "This output may be out of date. Run all cells from the top to see what is published."
 
@@ -111,6 +118,10 @@ def compare_results(
         if difference is not None:
             saved |= {chart.name: difference for chart in charts[number]}
 
+    if script.shown.is_own_data:
+        saved |= _compare_files(method, script, compilation, results, document, run)
+    overwritten = _overwritten_sources(run)
+
     def decide(name: str, cell: int) -> Outcome:
         comparison = comparisons[name]
         if comparison.difference:
@@ -130,6 +141,8 @@ def compare_results(
             return Outcome("unconfirmed", _UNSEEN)
         if name not in saved and (any(saved.values()) or not document.has_run_in_order):
             return Outcome("confirmable", _MAY_BE_STALE)
+        if name not in saved and overwritten:
+            return Outcome("confirmable", _OWN_SOURCE.format(listed(map(fence, overwritten))))
         notes = [tie_sentence(comparison.ties), further.get(cell, "")]
         return Outcome("confirmable", " ".join(filter(None, notes)))
 
@@ -165,6 +178,37 @@ def apply_findings(
                 "confirmable", " ".join([outcomes[name].detail, "Warning:", *sentences.values()]).strip()
             )
     return changed
+
+
+def _compare_files(
+    method: Method,
+    script: Script,
+    compilation: Compilation,
+    results: Sequence[CompiledResult],
+    document: Document,
+    run: Run,
+) -> dict[str, str]:
+    """How each written table differs from the file that the author's run left, or ""."""
+    differences = {}
+    files = {table.output: file for file in method.files for table in file.tables}
+    for compiled in results:
+        if compiled.result.outputs or not compiled.outputs:
+            continue
+        file = files.get(output_name(compiled.outputs[0]))
+        if file is None:
+            continue
+        path = script.folder / file.path
+        if path in run.copies and is_left_by_run(path, compiled.site.statement.cell, document, compilation):
+            is_same = have_same_table(path, run.copies[path], file.format)
+            if is_same is not None:
+                difference = f"{fence(file.path)} holds another table than a run from the top writes."
+                differences[compiled.result.name] = "" if is_same else difference
+    return differences
+
+
+def _overwritten_sources(run: Run) -> list[str]:
+    read = {call.path for call in run.frames.read}
+    return sorted(path.name for path in read.intersection(run.frames.written))
 
 
 def _advice(difference: str, *, follows_tie: bool) -> str:

@@ -97,6 +97,7 @@ class Run:
         seconds: of processor time.
         skipped: the refused actions and the errors that followed from them. Each has ended only its statement, so
             variables may differ from those of the author's run from there on.
+        copies: where the run has written each of the request's files. They last until the worker's next run.
     """
 
     frames: Captured = field(default_factory=Captured)
@@ -106,6 +107,7 @@ class Run:
     seconds: float = 0
     shown: ShownRun = field(default_factory=ShownRun)
     skipped: tuple[Failure, ...] = ()
+    copies: Mapping[Path, Path] = field(default_factory=dict)
 
 
 class Worker:

@@ -111,6 +111,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
         capture.frames, failure, frozenset(reached),
         tuple(_source(Path(file), script.folder).code for file in files if _is_local(file)),
         time.process_time() - start, shown.run if shown else ShownRun(), tuple(skipped),
+        {script.folder / file.path: overlay.mirror(script.folder / file.path) for file in request.files},
     )  # fmt: skip
     try:
         return pickle.dumps(run)

@@ -111,7 +111,7 @@ def _review_card(publication: Publication) -> Element:
     prepared = tabulate_marks([mark for mark in marks if mark.state == "prepared"])
     return _card(
         element("p", element("strong", "Results: "), f"{tally(marks)}."),
-        warnings(publication.warnings),
+        warnings([*publication.warnings, *publication.marked.cautions]),
         element("p", element("strong", "This becomes public")),
         bullets(publication.disclosed),
         prepared and folded("Results from prepared data", prepared),

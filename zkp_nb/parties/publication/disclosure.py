@@ -2,23 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+import ast
+import re
+from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.plan.expressions import Literal, distinct_nodes
+from zkp_nb.formats.plan.expressions import Call, Literal, columns_of, distinct_nodes
+from zkp_nb.ledger.keys import own_signer
 from zkp_nb.methods.checks.review.people import find_people
+from zkp_nb.methods.marks.marking import MarkedNotebook
+from zkp_nb.methods.marks.untyped_text import is_from_library, listed_categories, literal_texts
 from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.table.cell_texts import cell_texts
 
 _MAX_NAMES: Final = 12
+_EQUALITIES: Final = ("=", "!=", "in", "not_distinct")
+_VALUE_OPTIONS: Final = ("filters", "na_values", "null_values", "true_values", "false_values")
+_UNICODE_RANGES: Final = re.compile(r"(?:[^\x00-\x7f]-[^\x00-\x7f]){5,}")
+"""The compiler spells a class such as `\\d` out."""
 
 
-def disclosed_sentences(method: Method, tables: Tables) -> Iterator[str]:
+def disclosed_sentences(method: Method, marked: MarkedNotebook) -> Iterator[str]:
     """Yields a sentence for each kind of thing that a reader learns."""
     assert method.notebook
+    tables = marked.tables
     results = [result for result in method.notebook.results() if result.outputs]
     if results:
         names = listed(first_few([fence(result.name) for result in results], _MAX_NAMES))
@@ -45,17 +55,30 @@ def disclosed_sentences(method: Method, tables: Tables) -> Iterator[str]:
             columns = listed(map(fence, tables[name].table.names))
             place = f"cell {step.cell}, line {step.line}"
             yield f"That {fence(name)} is prepared data from {place}, with the columns {columns}{shape}."
-    yield from method_value_sentences(method)
+    yield from method_value_sentences(method, marked.constants)
+    if marked.untyped_words:
+        yield f"These words and numbers in the fixed text, which you did not type: {listed(marked.untyped_words)}."
+    for source, name, numbers in _named_numbers(method, tables, marked.person):
+        yield f"That the steps single out {listed(numbers)}, from the column {fence(name)} of {fence(source)}."
+    if signer := own_signer():
+        yield f"The name of your signing key, {fence(signer.name)}."
 
 
-def method_value_sentences(method: Method) -> Iterator[str]:
-    """Yields the values that a method itself holds. None is cut off, since any one of them could be a name."""
-    categories = _listed_categories(method)
+def method_value_sentences(method: Method, typed: Collection[object] | None = None) -> Iterator[str]:
+    """Yields the values that a method itself holds. None is cut off, since any one of them could be a name.
+
+    Args:
+        typed: the constants of the notebook's code. With them, the compiler's own texts are not listed.
+    """
+    categories = listed_categories(method)
     if categories:
         yield f"These categories of the data: {listed(map(repr, sorted(categories)))}."
     if method.public_files:
         yield f"The whole of {listed(fence(file.path) for file in method.public_files)}."
-    texts = _literal_texts(method)
+    texts = {
+        text for text in literal_texts(method) if typed is None or text in typed or not is_from_library(text)
+    }
+    texts = {_UNICODE_RANGES.sub("…", text) for text in texts} | _option_texts(method)
     known = categories | {column for source in method.sources.values() for column in source.columns}
     if others := sorted(text for text in texts - known if text.strip()):
         yield f"These texts in the steps: {listed(map(repr, others))}."
@@ -63,7 +86,7 @@ def method_value_sentences(method: Method) -> Iterator[str]:
 
 def naming_warnings(method: Method, tables: Tables, person: Sequence[str]) -> Iterator[str]:
     """Yields a warning for each column of names that has a value in the steps, as in a filter that drops someone."""
-    texts = (_listed_categories(method) | _literal_texts(method)) - {""}
+    texts = (listed_categories(method) | literal_texts(method)) - {""}
     sources = {name: bound.table for name, bound in tables.items()}
     for source, people in find_people(sources, person).items() if texts else ():
         for name in sorted(people.names | people.name_parts):
@@ -73,11 +96,28 @@ def naming_warnings(method: Method, tables: Tables, person: Sequence[str]) -> It
                 yield f"The public steps name {values}, from the column {fence(name)} of {fence(source)}."
 
 
-def _listed_categories(method: Method) -> set[str]:
-    rules = (rule for template in method.outputs.values() for rule in template.categories)
-    return {value for rule in rules for value in rule.values or ()}
+def _option_texts(method: Method) -> set[str]:
+    """The strings in the reading options that speak of values, such as a filter of rows."""
+    readings = (source.reading for source in method.sources.values() if source.reading)
+    literals = (
+        text for reading in readings for name, text in reading.options.items() if name in _VALUE_OPTIONS
+    )
+    nodes = (node for text in literals for node in ast.walk(ast.parse(text, mode="eval")))
+    return {node.value for node in nodes if isinstance(node, ast.Constant) and isinstance(node.value, str)}
 
 
-def _literal_texts(method: Method) -> set[str]:
-    nodes = distinct_nodes(tuple(method.outputs.values()))
-    return {node.value for node in nodes if isinstance(node, Literal) and node.type == "string"}
+def _named_numbers(
+    method: Method, tables: Tables, person: Sequence[str]
+) -> Iterator[tuple[str, str, list[str]]]:
+    """Yields each source and column of people's numbers, with those that the steps compare it with."""
+    compared: dict[str, set[str]] = {}
+    for node in distinct_nodes(tuple(method.outputs.values())):
+        if isinstance(node, Call) and node.function in _EQUALITIES:
+            numbers = {arg.value for arg in node.args if isinstance(arg, Literal) and arg.type == "number"}
+            for name in columns_of(node) if numbers else ():
+                compared.setdefault(name, set()).update(numbers)
+    sources = {name: bound.table for name, bound in tables.items()}
+    for source, people in find_people(sources, person).items() if compared else ():
+        for name in sorted(people.names.intersection(compared)):
+            if named := compared[name].intersection(cell_texts(sources[source].column(name))):
+                yield source, name, sorted(named)

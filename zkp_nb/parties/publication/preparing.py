@@ -60,7 +60,7 @@ class Publication:
     @property
     def disclosed(self) -> list[str]:
         """What becomes public."""
-        return [*disclosed_sentences(self.method, self.marked.tables), *self.marked.own_content.published]
+        return [*disclosed_sentences(self.method, self.marked), *self.marked.own_content.published]
 
     @cached_property
     def warnings(self) -> list[str]:
@@ -99,6 +99,7 @@ class Publication:
         """Yields the review as text, with the warnings last."""
         marks = self.marked.marks
         yield from (str(mark) for mark in marks if mark.state not in ("confirmable", "constant"))
+        yield from self.marked.cautions
         yield from self.marked.own_content.dropped
         yield f"Results: {tally(marks)}."
         yield "This becomes public:"
