@@ -41,6 +41,21 @@ def test_a_few_results_on_many_rows_are_proven_for_the_servers_log(job, server):
     assert server.anyone.get(f"{agreement.method.page}/2.result").is_success
 
 
+def test_a_custodian_unpublishes_the_current_result(job, server):
+    agreement = file_result_of(job, server, ["df.age.sum()"], staff(42, seed=5))
+    page = agreement.method.page
+    assert "<h2>Result</h2>" in server.anyone.get(page).text
+    with member_of(server, "custodian"):
+        assert run(["handover", "--method", str(agreement.path), "--unpublish-all"]) == 0
+    public = server.anyone.get(page).text
+    assert "<h2>Result</h2>" not in public
+    assert "took this result off the public pages" in public
+    assert server.anyone.get(f"{page}/latest.result").status_code == 401
+    assert "<h2>Result</h2>" in server.client.get(page).text
+    download = server.client.get(f"{page}/latest.result").content
+    assert zkp.check_result(download, agreement.id, online=True).status == "confirmed"
+
+
 @pytest.mark.slow("methods")
 def test_a_result_without_any_figure_is_filed(job, server):
     agreement = file_result_of(job, server, SHOWN[2:], staff(42, seed=3))
@@ -51,7 +66,7 @@ def test_a_result_without_any_figure_is_filed(job, server):
 
 
 @pytest.mark.parametrize("cells", [SHOWN, WRITTEN], ids=["shown", "written"])
-def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, cells):
+def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, cells, monkeypatch):
     real = staff(42, seed=3).assign(pay=lambda table: table.pay * 1001)
     page = file_result_of(job, server, cells, real).method.page
     private = server.client.get(page).text.replace(",", "")
@@ -69,12 +84,35 @@ def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, c
     assert server.anyone.get(f"{page}/2.result").status_code == 200  # Released programs rely on it.
     assert server.anyone.get("/api/v1/tile/entries/000.p/1").status_code == 401
 
+    strict = server.node.settings.security.model_copy(update={"strict_register": True})
+    monkeypatch.setattr(server.node, "settings", server.node.settings.model_copy(update={"security": strict}))
+    assert server.anyone.get(f"{page}/2.result").status_code == 401
+    assert server.anyone.get(f"{page}/latest.result").status_code == 401
+    assert server.client.get(f"{page}/2.result").status_code == 200
+    assert server.anyone.get(f"{job.method.page}/2.result").status_code == 200
 
-def test_only_a_custodian_unpublishes_and_only_earlier_results(job, server, monkeypatch):
+
+def test_one_answer_for_all_findings(job, server):
+    write_notebook(Path(), SHOWN[:2])
+    terms = {"organisation": "Other Ltd", "period": "2026", "setup": "total.agreement"}
+    agreement = zkp.agree("job.ipynb", by="Union", custodians=job.key, check=False, **terms)
+    real = staff(42, seed=3)
+    with member_of(server, "custodian"):
+        with pytest.raises(zkp.ZkpError, match="has findings, so nothing is signed"):
+            zkp.make_handover(real, agreement, on_findings="stop")
+        with pytest.raises(zkp.ZkpError, match="cannot be 'skip'"):
+            zkp.make_handover(real, agreement, on_findings="skip")
+        published = zkp.make_handover(real, agreement, on_findings="publish", dry_run=True)
+        assert (published.left_out, published._decision.open_findings) == ({}, [])
+        (statement,) = zkp.make_handover(real, agreement, on_findings="leave-out", ask=True).statements
+    assert [(gap.result, gap.reason) for gap in statement.left_out] == [("cell_3", "choice")]
+
+
+def test_only_a_custodian_unpublishes_and_only_results(job, server, monkeypatch):
     def served():
         return [server.anyone.get(f"{job.method.page}/{position}.result").is_success for position in (2, 4)]
 
-    for name, position, changes in ("union", 2, {}), ("union", 2, {"key": job.key}), ("custodian", 4, {}):
+    for name, position, changes in ("union", 2, {}), ("union", 2, {"key": job.key}), ("custodian", 3, {}):
         with member_of(server, name):
             request = UnpublishRequest.sign(required_signer(), job.method.reference, (position,))
         answer = server.client.post("/api/v1/register/unpublished", json=request.model_dump() | changes)

@@ -18,6 +18,7 @@ from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
 if TYPE_CHECKING:
     from zkp_nb.cli.handover_output import HandoverPrinter
     from zkp_nb.parties.custody.driver import HandoverOptions
+    from zkp_nb.parties.custody.questions import OnFindings
     from zkp_nb.table import DataFile
 
 _custodian_option = click.option(
@@ -61,9 +62,17 @@ _custodian_option = click.option(
     metavar="RESULT",
     help="Do not publish a shown result, such as cell_4. May be repeated.",
 )
+@click.option(
+    "--on-findings",
+    type=click.Choice(["publish", "leave-out", "stop"]),
+    help="Answer for all findings that --accept does not name, without being asked.",
+)
 @click.option("--ask/--no-ask", default=None, help="Ask about the review's findings. Default: in a terminal.")
 @click.option(
     "--unpublish", is_flag=True, help="Take corrected and withdrawn results off the register's public pages."
+)
+@click.option(
+    "--unpublish-all", is_flag=True, help="As --unpublish, and the current result too. Give no FILE."
 )
 @click.option("--any-method", is_flag=True, help="Do not limit the handover to --method.")
 @click.option("--outputs-only", is_flag=True, help="Pad the table, so that its row count stays private.")
@@ -96,8 +105,10 @@ def handover(
     accept: Sequence[str],
     person: Sequence[str],
     leave_out: Sequence[str],
+    on_findings: OnFindings | None,
     ask: bool | None,
     unpublish: bool,
+    unpublish_all: bool,
     details: bool,
     quiet: bool,
 ) -> int:
@@ -125,6 +136,9 @@ def handover(
 
     if ask is None:
         ask = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))
+    if unpublish_all and files:
+        raise click.UsageError("--unpublish-all takes no FILE.")
+    unpublish |= unpublish_all
     if withdrawal is not None or (unpublish and not files):
         others = (
             files,
@@ -137,6 +151,7 @@ def handover(
             accept,
             person,
             leave_out,
+            on_findings,
         )
         if method is None or any(others):
             option = "--unpublish without FILE" if withdrawal is None else "--withdraw"
@@ -144,7 +159,7 @@ def handover(
         if withdrawal is not None:
             withdraw(method, withdrawal, name, ask=ask and not unpublish)
         if unpublish:
-            unpublish_earlier(method)
+            unpublish_earlier(method, current=unpublish_all)
         return 0
     if unpublish and (dry_run or not (method and Method.read(method).ledger)):
         raise click.UsageError("--unpublish needs an agreement with a ledger, and excludes --dry-run.")
@@ -156,7 +171,16 @@ def handover(
     printer = HandoverPrinter(details)
     show_review = printer.print_before_questions if ask else None
     options = HandoverOptions(
-        organisation, period, any_method, correction, accept, dry_run, person, leave_out, show_review
+        organisation,
+        period,
+        any_method,
+        correction,
+        accept,
+        dry_run,
+        person,
+        leave_out,
+        show_review,
+        on_findings=on_findings,
     )
     try:
         if not (method and bundle_kind(method)):

@@ -122,7 +122,7 @@ def _review_advice(decision: Decision, *, is_signed: bool) -> Iterator[str]:
 def _register_clause(decision: Decision) -> str:
     if not decision.unaccepted:
         return ""
-    return ". The register's public pages omit them, but an open register lets anyone download their file"
+    return ". The register's public pages omit them, but an open register may let anyone download their file"
 
 
 def _print_statements(handover: HandoverFile, *, details: bool) -> None:

@@ -82,26 +82,31 @@ def agree(
 def withdraw(agreement: Path, reason: str, source: str | None, *, ask: bool) -> None:
     """`zkp handover --withdraw`."""
     from zkp_nb.circuits.naming import fence
+    from zkp_nb.formats.methods.document import Method
     from zkp_nb.parties.register import withdraw_handover
 
     for name in withdraw_handover(agreement, reason, sources=source or (), ask=ask):
         tell("✓", f"The handover of {fence(name)} is withdrawn, so no result from it is current.")
-    say(f"To replace it, run: zkp handover FILE --method {agreement} --correction REASON --to KEY")
+    if Method.read(agreement).author_vouches:
+        say("To replace it, publish the notebook again.")
+    else:
+        say(f"To replace it, run: zkp handover FILE --method {agreement} --correction REASON --to KEY")
 
 
-def unpublish_earlier(agreement: Path) -> None:
-    """`zkp handover --unpublish`."""
+def unpublish_earlier(agreement: Path, *, current: bool = False) -> None:
+    """`zkp handover --unpublish`, and with `current`, `--unpublish-all`."""
     from zkp_nb.circuits.wording import count_of
     from zkp_nb.parties.register import unpublish_results
 
-    if count := unpublish_results(agreement):
-        tell(
-            "✓",
-            f"The public pages no longer serve {count_of(count, 'earlier result')}. The log keeps its entries.",
-        )
+    if count := unpublish_results(agreement, current=current):
+        results = count_of(count, "result" if current else "earlier result")
+        tell("✓", f"The public pages no longer serve {results}. The log keeps its entries.")
+    elif current:
+        say("The register has no result of this agreement.")
     else:
         say(
-            "The register has no corrected or withdrawn result. To withdraw the current one, add --withdraw REASON."
+            "The register has no corrected or withdrawn result. To withdraw the current one, add --withdraw REASON. "
+            "To only take it off the public pages, use --unpublish-all."
         )
 
 

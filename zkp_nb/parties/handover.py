@@ -29,7 +29,7 @@ from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties.custody.corrections import record_path
 from zkp_nb.parties.custody.driver import HandoverOptions, hand_over
 from zkp_nb.parties.custody.preview import HandoverPreview
-from zkp_nb.parties.custody.questions import may_ask, print_findings
+from zkp_nb.parties.custody.questions import OnFindings, may_ask, print_findings
 from zkp_nb.parties.custody.recipients import (
     earlier_recipients,
     plain_correction_warnings,
@@ -94,6 +94,7 @@ def make_handover(
     accept: str | Sequence[str] = (),
     person: str | Sequence[str] = (),
     leave_out: str | Sequence[str] = (),
+    on_findings: OnFindings | None = None,
     ask: bool | None = None,
     dry_run: Literal[False] = False,
     progress: Progress | None = None,
@@ -115,6 +116,7 @@ def make_handover(
     accept: str | Sequence[str] = (),
     person: str | Sequence[str] = (),
     leave_out: str | Sequence[str] = (),
+    on_findings: OnFindings | None = None,
     ask: bool | None = None,
     dry_run: Literal[True],
     progress: Progress | None = None,
@@ -136,6 +138,7 @@ def make_handover(
     accept: str | Sequence[str] = (),
     person: str | Sequence[str] = (),
     leave_out: str | Sequence[str] = (),
+    on_findings: OnFindings | None = None,
     ask: bool | None = None,
     dry_run: bool = False,
     progress: Progress | None = None,
@@ -158,6 +161,7 @@ def make_handover(
             Write "SOURCE=COLUMN" for one source. By default it is inferred, and the preview says how.
         leave_out: the shown results not to publish, such as "cell_4". One that lists single people is left out
             unless you accept it. Readers see each gap.
+        on_findings: "publish", "leave-out" or "stop": the answer for all other findings, so that nobody is asked.
         ask: whether to ask about the other findings; by default only in a notebook. Otherwise those results are
             published, but not on the public pages of a register.
         dry_run: run every check, sign nothing, and return a preview of the figures that would be published.
@@ -182,6 +186,7 @@ def make_handover(
         person=person,
         leave_out=leave_out,
         show_review=print_findings if may_ask(ask) else None,
+        on_findings=on_findings,
     )
     outcome = write_handover(
         tables, agreement, options, progress, outputs_only=outputs_only, out=out, project=project, to=to

@@ -100,10 +100,13 @@ def withdraw_handover(
     return chosen
 
 
-def unpublish_results(agreement: AnyMethod) -> int:
+def unpublish_results(agreement: AnyMethod, *, current: bool = False) -> int:
     """Takes an agreement's corrected and withdrawn results off the register's public pages, and returns their number.
 
     Their entries stay in the log, and readers with a token can still download them. It cannot be undone.
+
+    Args:
+        current: also take the current result off those pages. It stays confirmed.
 
     Raises:
         ZkpError: the agreement names no ledger, or you are not one of its custodians.
@@ -117,7 +120,11 @@ def unpublish_results(agreement: AnyMethod) -> int:
     if method.ledger is None:
         raise MethodError("The agreement names no ledger, so no register serves its results.")
     register = _client(method)
-    if positions := register.state().earlier_results:
+    state = register.state()
+    positions = state.earlier_results
+    if current and state.result:
+        positions += (state.result.position,)
+    if positions:
         register.unpublish(UnpublishRequest.sign(required_signer(), method.reference, positions))
     return len(positions)
 

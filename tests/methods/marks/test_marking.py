@@ -51,7 +51,9 @@ def states(marked):
     results = marked.method.notebook.results() if marked.method else ()
     confirmed = {result.name for result in results if result.status == "confirmed"}
     assert confirmed == {
-        mark.name for mark in marked.marks if mark.state == "confirmable" and mark.kind != "file"
+        mark.name
+        for mark in marked.marks
+        if mark.state in ("confirmable", "prepared") and mark.kind != "file"
     }
     return {mark.cell: mark.state for mark in marked.marks}
 

@@ -139,6 +139,7 @@ def _restrict_files(folder: Path) -> int:
 
 
 def _allow(ruleset: int, path: Path, rights: int) -> None:
+    assert sys.platform == "linux"
     descriptor = os.open(path, os.O_PATH)
     try:
         _call("syscall", _ADD_RULE, ruleset, _PATH_BENEATH, struct.pack("=Qi", rights, descriptor), 0)

@@ -8,7 +8,7 @@ from os import PathLike
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.notebook import session
 from zkp_nb.parties.custody.handover import Handover, adopt_file
-from zkp_nb.parties.custody.questions import may_ask, print_findings
+from zkp_nb.parties.custody.questions import OnFindings, may_ask, print_findings
 from zkp_nb.receipt import Dataset
 from zkp_nb.table.files import data_file
 
@@ -25,6 +25,7 @@ def handover(
     accept: str | Sequence[str] = (),
     person: str | Sequence[str] = (),
     leave_out: str | Sequence[str] = (),
+    on_findings: OnFindings | None = None,
     ask: bool | None = None,
     quiet: bool = False,
 ) -> Handover:
@@ -38,7 +39,7 @@ def handover(
         any_method: do not limit the handover to `method`.
         correction: the public reason why this table replaces one that you signed for the same terms.
         accept: the findings on the file to sign it in spite of, as a refusal names them. Readers are told of each.
-        person, leave_out, ask: for the review of the method's results, as in `make_handover`.
+        person, leave_out, on_findings, ask: for the review of the method's results, as in `make_handover`.
         quiet: show no progress bar.
 
     Raises:
@@ -62,6 +63,7 @@ def handover(
         person=person,
         leave_out=leave_out,
         show_review=print_findings if may_ask(ask) else None,
+        on_findings=on_findings,
     )
     with session.watched(quiet) as progress:
         return hand_over(

@@ -19,7 +19,7 @@ from zkp_nb.parties.custody.handover import Handover, sign_source
 from zkp_nb.parties.custody.inspection import InspectedSource, Inspection
 from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.parties.custody.preview import HandoverPreview, make_preview, review_notes
-from zkp_nb.parties.custody.questions import ShowReview, ask_about, needs_answer
+from zkp_nb.parties.custody.questions import OnFindings, ShowReview, answer_findings, ask_about, needs_answer
 from zkp_nb.parties.register import file_handovers
 from zkp_nb.progress import Progress, clear_bar
 from zkp_nb.proving.project.adopted import AdoptedTable
@@ -64,6 +64,7 @@ class HandoverOptions:
     leave_out: str | Iterable[str] = ()
     show_review: ShowReview | None = None
     examined: Examination | None = None
+    on_findings: OnFindings | None = None
 
 
 class HandoverOutcome(NamedTuple):
@@ -178,7 +179,11 @@ def _decide(
     decision = Decision(
         trial.method, trial.review.findings, trial.optional, accept, as_names(options.leave_out)
     )
-    if standing.keys() == sources.keys() and not (accept or options.leave_out or options.person):
+    # A dry run must still show the figures at which a handover would stop.
+    if options.on_findings and not (options.dry_run and options.on_findings == "stop"):
+        decision = answer_findings(decision, options.on_findings)
+    has_choices = accept or options.leave_out or options.person or options.on_findings
+    if standing.keys() == sources.keys() and not has_choices:
         decision = replace(decision, standing=standing)
     notes = [
         *notes,
@@ -190,7 +195,7 @@ def _decide(
             0, f"{DIFFERENCING_RISK} Compare the figures yourself before the analyst gets this correction."
         )
     preview = make_preview(trial.method, sources, trial.review, decision, notes)
-    if options.show_review and not options.dry_run and needs_answer(decision):
+    if options.show_review and not (options.dry_run or options.on_findings) and needs_answer(decision):
         clear_bar(progress)
         options.show_review(preview)
         decision = ask_about(decision)

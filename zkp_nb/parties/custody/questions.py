@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Final, TypeAlias
+from typing import TYPE_CHECKING, Final, Literal, TypeAlias, get_args
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError
@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from zkp_nb.parties.custody.preview import HandoverPreview
 
 ShowReview: TypeAlias = Callable[["HandoverPreview"], None]
+OnFindings: TypeAlias = Literal["publish", "leave-out", "stop"]
 
 _STOP: Final = {"s": "stop"}
 
@@ -37,6 +38,34 @@ def needs_answer(decision: Decision) -> bool:
     """Whether there is anything to ask. A failed condition may be a mistake that is better corrected first."""
     may_be_mistaken = decision.leaves_nothing or "condition" in decision.left_out.values()
     return not decision.standing and bool(decision.open_findings or may_be_mistaken)
+
+
+def answer_findings(decision: Decision, answer: OnFindings) -> Decision:
+    """The decision with one answer for all open findings.
+
+    Raises:
+        MethodError: the answer is to stop, or to leave out a result that cannot be left out.
+    """
+    if answer not in get_args(OnFindings):
+        raise MethodError(f"on_findings cannot be {answer!r}.", todo='Give "publish", "leave-out" or "stop".')
+    if answer == "publish":
+        return decision.with_choices(accept=[finding.name for finding in decision.open_findings])
+    # Leaving one result out can settle the finding on another, as when the two differ by one person.
+    while answer == "leave-out":
+        optional = [
+            finding.result for finding in decision.open_findings if finding.result in decision.optional
+        ]
+        if not optional:
+            break
+        decision = decision.with_choices(leave_out=optional[:1])
+    if findings := decision.open_findings:
+        causes = " ".join(finding.sentence for finding in findings)
+        raise MethodError(
+            "The privacy review has findings, so nothing is signed.",
+            why=causes if answer == "stop" else f"{causes} A written table cannot be left out.",
+            todo=f"See the figures with --dry-run and no --on-findings, or add --accept {findings[0].name}.",
+        )
+    return decision
 
 
 def ask_about(decision: Decision) -> Decision:

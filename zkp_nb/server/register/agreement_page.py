@@ -63,7 +63,9 @@ class AgreementPage:
                 self._rivals(),
             )
         ]
-        if self._state.result and isinstance(result := self._state.result.event, ResultEvent):
+        current = self._state.result
+        is_shown = current and not (self._register.is_anonymous and self._register.is_unpublished(current))
+        if is_shown and current and isinstance(result := current.event, ResultEvent):
             key = f"{result.file} public part" if self._hidden else result.file
             parts.append(self._cached(key, lambda: self._result(result)))
         parts.append(

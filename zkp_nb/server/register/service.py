@@ -73,31 +73,38 @@ class Register:
             raise Problem("not-found", "This register does not hold that agreement.")
         return AgreementState(entries.values())
 
+    def is_unpublished(self, entry: RegisterEntry) -> bool:
+        """Whether a custodian has taken a result off the public pages."""
+        with self.tables() as tables:
+            return tables.is_unpublished(entry.agreement, entry.position)
+
     def restriction(self, state: AgreementState, entry: RegisterEntry, *, is_for_page: bool) -> str:
         """Why only a reader with a token gets a result; "" if anyone who sees the register does.
 
-        Programs rely on downloading every published result, so unaccepted findings restrict only the pages.
+        Programs rely on downloading every published result, so unaccepted findings restrict only the pages,
+        unless the register is strict.
         """
         assert isinstance(entry.event, ResultEvent)
-        with self.tables() as tables:
-            if tables.is_unpublished(entry.agreement, entry.position):
-                return "The custodian took this result off the public pages."
+        if self.is_unpublished(entry):
+            return "The custodian took this result off the public pages."
         events = (earlier.event for earlier in state.entries)
         statements = (event.statement for event in events if isinstance(event, HandoverEvent))
         unaccepted = {statement.id for statement in statements if statement.unaccepted}
-        if is_for_page and unaccepted.intersection(entry.event.handovers):
+        is_strict = is_for_page or self._node.settings.security.strict_register
+        if is_strict and unaccepted.intersection(entry.event.handovers):
             return "The custodian has not accepted the privacy findings on this result."
         return ""
 
     def unpublish(self, request: UnpublishRequest, subject: str) -> None:
-        """Takes results that are no longer current off the public pages."""
+        """Takes results off the public pages."""
         state = self.state(request.agreement)
         with _refusing():
             if not any(request.key in keys for keys in state.agreement.custodians.values()):
                 raise RegisterError("The agreement does not list this key as a custodian.")
             request.check_signature()
-            if not {*request.positions} <= {*state.earlier_results}:
-                raise RegisterError("Only a corrected or withdrawn result can be taken off the public pages.")
+            results = {entry.position for entry in state.entries if isinstance(entry.event, ResultEvent)}
+            if not results.issuperset(request.positions):
+                raise RegisterError("Only a result can be taken off the public pages.")
         self._namespace.state.audit_all([("results unpublished", subject, request.model_dump(mode="json"))])
         with self._namespace.written.writing() as writer:
             for position in request.positions:
