@@ -103,6 +103,7 @@ nav:
       - specification/methods.md
       - specification/shown-results.md
       - specification/prepared-data.md
+      - specification/kept-datasets.md
       - specification/output-rules.md
       - specification/custody.md
       - specification/register.md

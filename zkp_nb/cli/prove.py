@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Unpack
 
 import click
+from click.core import ParameterSource
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.output import data_file, details_option, project_option, quiet_option, say, tell
@@ -93,7 +94,9 @@ def prove(
             raise click.UsageError(
                 "A notebook decides what is read and proven. Give one, and no option for tables."
             )
-        publish_notebook(Path(children[0]), publishing, out, dry_run=dry_run, quiet=quiet)
+        is_default = click.get_current_context().get_parameter_source("folder") is ParameterSource.DEFAULT
+        given_project = None if is_default else folder
+        publish_notebook(Path(children[0]), publishing, out, given_project, dry_run=dry_run, quiet=quiet)
         return
     if given := [name for name, value in publishing.items() if value]:
         raise click.UsageError(f"--{given[0].replace('_', '-')} is only for a notebook. Leave it out.")

@@ -26,6 +26,7 @@ class NotebookOptions(TypedDict):
     without: Sequence[str]
     with_rows: Sequence[str]
     with_code: bool
+    fresh_id: bool
     propose: bool
     yes: bool
 
@@ -53,13 +54,20 @@ OPTIONS: Final[Sequence[click.Parameter]] = (
     _value("--without", "NAME", "leave out this result, such as cell_4.", multiple=True),
     _value("--with-rows", "NAME", "publish this result, if its rows are not people.", multiple=True),
     _flag("--with-code", "publish its code too."),
+    _flag("--fresh-id", "give its data new ids, which link it to no other publication."),
     _flag("--propose", "write a proposal for a reader and a custodian instead."),
     _flag("--yes", "accept the warnings, and ask nothing."),
 )
 
 
 def publish_notebook(
-    notebook: Path, options: NotebookOptions, out: Path | None, *, dry_run: bool, quiet: bool
+    notebook: Path,
+    options: NotebookOptions,
+    out: Path | None,
+    project: Path | None,
+    *,
+    dry_run: bool,
+    quiet: bool,
 ) -> None:
     """Shows what becomes public, and then writes the result and its page."""
     from zkp_nb.compiler.source.script import ShownOptions
@@ -82,9 +90,11 @@ def publish_notebook(
             person=options["person"],
             progress=progress,
             is_attended=has_terminal and not options["yes"],
+            project=project,
         )
     if dry_run:
-        for line in (*publication.lines(), "Dry run, nothing was published."):
+        lines = publication.lines(options["setup"], fresh_id=options["fresh_id"])
+        for line in (*lines, "Dry run, nothing was published."):
             say(line)
     elif options["propose"]:
         with progress_bar(quiet) as progress:
@@ -99,6 +109,7 @@ def publish_notebook(
             organisation=options["organisation"] or "",
             period=options["period"] or "",
             out=out,
+            fresh_id=options["fresh_id"],
             is_confirmed=options["yes"],
             say=say,
             confirm=click.confirm if has_terminal else None,

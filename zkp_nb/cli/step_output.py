@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, rows_text
 from zkp_nb.verification.auditing.conclusions import is_authors_draft, outcomes, risks
+from zkp_nb.verification.auditing.datasets import dataset_sentence
 from zkp_nb.verification.auditing.findings import _bullet_lines
 from zkp_nb.verification.disclosure.plain_list import disclosure_of, full_sections, summary_items
 from zkp_nb.verification.handovers import handover_sentence
@@ -214,6 +215,8 @@ def _basis_lines(audit: Audit, method: Method) -> Iterator[str]:
         statement = audit.handovers.get(source.id)
         handover = f" {handover_sentence(statement, names_method=False)}" if statement else ""
         yield f"Data:   {fence(source.name)} has {rows_text(source.record)}.{handover}"
+        if sentence := dataset_sentence(audit, source.id):
+            yield f"        {sentence}"
     if standard := audit.standard:
         settings = (f"{name} ({value})" for name, value, _ in standard.rows())
         yield f"Method: {fence(method.name)}. {standard.headline} {sign_of_gaps(standard.settings)}".rstrip()

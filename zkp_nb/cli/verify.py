@@ -145,12 +145,14 @@ def verify(
     receipt that only asserts a step, or some of its columns, fails unless you pass --allow-asserted.
 
     A valid receipt is not necessarily one to believe: `zkp audit` decides that. Names alone prove nothing, so --pin
-    takes all 64 digits of an id. With --query, --table must be the query's result.
+    takes all 64 digits of an id. With --query, --table must be the query's result. Of a .result file,
+    --table verifies only the receipts about that table.
 
     The log keys of your own projects are known already. A receipt is refused if its checkpoint contradicts one that
     you have seen before, or that of another receipt in the same call.
     """
     from zkp_nb.circuits.naming import fence
+    from zkp_nb.formats.bundles import bundle_kind
     from zkp_nb.formats.embedded import is_html
     from zkp_nb.verification.openings import SUFFIX
     from zkp_nb.verification.provenance.reading import receipts_at
@@ -164,6 +166,8 @@ def verify(
         raise click.UsageError("Options for reading a file go with --table.")
     held = None if table is None else reading.file(table)
     given = [each for path in paths for each in receipts_at(path).items()]
+    if opening and len(paths) == 1 and bundle_kind(paths[0]):
+        given = _about_table(given, opening)
     files, receipts = [name for name, _ in given], [receipt for _, receipt in given]
     found = verify_together(
         receipts, verifier=verifier, ledger_keys=keys, table=held, opening=opening, query=query
@@ -325,6 +329,18 @@ def _print_verdict(file: str, verdict: Verdict) -> None:
             else ""
         )
         say(f"    table  {dataset} is {fence(name)}{note and '.'}{note}")
+
+
+def _about_table(
+    receipts: Sequence[tuple[str, bytes | Path]], opening: Path
+) -> list[tuple[str, bytes | Path]]:
+    """The receipts of a result that name the table of an opening. If none does, all of them, which then fail."""
+    from zkp_nb.verification.openings import Opening
+    from zkp_nb.verification.verdict import read_receipt
+
+    dataset = Opening.read(opening).dataset
+    about = [(name, receipt) for name, receipt in receipts if dataset in read_receipt(receipt).spoken_of]
+    return about or list(receipts)
 
 
 def _unchecked_file(receipt_file: str, table: Source | None) -> str | None:

@@ -33,7 +33,7 @@ class AgreementEvent(Document):
 
     Attributes:
         method: the method's id, which handover statements name.
-        setup: the id of the last contribution to its setup.
+        setup: the id of the last contribution to its setup, or that of its development setup.
         custodians: the keys that may hand over each source.
         key, signature: the approval of the party that filed it.
         file: the SHA-256 of the method file, which the ledger stores.

@@ -227,7 +227,7 @@ def write_handover(
         filed = filed_state(method)
         with (
             under_setup(setup, method, progress, bundle.name),
-            closing(_open_project(project, may_upload=not (method.ledger or recipients))) as opened,
+            closing(open_signing_project(project, may_upload=not (method.ledger or recipients))) as opened,
             restored_on_failure(opened.folder / "frames" / method.id, scratch / "frames") as frames,
         ):
             opened.policy = replace(opened.policy, outputs_only=outputs_only or opened.policy.outputs_only)
@@ -252,8 +252,8 @@ def write_handover(
             METHOD: method.to_bytes(),
             setup.name: setup,
         }
-        if (review := preview._decision.analysts_warnings()) is not None:
-            members[REVIEW] = "\n".join([*review, *preview._doubts]).encode()
+        if (review := analysts_review(preview)) is not None:
+            members[REVIEW] = "\n".join(review).encode()
         statements: list[HandoverStatement] = []
         for number, (handovers, content) in enumerate(zip(outcome.signed, contents, strict=True)):
             for signed in handovers:
@@ -284,7 +284,13 @@ def write_handover(
     )
 
 
-def _open_project(folder: str | Path | None, *, may_upload: bool) -> Project:
+def analysts_review(preview: HandoverPreview) -> list[str] | None:
+    """The warnings for whoever proves the result; None unless every figure was reviewed."""
+    warnings = preview._decision.analysts_warnings()
+    return None if warnings is None else [*warnings, *preview._doubts]
+
+
+def open_signing_project(folder: str | Path | None, *, may_upload: bool) -> Project:
     """A remote prover sees the rows, which a custodian who files or encrypts a handover does not expect."""
     connection = current_connection()
     if connection.server and connection.prover == "remote" and not may_upload:

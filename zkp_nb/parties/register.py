@@ -33,8 +33,12 @@ def file_handovers(method: Method, statements: Sequence[HandoverStatement]) -> N
     _client(method).file_custody([HandoverEvent(statement=statement) for statement in statements])
 
 
-def file_agreement(method: Method, path: Path) -> list[str]:
-    """Files the agreement that the user has just signed and written, and returns notes for them."""
+def file_agreement(method: Method, path: Path | None) -> list[str]:
+    """Files the agreement that the user has just signed, and returns notes for them.
+
+    Args:
+        path: its file, if it has one.
+    """
     register = _client(method, is_typed=True)
     own_key = str(required_signer().key)
     notes = []
@@ -43,6 +47,8 @@ def file_agreement(method: Method, path: Path) -> list[str]:
             notes.append("The register is private, so readers need a token until its administrator opens it.")
         filer = register.file_agreement(own_key)
     except LedgerError as error:
+        if path is None:
+            raise
         raise LedgerError(
             f"{path} is written, but it is not filed.",
             why=str(error),

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import ExitStack, closing
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, ExitStack, closing, nullcontext
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -109,40 +109,72 @@ def prove_result(
         setup = bundles[0].extract(SETUP, scratch)
         stack.enter_context(under_setup(setup, method, progress, bundles[0].name))
         project = stack.enter_context(closing(_open_project(scratch / "project", method)))
-        statements = _adopt_sources(project, method, bundles, scratch)
+        statements = _adopt_sources(project, method, _unpacked_tables(bundles, method, scratch))
         # The bases of a ceremony may have to be computed first, which needs a progress bar.
-        if isinstance(project._prover, LocalProver) and holds_bases(setup):
-            rows = max(table.record.n_rows for table in project.workspace.tables.adopted())
-            stack.enter_context(project._prover._loading_bases(rows))
+        if holds_bases(setup):
+            stack.enter_context(_loading_bases(project))
         if filed:
             filed.check_current(statement_ids(statements))
         covered = handed_over_part(project, method)
         comparison = _compare_script(script, project, covered, progress) if script else []
         finished = FinishedReceipts(target)
-        review = _review_in(bundles)
+        result = _write_result(project, method, target, _review_in(bundles), progress, finished, announce)
+    if filed:
+        file_result(target)
+    return replace(result, _comparison=comparison)
+
+
+@sharing_work()
+def prove_signed_files(
+    method: Method,
+    files: Iterable[Path],
+    review: Sequence[str] | None,
+    target: Path,
+    progress: Progress | None,
+) -> None:
+    """As `prove_result`, for an author who has just signed the files, under the method's setup. Nothing is filed.
+
+    It does not resume: the receipts of an earlier attempt carry handovers for another agreement.
+    """
+    with confidential_folder() as scratch, closing(_open_project(scratch / "project", method)) as project:
+        _adopt_sources(project, method, files)
+        _write_result(project, method, target, review, progress)
+
+
+def _write_result(
+    project: Project,
+    method: Method,
+    target: Path,
+    review: Sequence[str] | None,
+    progress: Progress | None,
+    finished: FinishedReceipts | None = None,
+    announce: Callable[[str], object] | None = None,
+) -> ResultFile:
+    """Proves the outputs from the adopted sources, audits them, and writes the file."""
+    covered = handed_over_part(project, method)
+    with confidential_folder() as scratch:
         proven = prove_outputs(project, covered, scratch / FILES, progress, finished, announce, review)
         proven.paths.extend(save_unread_sources(project, covered, scratch / FILES))
         checked = audit(scratch / FILES, {"method": {"file": method, "id": method.agreement_id}})
         checked = without_standing(checked)
-        if not checked.ok:
-            finished.remove()
-            raise MethodError("The result would fail its check.", why=checked.failures[0].detail)
-        members: dict[str, Path | bytes] = {METHOD: method.to_bytes()}
-        members |= {path.relative_to(scratch).as_posix(): path for path in proven.paths}
-        write_bundle(target, "result", members)
+        if checked.ok:
+            members: dict[str, Path | bytes] = {METHOD: method.to_bytes()}
+            members |= {path.relative_to(scratch).as_posix(): path for path in proven.paths}
+            write_bundle(target, "result", members)
+    if finished:
         finished.remove()
-    if filed:
-        file_result(target)
+    if not checked.ok:
+        raise MethodError("The result would fail its check.", why=checked.failures[0].detail)
     tables = {table.name: table for table in checked.trace.published.values()}
-    return ResultFile(
-        target,
-        method,
-        tables,
-        tuple(checked.handovers.values()),
-        proven.disclosed,
-        checked._shown,
-        comparison,
-    )
+    statements = tuple(checked.handovers.values())
+    return ResultFile(target, method, tables, statements, proven.disclosed, checked._shown)
+
+
+def _loading_bases(project: Project) -> AbstractContextManager[None]:
+    if not isinstance(project._prover, LocalProver):
+        return nullcontext()
+    rows = max(table.record.n_rows for table in project.workspace.tables.adopted())
+    return project._prover._loading_bases(rows)
 
 
 def _open_project(folder: Path, method: Method) -> Project:
@@ -182,16 +214,18 @@ def _common_method(bundles: Sequence[Bundle]) -> Method:
     return first
 
 
-def _adopt_sources(
-    project: Project, method: Method, bundles: Sequence[Bundle], scratch: Path
-) -> list[HandoverStatement]:
-    statements = {}
+def _unpacked_tables(bundles: Sequence[Bundle], method: Method, scratch: Path) -> Iterator[Path]:
     for number, bundle in enumerate(bundles):
         folder = bundle.extract(FILES, scratch / str(number))
         check_unpacked_size(bundle, folder, method)
-        for table in bundle.manifest.tables:
-            for dataset, receipt in adopt_file(project, folder / table):
-                statements[dataset.id] = receipt.handovers_of(dataset.id)
+        yield from (folder / table for table in bundle.manifest.tables)
+
+
+def _adopt_sources(project: Project, method: Method, files: Iterable[Path]) -> list[HandoverStatement]:
+    statements = {}
+    for file in files:
+        for dataset, receipt in adopt_file(project, file):
+            statements[dataset.id] = receipt.handovers_of(dataset.id)
     adopted = project.workspace.tables.adopted()
     if odd := [fence(name) for name in method.sources if len(adopted.named(name)) != 1]:
         raise MethodError(

@@ -16,6 +16,7 @@ from zkp_nb.errors import ProvingInterrupted, SetupError
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.ceremony import ROWS
 from zkp_nb.proving.ptau import Ptau, is_url, open_source
+from zkp_nb.proving.setup_size import installed_has_room, key_grids
 from zkp_nb.srs import cache_folder, choose, grids_for, most_rows, setups_folder
 from zkp_nb.util.locks import file_lock
 from zkp_nb.verification.public_ceremonies import PSE, ceremony_of_key
@@ -94,9 +95,23 @@ def install_public(
 
 
 def bytes_to_download(rows: int) -> int:
-    """The size of the powers that `install_public` would read; 0 if that setup is installed."""
+    """The size of the powers that `install_public` would read; 0 if a large enough public setup is installed."""
     lanes, depths = grids_for(rows)
-    return 0 if _installed(PSE, lanes, depths) else lanes * max(depths) * _BYTES_PER_POWER
+    return 0 if installed_public(rows) else lanes * max(depths) * _BYTES_PER_POWER
+
+
+def installed_public(rows: int) -> list[str]:
+    """The ids of the installed public setups that hold tables of that many rows, the smallest first."""
+    from zkp_nb import _core
+
+    found = []
+    for path in setups_folder().glob("*/vk"):
+        with suppress(OSError, _core.CoreError, _core.Rejected):
+            key = path.read_bytes()
+            members = _core.ceremony_members(key) if ceremony_of_key(key) else None
+            if members and not members[1] and installed_has_room(path.parent.name, rows):
+                found.append((most_rows(*key_grids(key)), path.parent.name))
+    return [srs_id for _, srs_id in sorted(found)]
 
 
 def _file_in(location: str, count: int) -> str:

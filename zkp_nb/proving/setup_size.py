@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import ProvingInterrupted, SetupError
-from zkp_nb.srs import most_rows, setups_folder, srs_id_of, usable_lanes
+from zkp_nb.srs import lanes_to_send, most_rows, setups_folder, srs_id_of, usable_lanes
 
 _LANES: Final = slice(14, 18)
 _SUM_OF_DEPTHS: Final = slice(18, 22)
@@ -30,6 +30,21 @@ def capacity_of(verification_key: bytes) -> int:
     with suppress(_core.CoreError):
         lanes = usable_lanes(_core.Srs.installed(setups_folder() / srs_id_of(verification_key)))
     return most_rows(lanes, depths)
+
+
+def has_room(rows: int, held_lanes: int, lanes: int, depths: Sequence[int]) -> bool:
+    """Whether a setup with these grids, and that many lanes of the deepest, serves tables of up to that many rows."""
+    return rows <= most_rows(held_lanes, depths) and lanes_to_send(rows, lanes, depths) <= held_lanes
+
+
+def installed_has_room(srs_id: str, rows: int) -> bool:
+    """Whether an installed setup is intact, and serves tables of up to that many rows."""
+    from zkp_nb import _core
+
+    with suppress(_core.CoreError, _core.Rejected):
+        setup = _core.Srs.installed(setups_folder() / srs_id)
+        return has_room(rows, setup.held_lanes, *setup.grids) and setup.is_intact()
+    return False
 
 
 def complete_setup(folder: Path, progress: Callable[[int, int], None] | None = None) -> None:

@@ -24,6 +24,8 @@ def describe_setup(is_public: bool, contributions: Sequence[Contribution]) -> Me
 
 def accepts_setup(method: Method, trust: Trust) -> bool:
     """Whether the method names this setup, or none."""
+    if method.setup and method.setup.development:
+        return method.setup.development == trust._development_id
     return method.setup is None or method.setup == describe_setup(trust.origin == "ptau", trust.contributions)
 
 

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Final, Literal
 
 from zkp_nb.errors import SetupError, ZkpError
+from zkp_nb.formats.documents import sha256_hex
 from zkp_nb.util.files import data_folder
 from zkp_nb.util.text import printable
 from zkp_nb.verification.public_ceremonies import ceremony_of_key
@@ -65,6 +66,7 @@ class Trust:
     origin: Origin
     contributions: tuple[Contribution, ...] = field(default=(), repr=False)
     known: tuple[str, ...] = ()
+    _development_id: str = field(default="", repr=False, compare=False)
 
     def __str__(self) -> str:
         if self.origin == "dev":
@@ -96,7 +98,7 @@ def setup_trust(verification_key: bytes, verifier: Verifier = "auto") -> Trust:
     """
     ceremony = _read_ceremony(verification_key, verifier)
     if ceremony is None:
-        return Trust("dev")
+        return Trust("dev", _development_id=sha256_hex(verification_key))
     start, contributions = ceremony
     if start == "perpetual" or (start == "elsewhere" and ceremony_of_key(verification_key)):
         return Trust("ptau", contributions)

@@ -23,6 +23,7 @@ from zkp_nb.verification.auditing.conclusions import (
     risks,
     source_signers,
 )
+from zkp_nb.verification.auditing.datasets import dataset_sentence
 from zkp_nb.verification.auditing.findings import (
     AUTHOR_MADE_SETUP,
     AUTHOR_VOUCHES,
@@ -301,6 +302,7 @@ def data_and_method(audit: Audit) -> Element:
             source.record,
             source_signers(audit, source),
             is_pinned=source.id in audit.policy.pinned_ids,
+            dataset=dataset_sentence(audit, source.id),
         )
         for source in trace.sources[:_MAX_SOURCES]
     ]

@@ -1,14 +1,15 @@
 """The provenance graph: table versions as nodes with their status, and derivation steps as edges.
 
-Logged steps come from the ledger, and pending ones from tracking.
+Logged steps come from the ledger, pending ones from tracking, and publications from the project's folder.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from graphlib import CycleError, TopologicalSorter
+from pathlib import PurePath
 from typing import TYPE_CHECKING, Final, Literal
 
 from zkp_nb.circuits.exactness import (
@@ -20,6 +21,7 @@ from zkp_nb.circuits.exactness import (
 )
 from zkp_nb.circuits.lineage import Step, tainted_columns
 from zkp_nb.circuits.models.roles import NOUNS, model_kinds
+from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.circuits.wording import count_of, first_few, listed, names_of, quoted
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
@@ -39,6 +41,7 @@ if TYPE_CHECKING:
     from zkp_nb.ledger.log import LoggedEntry
     from zkp_nb.notebook.versions import Version
     from zkp_nb.proving.project import Project
+    from zkp_nb.proving.project.publications import PublicationRecord
 
 HOW_TO_REQUEST: Final = "%zkp_track wait proves all deferred steps, and df.zkp.prove() those of one frame."
 
@@ -344,6 +347,7 @@ def graph_of(
             )
         )
     nodes += _on_the_way(versions, {node.id for node in nodes})
+    nodes = _with_publications(nodes, project._publications())
     if about is None and len(setups) > 1:
         from zkp_nb.views.recommitted import merge_recommitted  # It is rarely needed.
 
@@ -352,6 +356,46 @@ def graph_of(
     nodes = nodes if about is None else _around(nodes, about)
     hidden = superseded_ids(nodes, earlier - {about}, {*map(_name, versions)})
     return Graph(tuple(node for node in nodes if node.id not in hidden), unreadable, complete, len(hidden))
+
+
+def _with_publications(nodes: Sequence[Node], publications: Sequence[PublicationRecord]) -> list[Node]:
+    """The nodes, and one for each publication of their datasets. Prepared data become asserted steps.
+
+    A publication whose file a later one has replaced is left out, unless a register still serves it.
+    """
+    by_id = {node.id: node for node in nodes}
+    latest = {(publication.result, publication.link): publication for publication in publications}
+    for publication in latest.values():
+        sources = publication.sources
+        if not any(source.dataset in by_id for source in sources.values()):
+            continue
+        for source in sources.values():
+            node = by_id.get(source.dataset)
+            step = source.prepared
+            # A frame of `%zkp_commit` without inputs is a source, and tracking may have logged a step.
+            if step and node and node.state == "committed" and (step.inputs or not step.is_committed):
+                by_id[node.id] = replace(
+                    node,
+                    state="asserted",
+                    sentence=printable(f"It is prepared in cell {step.cell} of {fence(publication.title)}."),
+                    parents=tuple(sources[name].dataset for name in step.inputs),
+                    dev=False,
+                )
+        place = publication.link or PurePath(publication.result).name
+        node_id = f"publication-{publication.reference}"
+        by_id[node_id] = Node(
+            id=node_id,
+            name=printable(f"{publication.title} (publication)"),
+            rows=None,
+            columns=(),
+            state="proven",
+            sentence=printable(f"Its results are computed from {listed(map(fence, sources))}: {place}"),
+            parents=tuple(source.dataset for source in sources.values()),
+            kind="publish",
+            dev=publication.is_draft,
+            is_draft=publication.is_draft,
+        )
+    return list(by_id.values())
 
 
 def _entries(project: Project, about: str | None) -> tuple[list[LoggedEntry | Unreadable], bool]:

@@ -88,9 +88,18 @@ def key_line(key: str) -> Element:
 
 
 def source_lines(
-    name: str, record: DatasetRecord, signers: Sequence[TableSigner], *, is_pinned: bool = False
+    name: str,
+    record: DatasetRecord,
+    signers: Sequence[TableSigner],
+    *,
+    is_pinned: bool = False,
+    dataset: str = "",
 ) -> Content:
-    """Returns a source, given by its fenced name, with its signers and what each signature is worth."""
+    """Returns a source, given by its fenced name, with its signers and what each signature is worth.
+
+    Args:
+        dataset: sentences on its id.
+    """
     about = prose(f"{name}, {rows_text(record)}{', with the id that the policy gives' * is_pinned}. ")
     custodians = [signer for signer in signers if signer.is_custodian]
     shown = custodians or [signer for signer in signers if not signer.is_author] or signers
@@ -100,6 +109,7 @@ def source_lines(
         about,
         map(_signature, shown[:_MAX_SIGNERS]) if shown else "No custodian's signature comes with it.",
         f"And by {count_of(more, 'more key')}." if more > 0 else None,
+        element("span", f" {dataset}", class_="zkp-public-key") if dataset else None,
     )
 
 

@@ -74,7 +74,9 @@ _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5]:
     """The earliest version from 2 on that has these fields of a method."""
     sources = fields.get("sources")
-    if isinstance(sources, Mapping) and any(source.prepared for source in sources.values()):
+    if isinstance(sources, Mapping) and any(source.prepared or source.dataset for source in sources.values()):
+        return 5
+    if isinstance(setup := fields.get("setup"), MethodSetup) and setup.development:
         return 5
     notebook = fields.get("notebook")
     if isinstance(notebook, Notebook) and notebook._has_unproven_content:
@@ -129,6 +131,7 @@ class MethodSource(Frozen):
         is_numbered: the file may store an index, and that must be 0, 1, 2, ...
         dtypes: the types that its reader may give a column, where the script could see the difference.
         prepared: the unproven step that made it, if it is no file of the author. From version 5 on.
+        dataset: the id of the only table that it may be, however that was read. From version 5 on.
     """
 
     columns: Mapping[str, str]
@@ -141,6 +144,7 @@ class MethodSource(Frozen):
         default_factory=dict, exclude_if=lambda dtypes: not dtypes
     )
     prepared: PreparedStep | None = Field(default=None, exclude_if=lambda step: step is None)
+    dataset: str = Field(default="", pattern="^([0-9a-f]{64})?$", exclude_if=lambda dataset: not dataset)
 
     @property
     def has_schema(self) -> bool:
@@ -161,6 +165,8 @@ class MethodSource(Frozen):
 
     def accepts_reading(self, label: str) -> bool:
         """Whether a table can be this source, given the `reading` of its record."""
+        if self.dataset:
+            return True
         if self.reading is None:
             return " " not in label
         return label == self.reading.label if label else not self.reading.changing_options
@@ -280,6 +286,7 @@ class Method(Document):
         self._check_templates()
         self._check_sources()
         self._check_authors_additions()
+        self._check_kept_datasets()
         self._check_endorsements()
         return self
 
@@ -376,6 +383,12 @@ class Method(Document):
             raise MethodError("Only an author's own notebook can have pictures and unproven outputs.")
         if any(name not in self.sources for step in steps for name in step.inputs):
             raise MethodError("A prepared source of the method names an input that is no source.")
+
+    def _check_kept_datasets(self) -> None:
+        """The verdict on an author's method already says that the reading and a private setup are their word."""
+        names_dataset = any(source.dataset for source in self.sources.values())
+        if not self.author_vouches and (names_dataset or (self.setup and self.setup.development)):
+            raise MethodError("Only an author's own method can name a dataset or a development setup.")
 
     def _prepared_sources(self, outputs: Iterable[str]) -> dict[str, PreparedStep]:
         """The prepared sources that any of these outputs reads, for a value, a filter, a weight or a key."""

@@ -14,6 +14,7 @@ from zkp_nb.errors import ColumnMissing, StatementError
 from zkp_nb.formats.plan import expressions
 from zkp_nb.formats.plan.expressions import (
     TRUE,
+    AnyNode,
     Call,
     Column,
     Expr,
@@ -364,8 +365,8 @@ def with_renamed_columns(node: Any, names: Mapping[str, str]) -> Any:
     return rewrite(node, partial(_rename, ("name", "position"), names)) if isinstance(node, Node) else node
 
 
-def with_renamed_tables(plan: AnyPlan, names: Mapping[str, str]) -> AnyPlan:
-    """The plan with other names for some of the tables that it reads."""
+def with_renamed_tables(plan: AnyNode, names: Mapping[str, str]) -> AnyNode:
+    """The plan, or a node that holds plans, with other names for some of the tables that it reads."""
     return rewrite(plan, partial(_rename, ("table", "model"), names))
 
 

@@ -7,7 +7,7 @@ import os
 import time
 from collections.abc import Callable, Sequence
 from math import ceil
-from typing import Final
+from typing import Final, cast
 
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import ZkpError
@@ -16,12 +16,17 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.marks.comm import notebook_path, page
 from zkp_nb.notebook.marks.frames import frame_files, save_variables
 from zkp_nb.notebook.marks.table import tabulate_marks
-from zkp_nb.parties.publication.preparing import Publication, prepare
+from zkp_nb.parties.publication.preparing import LINKING, Publication, prepare
 from zkp_nb.parties.publication.proposing import propose
-from zkp_nb.parties.publication.publishing import SetupChoice, publish
+from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.progress import REDRAW_S
+from zkp_nb.proving.project import project_folder
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Content, Element, bullets, element, folded, prose
+
+_FRESH: Final = " fresh"
+"""Ends the value of a choice of setup that also asks for fresh ids."""
 
 
 class _Dialog:
@@ -40,6 +45,7 @@ class _Dialog:
             connection=session.open_connection(),
             progress=self.report,
             kernel_values=save_variables,
+            project=project_folder(),
         )
         names = {mark.name for mark in publication.marked.marks}
         _send(
@@ -51,8 +57,12 @@ class _Dialog:
             }
         )
 
-    def publish(self, author: str, setup: SetupChoice) -> None:
-        published = publish(self._reviewed(), by=author, setup=setup, progress=self.report)
+    def publish(self, author: str, setup: str) -> None:
+        choice = cast("SetupChoice", setup.removesuffix(_FRESH))
+        fresh_id = setup.endswith(_FRESH)
+        published = publish(
+            self._reviewed(), by=author, setup=choice, fresh_id=fresh_id, progress=self.report
+        )
         self._finish([*published.lines()], published.page.name, published.link)
 
     def propose(self) -> None:
@@ -114,6 +124,10 @@ def _review_card(publication: Publication) -> Element:
         warnings([*publication.warnings, *publication.marked.cautions]),
         element("p", element("strong", "This becomes public")),
         bullets(publication.disclosed),
+        element("p", element("strong", "Datasets")),
+        bullets(
+            [*publication.dataset_sentences(), f"{LINKING} To avoid that, choose a setup with fresh ids."]
+        ),
         prepared and folded("Results from prepared data", prepared),
         left_out and folded("Results that are left out", left_out),
         quiet(
@@ -127,9 +141,13 @@ def _review_card(publication: Publication) -> Element:
     )
 
 
-def _setup_choices(publication: Publication) -> list[tuple[SetupChoice, str]]:
+def _setup_choices(publication: Publication) -> list[tuple[str, str]]:
     """The first is the default, which downloads nothing."""
-    draft: tuple[SetupChoice, str] = ("draft", "Draft: convinces only you")
-    if not publication.download_bytes:
-        return [("public", "Public setup"), draft]
-    return [draft, ("public", f"Public setup: downloads {ceil(publication.download_bytes / 1e6):,} MB")]
+    draft = ("draft", "Draft: convinces only you")
+    choices = [("public", "Public setup"), draft]
+    if publication.download_bytes:
+        choices = [
+            draft,
+            ("public", f"Public setup: downloads {ceil(publication.download_bytes / 1e6):,} MB"),
+        ]
+    return choices + [(value + _FRESH, f"{label}, with fresh ids") for value, label in choices]

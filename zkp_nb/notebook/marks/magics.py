@@ -91,6 +91,7 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
     "--without", action="append", default=[], metavar="RESULT", help="leave out a result, such as cell_4"
 )
 @argument("--with-code", action="store_true", help="publish the code too")
+@argument("--fresh-id", action="store_true", help="new dataset ids, which link it to no other publication")
 @argument("--propose", action="store_true", help="write a proposal for a reader and a custodian instead")
 @argument("--notebook", type=unquoted, metavar="FILE", help="the saved notebook; by default this one")
 @argument("--out", type=unquoted, metavar="FILE", help="by default beside the notebook")

@@ -16,6 +16,7 @@ from zkp_nb.parties.publication.asking import publish_after_asking
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.progress import progress_bar
+from zkp_nb.proving.project import project_folder
 from zkp_nb.util.text import printable
 
 
@@ -34,6 +35,7 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
             # Another notebook's variables are not in this kernel.
             kernel_values=None if given.notebook else save_variables,
             is_attended=not given.yes,
+            project=project_folder(),
         )
         if given.propose:
             for line in propose(publication, out=out, progress=progress).lines():
@@ -45,6 +47,7 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
             by=given.by,
             setup=given.setup,
             out=out,
+            fresh_id=given.fresh_id,
             is_confirmed=given.yes,
             say=_say,
             confirm=_confirm,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.circuits.naming import fence
@@ -24,6 +24,7 @@ from zkp_nb.parties.register import file_handovers
 from zkp_nb.progress import Progress, clear_bar
 from zkp_nb.proving.project.adopted import AdoptedTable
 from zkp_nb.proving.project.handover_terms import HandoverTerms, terms_for
+from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.project.openings import SHARED_SETUP
 from zkp_nb.proving.project.output_rules import padding_for
 from zkp_nb.proving.project.source_files import ReadTable
@@ -52,6 +53,7 @@ class HandoverOptions:
     Attributes:
         show_review: comes before the questions on the findings. Without it, nothing is asked.
         examined: of the same bytes and outputs, which are then neither inspected nor evaluated again.
+        kept: for each source that is not to be committed anew, the author's dataset with its values.
     """
 
     organisation: str = ""
@@ -65,6 +67,7 @@ class HandoverOptions:
     show_review: ShowReview | None = None
     examined: Examination | None = None
     on_findings: OnFindings | None = None
+    kept: Mapping[str, KeptDataset] = field(default_factory=dict)
 
 
 class HandoverOutcome(NamedTuple):
@@ -143,9 +146,12 @@ def hand_over(
         return HandoverOutcome(preview)
 
     with padding_for(method, project.workspace.gate):
+        # Kept datasets come first, so that new ones encode their strings alike.
         signed = {
-            name: sign_source(project, name, source, terms, signer, lists[name], progress)
-            for name, source in sources.items()
+            name: sign_source(
+                project, name, sources[name], terms, signer, lists[name], progress, options.kept.get(name)
+            )
+            for name in sorted(sources, key=lambda name: name not in options.kept)
         }
     if method and len(method.sources) > len(names_by_file[0]):
         _note_signed(project, method, sources, signed)

@@ -19,6 +19,7 @@ from zkp_nb.parties.custody.inspection import InspectedSource
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.handover_terms import HandoverTerms
+from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.project.signed_files import SignedTable, place_for, signed_tables
 from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.receipt import Dataset
@@ -100,11 +101,16 @@ def sign_source(
     signer: StatementSigner,
     lists: ResultLists,
     progress: Progress | None,
+    kept: KeptDataset | None = None,
 ) -> Handover:
-    """Commits and signs a table, and writes its receipt and its opening beside its file."""
+    """Commits and signs a table, and writes its receipt and its opening beside its file.
+
+    Args:
+        kept: a dataset with the table's values, which is signed instead of a new one.
+    """
     table = source.table
     receipt_path = place_for(source.file, name, table.reading)
-    dataset = _commit(project, name, table, progress)
+    dataset = _restore(project, table, kept) if kept else _commit(project, name, table, progress)
     opening = project.opening(dataset, progress).model_copy(
         update={"reading": table.reading.model_dump_json(exclude_defaults=True)}
     )
@@ -121,6 +127,13 @@ def sign_source(
     if signature not in receipt.signatures:
         project.endorser.keep(sent.signatures_on(dataset.id))
     return Handover(dataset, receipt_path, opening_path, tuple(table.notes), statement=statement)
+
+
+def _restore(project: Project, table: ReadTable, kept: KeptDataset) -> Dataset:
+    workspace = project.workspace
+    with workspace.gate.releasing():
+        workspace.tables.restore(table.cells, kept)
+    return project._attach_prover(workspace.recorder.dataset(kept.record))
 
 
 def _commit(project: Project, name: str, table: ReadTable, progress: Progress | None) -> Dataset:

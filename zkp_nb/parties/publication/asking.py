@@ -8,7 +8,8 @@ from pathlib import Path
 
 from zkp_nb.errors import MethodError
 from zkp_nb.parties.publication.preparing import Publication
-from zkp_nb.parties.publication.publishing import Published, SetupChoice, publish
+from zkp_nb.parties.publication.publishing import Published, publish
+from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.progress import Progress
 
 
@@ -20,6 +21,7 @@ def publish_after_asking(
     organisation: str = "",
     period: str = "",
     out: Path | None = None,
+    fresh_id: bool = False,
     is_confirmed: bool = False,
     say: Callable[[str], object],
     confirm: Callable[[str], bool] | None,
@@ -35,7 +37,7 @@ def publish_after_asking(
     Raises:
         MethodError: there are warnings, and nobody can accept them.
     """
-    for line in publication.lines():
+    for line in publication.lines(setup, fresh_id=fresh_id):
         say(line)
     ask = None if is_confirmed else confirm
     say(
@@ -58,6 +60,7 @@ def publish_after_asking(
             organisation=organisation,
             period=period,
             out=out,
+            fresh_id=fresh_id,
             progress=progress,
         )
     for line in published.lines():

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from math import ceil
 from pathlib import Path
+from typing import Final
 
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.formats.methods.document import Method
@@ -20,14 +22,22 @@ from zkp_nb.methods.marks.mark import tally
 from zkp_nb.methods.marks.marking import KernelValues, MarkedNotebook, mark_notebook
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.author import default_author
+from zkp_nb.parties.publication.datasets import DatasetPlan, plan_datasets
 from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings
-from zkp_nb.parties.publication.sources import digest_of, inspect_files, refuse_written_since
+from zkp_nb.parties.publication.setups import SetupChoice
+from zkp_nb.parties.publication.sources import SourceValues, digest_of, inspect_sources, refuse_written_since
 from zkp_nb.progress import Progress
 from zkp_nb.proving.evaluation.plans import unwrap
+from zkp_nb.proving.project import is_project, project_folder
 from zkp_nb.proving.public_setup import bytes_to_download
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.util.connection import Connection, current_connection
 from zkp_nb.util.shared_work import sharing_work
+
+LINKING: Final = (
+    "Your project keeps each id. A kept id links publications and receipts: "
+    "anyone can see that they rest on the same data."
+)
 
 
 @dataclass(frozen=True, repr=False)
@@ -39,6 +49,8 @@ class Publication:
         digests: of the file of each source, as it was reviewed.
         setup_rows: of the largest table that the proofs commit.
         mark_again: `mark_notebook` with the same notebook and options.
+        values: what was read from each source.
+        given_project: the folder of the author's project, if they named one.
     """
 
     notebook: Path
@@ -51,6 +63,44 @@ class Publication:
     connection: Connection
     author: str
     mark_again: Callable[..., MarkedNotebook]
+    values: Mapping[str, SourceValues]
+    given_project: Path | None
+
+    @property
+    def project(self) -> Path:
+        """The folder of the author's project. By default it is beside the notebook, where its kernel has it."""
+        folder = project_folder(self.given_project)
+        if self.given_project or os.environ.get("ZKP_NB_PROJECT"):
+            return folder
+        beside = self.notebook.absolute().with_name(folder.name)
+        return folder if is_project(folder) and not is_project(beside) else beside
+
+    def dataset_plan(self, setup: SetupChoice, *, fresh_id: bool = False) -> DatasetPlan:
+        """Which sources would keep their ids, as the project stands now."""
+        is_remote = bool(self.server) and self.connection.prover == "remote"
+        return plan_datasets(
+            self.method,
+            self.values,
+            self.project,
+            setup,
+            self.setup_rows,
+            is_remote=is_remote,
+            fresh_id=fresh_id,
+        )
+
+    def dataset_sentences(self, setup: SetupChoice | None = None, *, fresh_id: bool = False) -> list[str]:
+        """What happens to the id of each source, under the chosen setup or else under both."""
+        if setup:
+            sentences = list(self.dataset_plan(setup, fresh_id=fresh_id).sentences())
+        else:
+            public = list(self.dataset_plan("public", fresh_id=fresh_id).sentences())
+            draft = list(self.dataset_plan("draft", fresh_id=fresh_id).sentences())
+            sentences = [sentence for sentence in public if sentence in draft]
+            sentences += (
+                f"With the public setup, {sentence}" for sentence in public if sentence not in draft
+            )
+            sentences += (f"In a draft, {sentence}" for sentence in draft if sentence not in public)
+        return sentences
 
     @property
     def server(self) -> str:
@@ -95,7 +145,7 @@ class Publication:
             "Without it, the result is marked as a draft."
         )
 
-    def lines(self) -> Iterator[str]:
+    def lines(self, setup: SetupChoice | None = None, *, fresh_id: bool = False) -> Iterator[str]:
         """Yields the review as text, with the warnings last."""
         marks = self.marked.marks
         yield from (str(mark) for mark in marks if mark.state not in ("confirmable", "constant"))
@@ -104,6 +154,10 @@ class Publication:
         yield f"Results: {tally(marks)}."
         yield "This becomes public:"
         yield from (f"  - {sentence}" for sentence in self.disclosed)
+        yield "Datasets:"
+        yield from (f"  - {sentence}" for sentence in self.dataset_sentences(setup, fresh_id=fresh_id))
+        if not fresh_id:
+            yield f"  - {LINKING} --fresh-id avoids that."
         yield from dict.fromkeys(self.review.assumptions)
         yield from (f"! {sentence}" for sentence in self.warnings)
 
@@ -122,10 +176,12 @@ def prepare(
     progress: Progress | None = None,
     kernel_values: KernelValues | None = None,
     is_attended: bool = True,
+    project: Path | None = None,
 ) -> Publication:
     """Runs a notebook again on its real files, and reviews its results.
 
     Args:
+        project: the folder of the author's project; see `Publication.project`.
         connection: by default that of the environment. The other arguments are those of `mark_notebook`.
 
     Raises:
@@ -148,17 +204,20 @@ def prepare(
     files = {name: path for name, path in marked.sources.items() if not method.sources[name].prepared}
     for path in files.values():
         refuse_written_since(path, started)
+    file_findings, values = inspect_sources(method, marked.sources)
     return Publication(
         notebook=notebook,
         marked=replace(marked, evaluation=None),  # A kernel must not keep the witnesses.
         method=method,
         review=marked.review,
         digests=digests,
-        file_findings=dict.fromkeys(marked.sources, ()) | inspect_files(method, files),
+        file_findings=file_findings,
         setup_rows=_setup_rows(method, marked),
         connection=connection or current_connection(),
         author=default_author(),
         mark_again=mark,
+        values=values,
+        given_project=project,
     )
 
 

@@ -3,34 +3,40 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator
-from contextlib import ExitStack
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, closing
 from dataclasses import dataclass, replace
 from datetime import date
 from pathlib import Path
-from typing import Literal, TypeAlias, cast
+from typing import TypeVar, cast
 
-from zkp_nb.errors import MethodError, SetupError
+from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.parties.agreement import agree
-from zkp_nb.parties.custody.driver import Examination, HandoverOptions
-from zkp_nb.parties.handover import HandoverFile, write_handover
+from zkp_nb.ledger.keys import required_signer
+from zkp_nb.parties.custody.driver import Examination, HandoverOptions, hand_over
+from zkp_nb.parties.custody.handover import Handover
+from zkp_nb.parties.handover import analysts_review, open_signing_project
+from zkp_nb.parties.proposals import approved_ledger
 from zkp_nb.parties.publication.author import ensure_key
+from zkp_nb.parties.publication.datasets import DatasetPlan, with_datasets
+from zkp_nb.parties.publication.keeping import Keeper
 from zkp_nb.parties.publication.preparing import Publication
+from zkp_nb.parties.publication.setups import SetupChoice, new_setup, using_setup
 from zkp_nb.parties.publication.sources import copy_source
-from zkp_nb.parties.result import prove_result
+from zkp_nb.parties.register import file_agreement, file_result, filed_state
+from zkp_nb.parties.result import prove_signed_files
 from zkp_nb.progress import Progress
 from zkp_nb.proving import Prover
-from zkp_nb.proving.public_setup import install_public
+from zkp_nb.srs import srs_id_of
+from zkp_nb.table.files import data_file
 from zkp_nb.util.connection import using_connection
 from zkp_nb.util.files import data_folder, write_private
 from zkp_nb.util.scratch import confidential_folder
-from zkp_nb.verification.agreed_setup import require_setup
 from zkp_nb.verification.register.wording import verdict_link
 from zkp_nb.views.page.result_page import write_result_page
 
-SetupChoice: TypeAlias = Literal["public", "draft"]
+_Value = TypeVar("_Value")
 
 
 @dataclass(frozen=True, repr=False)
@@ -39,7 +45,8 @@ class Published:
 
     Attributes:
         page: holds the result, and checks it when it is opened.
-        notes: what the ledger said when the agreement was filed, and why a custom prover was not used.
+        notes: what the ledger said when the agreement was filed, why a custom prover was not used, and what the
+            project has kept.
     """
 
     result: Path
@@ -76,6 +83,7 @@ def publish(
     organisation: str = "",
     period: str = "",
     out: Path | None = None,
+    fresh_id: bool = False,
     progress: Progress | None = None,
 ) -> Published:
     """Publishes what the author has reviewed, and so accepts its warnings.
@@ -84,75 +92,93 @@ def publish(
         by: the author's public name.
         organisation, period: under which a register lists it; by default the author and today.
         out: the result; by default beside the notebook. The page has the same name with `.html` added.
+        fresh_id: give each source a new id, which no other publication shares.
     """
     author = (by or "").strip() or publication.author
     target = bundle_path(out or publication.notebook.with_suffix(".result"), "result")
     if setup not in ("public", "draft"):
         raise MethodError(f"There is no setup {setup!r}.", todo='Choose "public" or "draft".')
+    plan = publication.dataset_plan(setup, fresh_id=fresh_id)
+    # It is asked first, since a prover without a setup would take the publication's for good.
+    prover = cast("Prover | None", publication.connection.custom_prover)
+    provers_setup = srs_id_of(prover.verification_key()) if prover else None
     with ExitStack() as stack:
         scratch = stack.enter_context(confidential_folder())
         stack.enter_context(using_connection(replace(publication.connection, custom_prover=None)))
-        files = {
+        copies = {
             name: copy_source(path, publication.digests[name], scratch / str(number))
             for number, (name, path) in enumerate(publication.marked.sources.items())
         }
-        if setup == "public":
-            _install_public_setup(publication.setup_rows, progress)
-        key = ensure_key(author)
-        signed = publication.method.with_custodians(dict.fromkeys(files, (key,)))
-        agreement = agree(
-            signed._with_fields(author_vouches=True),
-            by=author,
-            custodians=key,
-            organisation=organisation or author,
-            period=period or date.today().isoformat(),
-            setup="public" if setup == "public" else None,
-            rows=publication.setup_rows,
-            ledger=publication.server or None,
-            out=scratch / "notebook",
-            progress=progress,
+        files = _by_public_name(copies, plan)
+        chosen = plan.setup or new_setup(setup, publication.setup_rows, scratch, progress)
+        description = stack.enter_context(using_setup(chosen, publication.setup_rows, progress))
+        method = _agree(
+            with_datasets(publication.method, plan).with_setup(description),
+            author,
+            organisation or author,
+            period or date.today().isoformat(),
+            publication.server,
         )
-        if publication.server:
-            write_private(_kept_path(agreement.method), agreement.method.to_bytes())
-        notes = agreement.notes
-        if prover := cast("Prover | None", publication.connection.custom_prover):
-            try:
-                require_setup(agreement.method, prover.verification_key())
-                stack.enter_context(using_connection(publication.connection))
-            except SetupError:
-                notes += ("The session's prover has another trusted setup, so this process made the proofs.",)
-        handover = write_handover(
-            files,
-            agreement,
-            _handover_options(publication),
-            progress,
-            outputs_only=False,
-            out=scratch / "notebook",
-            project=scratch / "project",
-            to=(),
-        )
-        assert isinstance(handover, HandoverFile)
-        prove_result(handover, out=target, progress=progress)
-    page = write_result_page(target.with_name(f"{target.name}.html"), target, agreement.id)
-    return Published(target, page, agreement.method, setup == "draft", notes)
+        notes = []
+        if method.ledger:
+            notes += file_agreement(method, None)
+            write_private(_kept_path(method), method.to_bytes())
+        if provers_setup == chosen.srs_id:
+            stack.enter_context(using_connection(publication.connection))
+        elif provers_setup:
+            notes.append("The session's prover has another trusted setup, so this process made the proofs.")
+        options = _handover_options(publication, plan)
+        signed, review = _hand_over(method, files, options, scratch / "project", progress)
+        values = _by_public_name(publication.values, plan)
+        keeper = Keeper(publication.project, method, values, signed, is_fresh=fresh_id)
+        keeper.keep_datasets(chosen)
+        prove_signed_files(method, files.values(), review, target, progress)
+        keeper.keep_publication(publication.notebook, target, _by_public_name(publication.digests, plan))
+    if method.ledger:
+        with using_connection(publication.connection):
+            file_result(target)
+    page = write_result_page(target.with_name(f"{target.name}.html"), target, method.agreement_id)
+    return Published(target, page, method, setup == "draft", (*notes, *keeper.notes))
 
 
-def _handover_options(publication: Publication) -> HandoverOptions:
+def _by_public_name(by_source: Mapping[str, _Value], plan: DatasetPlan) -> dict[str, _Value]:
+    return {plan.public_name(name): value for name, value in by_source.items()}
+
+
+def _agree(method: Method, author: str, organisation: str, period: str, server: str) -> Method:
+    """The agreement of an author who is also its only custodian. It needs no file, since the setup is at hand."""
+    key = ensure_key(author)
+    method = method.with_custodians(dict.fromkeys(method.sources, (key,)))
+    method = method.with_handover_terms(organisation, period, named=True).with_new_nonce()
+    if ledger := approved_ledger(server or None, None, organisation, period):
+        return method.with_ledger(ledger).with_approval(required_signer())
+    return method
+
+
+def _hand_over(
+    method: Method,
+    files: Mapping[str, Path],
+    options: HandoverOptions,
+    folder: Path,
+    progress: Progress | None,
+) -> tuple[dict[str, Handover], list[str] | None]:
+    """Returns the signed table of each source, and the review for proving.
+
+    The project in `folder` is a temporary one, so that no receipt carries anything else of the author's own.
+    """
+    sources = [(data_file(path), name) for name, path in files.items()]
+    with closing(open_signing_project(folder, may_upload=not method.ledger)) as project:
+        outcome = hand_over(project, sources, method, options, progress, filed=filed_state(method))
+    assert outcome.preview
+    signed = {name: handover for name, (handover,) in zip(files, outcome.signed, strict=True)}
+    return signed, analysts_review(outcome.preview)
+
+
+def _handover_options(publication: Publication, plan: DatasetPlan) -> HandoverOptions:
     accepted = [finding.name for findings in publication.file_findings.values() for finding in findings]
     accepted += (finding.name for finding in publication.review.findings)
-    examined = Examination(publication.file_findings, publication.review)
-    return HandoverOptions(accept=accepted, person=publication.marked.person, examined=examined)
-
-
-def _install_public_setup(rows: int, progress: Progress | None) -> None:
-    try:
-        install_public(rows, None, None, progress)
-    except SetupError as error:
-        raise SetupError(
-            "The public setup cannot be installed, so nothing was published.",
-            why=f"{error.what} {error.why}".strip(),
-            todo="Try again, name another mirror in ZKP_NB_PTAU_MIRROR, or publish a draft.",
-        ) from None
+    examined = Examination(_by_public_name(publication.file_findings, plan), publication.review)
+    return HandoverOptions(accept=accepted, examined=examined, kept=_by_public_name(plan.kept, plan))
 
 
 def _kept_path(method: Method) -> Path:

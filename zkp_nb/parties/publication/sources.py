@@ -6,6 +6,7 @@ import hashlib
 import shutil
 import time
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from zkp_nb.errors import TableError
@@ -14,24 +15,60 @@ from zkp_nb.parties.custody.files.findings import DataRefused, Finding
 from zkp_nb.parties.custody.inspection import Inspection
 from zkp_nb.parties.data_files import enclosed_files, relative_path
 from zkp_nb.proving.checked_setups import file_digest
+from zkp_nb.proving.project.source_files import read_checked_source
+from zkp_nb.table import ColumnType, Table
 from zkp_nb.table.files import data_file
+from zkp_nb.table.padding import coarsen_scales
 
 
-def inspect_files(method: Method, sources: Mapping[str, Path]) -> dict[str, Sequence[Finding]]:
-    """Returns, by source, the findings that a handover would ask the author to accept.
+@dataclass(frozen=True)
+class SourceValues:
+    """What recognises a source among a project's datasets.
+
+    Attributes:
+        file: the absolute path that it was read from.
+        digest: the content digest of its table.
+        types, padded_types: the type that each column gets in a new dataset, without and with padding.
+    """
+
+    file: str
+    digest: bytes = field(repr=False)
+    types: Mapping[str, ColumnType]
+    padded_types: Mapping[str, ColumnType]
+
+    @classmethod
+    def of(cls, file: Path, table: Table) -> SourceValues:
+        """Describes the table that a handover would sign for a file."""
+        return cls(str(file.absolute()), table.digest, table.types(), coarsen_scales(table, ()).types())
+
+
+def inspect_sources(
+    method: Method, sources: Mapping[str, Path]
+) -> tuple[dict[str, Sequence[Finding]], dict[str, SourceValues]]:
+    """Returns, by source, the findings that a handover would ask the author to accept, and the values.
 
     Raises:
         DataRefused: a file has a fault that cannot be accepted.
     """
     inspection = Inspection(method)
     for name, path in sources.items():
-        inspection.add(data_file(path), name)
+        if not method.sources[name].prepared:
+            inspection.add(data_file(path), name)
     try:
         inspection.conclude(lambda _: [])
     except DataRefused as refusal:
         if not all(finding.kind for finding in refusal.findings):
             raise
-    return {name: source.findings for name, source in inspection.sources.items()}
+    findings: dict[str, Sequence[Finding]] = dict.fromkeys(sources, ())
+    values = {}
+    for name, path in sources.items():
+        if name in inspection.sources:
+            findings[name] = inspection.sources[name].findings
+            table = inspection.sources[name].table
+        else:
+            table = read_checked_source(data_file(path), method, name)
+        values[name] = SourceValues.of(path, table.cells)
+    return findings, values
 
 
 def digest_of(source: Path) -> str:

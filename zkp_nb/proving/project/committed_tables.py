@@ -36,6 +36,7 @@ from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.disclosure.policy import Policy, unpadded_error
 from zkp_nb.proving.project.adopted import AdoptedTable, AdoptedTables
 from zkp_nb.proving.project.committing import commit_table
+from zkp_nb.proving.project.kept_datasets import KeptDataset, is_published, note_record
 from zkp_nb.proving.project.setup_change import warn_of_recommit
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.proving.setup_size import capacity_of
@@ -381,7 +382,10 @@ class CommittedTables:
             # Only after appending, which may fail: outside a step, a loaded table counts as logged.
             self._cache_if_types_match(content, new)
             seconds = time.perf_counter() - started
-            warn_of_recommit(self._ledger, record, self._vault.datasets_of(content.digest))
+            # A publication chooses its own setup, so its datasets show no change of the user's.
+            same_content = self._vault.datasets_of(content.digest)
+            unpublished = [dataset for dataset in same_content if not is_published(self._vault, dataset)]
+            warn_of_recommit(self._ledger, record, unpublished)
         self._warn_if_resembles_adopted(content, record)
         if variable is not None:
             self._variables.setdefault(record.id, set()).add(variable)
@@ -438,6 +442,15 @@ class CommittedTables:
         for copy in {*self._vault.datasets_of(content.digest)} - {record.id}:
             self._variables.setdefault(record.id, set()).update(self._variables.pop(copy, ()))
         self._cache_if_types_match(content, Known(record, seed))
+
+    def restore(self, table: Table, kept: KeptDataset) -> None:
+        """Loads and logs a dataset that the user committed in another project. The table must have its values."""
+        record = kept.record
+        cells = cast_to_record(table, record)
+        content = Content(unpad(cells) if record.is_padded else cells, [], table.digest)
+        self._vault.put_opening(record.id, kept.seed, content.digest, record.name)
+        self._append(DatasetEntry(record=record))
+        self._cache_if_types_match(content, Known(record, kept.seed))
 
     @uninterruptible
     def commit_for_a_proof(self, table: Table, name: str) -> str:
@@ -497,6 +510,8 @@ class CommittedTables:
         record, seed = new.record, new.seed
         check_receipt_size(self._prover.verification_key(), [record])
         self._vault.put_opening(record.id, seed, content.digest, record.name)
+        if not (labels or isinstance(self._ledger, Ledger)):
+            note_record(self._vault, record)  # The preview of a publication asks no server.
         return Known(record, seed)
 
     def share_name(self, name: str, frame: object, content: Content) -> None:

@@ -5,10 +5,13 @@ from __future__ import annotations
 import os
 from contextlib import suppress
 from pathlib import Path
+from typing import Final
 
 from zkp_nb.errors import VaultError
 from zkp_nb.proving.vault.vault import FILE_NAME
 from zkp_nb.storage.sqlite import make_private_folder
+
+LEDGER_FILE: Final = "ledger.sqlite"
 
 
 def project_folder(folder: str | Path | None = None) -> Path:

@@ -31,11 +31,12 @@ from zkp_nb.proving.disclosure.source import RevealedSource
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.committed_tables import CommittedTables, VariableAt
 from zkp_nb.proving.project.dry_run import DryProver, temporary_storage
-from zkp_nb.proving.project.folders import create_folder, is_project, project_folder
+from zkp_nb.proving.project.folders import LEDGER_FILE, create_folder, is_project, project_folder
 from zkp_nb.proving.project.history import LogLine, latest_log_lines, receipts_of
 from zkp_nb.proving.project.openings import adopt_table, make_opening
 from zkp_nb.proving.project.parent_resolution import Parentage
 from zkp_nb.proving.project.partitions.routing import Streams
+from zkp_nb.proving.project.publications import PublicationRecord, read_publications
 from zkp_nb.proving.project.recorder import Recorder
 from zkp_nb.proving.project.step import Chosen, Step
 from zkp_nb.proving.project.workspace import Workspace
@@ -107,7 +108,7 @@ class Project:
         if not is_project(folder):
             create_folder(folder)
         self._vault = Vault.open(folder / FILE_NAME)
-        self._ledger = ledger or Ledger.open(folder / "ledger.sqlite")
+        self._ledger = ledger or Ledger.open(folder / LEDGER_FILE)
         self._logs = KnownLogs.open()
         self._logs.observe(self._ledger)
         self.endorser = Endorser(folder, self._ledger)
@@ -450,6 +451,10 @@ class Project:
     def _digest_of(self, dataset_id: str) -> bytes | None:
         """The content digest of one of this project's own datasets; None for any other."""
         return self._vault._digest_of(dataset_id)
+
+    def _publications(self) -> list[PublicationRecord]:
+        """The notebooks that were published from this project, the oldest first."""
+        return read_publications(self.folder)
 
     def newest_ids(self, limit: int) -> list[str]:
         """Returns the ids of the datasets that this project committed last, in any session, the newest first.

@@ -140,6 +140,10 @@ class MethodCheck:
             yield Finding(
                 "method", allowed, detail + ("" if allowed else advice), waived=allowed, unconfirmed=missing
             )
+        if source.dataset not in ("", table.id):
+            yield Finding(
+                "method", False, f"The source {fence(name)} is not the dataset that the method names."
+            )
         if not source.accepts_reading(table.record.reading):
             detail = (
                 f"The source {fence(name)} was not read from its file as the method says, so it may have other values. "

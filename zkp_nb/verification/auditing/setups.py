@@ -58,7 +58,8 @@ def check_setup(
     if (named.setups or named.contributions) and not (trust.origin == "ptau" and PUBLIC in named.setups):
         reason = "The policy trusts neither this setup nor any contribution to it."
         return finding(False, f"{DEVELOPMENT} {reason}" if trust.origin == "dev" else reason)
-    if trust.origin == "dev":
+    # If the method names a development setup, it is an author's, and its result is at best a draft.
+    if trust.origin == "dev" and not required:
         return finding(False, DEVELOPMENT, unconfirmed_setup(trust))
     if trust.origin == "ptau":
         return finding(True, str(trust))

@@ -192,7 +192,7 @@ def agreement_event(method: Method, approval: Approval, file: str) -> AgreementE
         title=method.name,
         organisation=method.organisation,
         period=method.period,
-        setup=method.setup.last_contribution if method.setup else "",
+        setup=(method.setup.last_contribution or method.setup.development) if method.setup else "",
         custodians={name: source.signed_by for name, source in method.sources.items()},
         key=approval.key,
         signature=approval.signature,

@@ -1,0 +1,134 @@
+"""Stores a publication and its datasets in the author's project. If that fails, the publication still goes ahead."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from pathlib import Path
+
+from zkp_nb.errors import LedgerError, VaultError
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.parties.custody.handover import Handover
+from zkp_nb.parties.publication.setups import UsableSetup
+from zkp_nb.parties.publication.sources import SourceValues
+from zkp_nb.proving.project.kept_datasets import KeptDataset, keep_dataset
+from zkp_nb.proving.project.publications import (
+    PublicationRecord,
+    PublishedSource,
+    draft_setups_folder,
+    prepared_rows_file,
+)
+from zkp_nb.util.files import write_private
+from zkp_nb.verification.auditing.conclusions import is_authors_draft
+from zkp_nb.verification.openings import Opening
+from zkp_nb.verification.register.wording import verdict_link
+
+
+class Keeper:
+    """Writes the parts of one publication into a project. The mappings are by the names of the method's sources.
+
+    Args:
+        values: what was read from each source.
+        signed: the handover of each source.
+        is_fresh: the datasets are for this publication alone.
+
+    Attributes:
+        notes: for the author.
+    """
+
+    def __init__(
+        self,
+        project: Path,
+        method: Method,
+        values: Mapping[str, SourceValues],
+        signed: Mapping[str, Handover],
+        *,
+        is_fresh: bool,
+    ) -> None:
+        self._project = project
+        self._method = method
+        self._values = values
+        self._signed = signed
+        self._is_fresh = is_fresh
+        self._has_failed = False
+        self.notes: list[str] = []
+
+    def keep_datasets(self, setup: UsableSetup) -> None:
+        """Call it before proving, so that another attempt finds the same datasets."""
+        with self._noting_failure():
+            for name, handover in self._signed.items():
+                seed = bytes.fromhex(Opening.read(handover.opening).seed)
+                keep_dataset(
+                    self._project,
+                    KeptDataset(handover.dataset.record, seed),
+                    self._values[name].digest,
+                    is_logged=self._method.ledger is not None,
+                    is_fresh=self._is_fresh,
+                )
+            bases = draft_setups_folder(self._project) / f"{setup.srs_id}.bases"
+            if setup.file and setup.file != bases:
+                write_private(bases, setup.file.read_bytes())
+
+    def keep_publication(self, notebook: Path, result: Path, digests: Mapping[str, str]) -> None:
+        """Remembers the method, the openings, the places of the data files, and the prepared rows.
+
+        Args:
+            digests: the digest of each source's files.
+        """
+        if self._has_failed:
+            return
+        with self._noting_failure():
+            record = PublicationRecord(
+                reference=self._method.reference,
+                title=self._method.name,
+                time=datetime.now(UTC).isoformat(timespec="microseconds"),
+                notebook=str(notebook.absolute()),
+                result=str(result.absolute()),
+                link=verdict_link(self._method),
+                is_draft=is_authors_draft(self._method),
+                has_fresh_ids=self._is_fresh,
+                sources={name: self._keep_source(name, digests[name]) for name in self._method.sources},
+            )
+            write_private(record.method_path(self._project), self._method.to_bytes())
+            for name, handover in self._signed.items():
+                write_private(record.opening_path(self._project, name), handover.opening.read_bytes())
+            record.save(self._project)
+            self.notes += self._editor_lines(record)
+
+    def _keep_source(self, name: str, digest: str) -> PublishedSource:
+        dataset_id = self._signed[name].dataset.id
+        file = self._values[name].file
+        step = self._method.sources[name].prepared
+        if step is None:
+            return PublishedSource(dataset=dataset_id, file=file, file_digest=digest)
+        place = prepared_rows_file(dataset_id)
+        write_private(self._project / place, Path(file).read_bytes())
+        return PublishedSource(dataset=dataset_id, file=place, prepared=step)
+
+    def _editor_lines(self, record: PublicationRecord) -> Iterator[str]:
+        yield "To let an editor check the data, give them these private files, and have them run:"
+        for name, source in record.sources.items():
+            table = self._project / source.file
+            opening = record.opening_path(self._project, name)
+            result, table_path, opening_path = map(_short_path, (Path(record.result), table, opening))
+            yield "  " + shlex.join(
+                ["zkp", "verify", result, "--table", table_path, "--opening", opening_path]
+            )
+
+    @contextmanager
+    def _noting_failure(self) -> Iterator[None]:
+        try:
+            yield
+        except (VaultError, LedgerError, OSError) as error:
+            self._has_failed = True
+            why = f"{error.strerror}." if isinstance(error, OSError) else f"{error.what} {error.why}".strip()
+            self.notes.append(
+                f"Warning: the project {self._project} did not keep this publication, so its data may get new ids "
+                f"next time. {why} To keep it, set ZKP_NB_PROJECT to a new folder that you can write to."
+            )
+
+
+def _short_path(path: Path) -> str:
+    return str(path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path)

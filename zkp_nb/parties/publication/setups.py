@@ -1,0 +1,126 @@
+"""The trusted setups that a publication can use. A dataset is bound to one, so setups are used again."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final, Literal, TypeAlias
+
+from zkp_nb import srs
+from zkp_nb.errors import SetupError
+from zkp_nb.formats.bundles import BASES
+from zkp_nb.formats.methods.setup import MethodSetup
+from zkp_nb.progress import Progress, stage
+from zkp_nb.proving import ceremony
+from zkp_nb.proving.project.publications import draft_setups_folder
+from zkp_nb.proving.public_setup import install_public, installed_public
+from zkp_nb.proving.setup_headers import held_lanes, key_of_bases
+from zkp_nb.proving.setup_size import has_room, installed_has_room, key_grids
+from zkp_nb.verification.agreed_setup import describe_setup
+from zkp_nb.verification.trust import setup_origin, setup_trust
+
+SetupChoice: TypeAlias = Literal["public", "draft"]
+
+_CONTRIBUTOR: Final = "the author"
+"""A setup outlives its publication, and the next one may appear under another name."""
+
+
+@dataclass(frozen=True)
+class UsableSetup:
+    """A trusted setup that this user has.
+
+    Attributes:
+        file: its bases, if it is a setup for drafts that may have to be installed first.
+    """
+
+    srs_id: str
+    is_development: bool = False
+    file: Path | None = None
+
+
+def default_setups(choice: SetupChoice, project: Path, rows: int) -> list[UsableSetup]:
+    """The setups that are large enough and may take new datasets, the preferred one first."""
+    if choice == "public":
+        in_use = _setup_in_use()
+        srs_ids = sorted(installed_public(rows), key=lambda srs_id: srs_id != in_use)
+        return [UsableSetup(srs_id) for srs_id in srs_ids]
+    files = []
+    for file in draft_setups_folder(project).glob("*.bases"):
+        with suppress(OSError):
+            key = key_of_bases(file)
+            if srs.srs_id_of(key) == file.stem and has_room(rows, held_lanes(file), *key_grids(key)):
+                files.append((file.stat().st_size, file))
+    return [UsableSetup(file.stem, file=file) for _, file in sorted(files)]
+
+
+def own_setups(rows: int, *, is_remote: bool) -> list[UsableSetup]:
+    """The private setups under which this user commits frames. A draft takes one only for the datasets under it.
+
+    Args:
+        is_remote: a server makes the proofs. It cannot be sent a development setup.
+    """
+    setups = []
+    in_use = _setup_in_use()
+    key = srs.known_key(in_use) if in_use else None
+    if in_use and key and setup_origin(key) != "ptau" and installed_has_room(in_use, rows):
+        setups.append(UsableSetup(in_use))
+    with srs.using(srs.DEVELOPMENT):
+        folder = None if is_remote else srs.own_folder()
+    if folder:
+        setups.append(UsableSetup(srs.srs_id_of((folder / "vk").read_bytes()), is_development=True))
+    return setups
+
+
+def new_setup(choice: SetupChoice, rows: int, scratch: Path, progress: Progress | None) -> UsableSetup:
+    """Downloads the public setup, or makes one for drafts in the scratch folder."""
+    if choice == "draft":
+        file = scratch / BASES
+        ceremony.write_new_bases(file, _CONTRIBUTOR, rows, stage(progress, "contribute"))
+        return UsableSetup(srs.srs_id_of(key_of_bases(file)), file=file)
+    try:
+        return UsableSetup(install_public(rows, None, None, progress).srs_id)
+    except SetupError as error:
+        raise SetupError(
+            "The public setup cannot be installed, so nothing was published.",
+            why=f"{error.what} {error.why}".strip(),
+            todo="Try again, name another mirror in ZKP_NB_PTAU_MIRROR, or publish a draft.",
+        ) from None
+
+
+@contextmanager
+def using_setup(setup: UsableSetup, rows: int, progress: Progress | None) -> Iterator[MethodSetup]:
+    """Yields how a method names the setup. Projects that are opened inside use it."""
+    if setup.is_development:
+        with srs.using(srs.DEVELOPMENT):
+            yield MethodSetup(
+                is_public=False, contributors=(), last_contribution="", development=setup.srs_id
+            )
+        return
+    if setup.file:
+        _install_bases(setup.file, progress)
+    key = srs.known_key(setup.srs_id)
+    assert key
+    trust = setup_trust(key)
+    description = describe_setup(trust.origin == "ptau", trust.contributions)
+    assert description
+    with srs.using(setup.srs_id, srs.lanes_to_send(rows, *key_grids(key))):
+        yield description
+
+
+def _install_bases(file: Path, progress: Progress | None) -> None:
+    try:
+        ceremony.install(file, stage(progress, "set-up"))
+    except SetupError as error:
+        raise SetupError(
+            f"The trusted setup for drafts, {file}, cannot be installed.",
+            why=error.why or error.what,
+            todo="If the file is damaged, delete it. The datasets of your drafts then get new ids.",
+        ) from None
+
+
+def _setup_in_use() -> str | None:
+    with suppress(SetupError):  # Publishing does not need that setup, so it may be missing.
+        return srs.chosen()
+    return None

@@ -1,0 +1,95 @@
+"""What a project remembers of its publications. All of it is private.
+
+publications/REFERENCE/publication.json   a `PublicationRecord`
+publications/REFERENCE/method.method
+publications/REFERENCE/ID.opening         one for each source
+prepared/ID.parquet                       the rows of a prepared source
+setups/ID.bases                           a trusted setup for drafts
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from pydantic import ValidationError
+
+from zkp_nb.formats.bundles import METHOD
+from zkp_nb.formats.documents import Frozen
+from zkp_nb.formats.methods.prepared import PreparedStep
+from zkp_nb.util.files import write_private
+
+_RECORD_FILE: Final = "publication.json"
+
+
+class PublishedSource(Frozen):
+    """The dataset behind a source of a publication.
+
+    Attributes:
+        dataset: its id.
+        file: its data file, pattern or folder. That of prepared rows is relative to the project's folder.
+        file_digest: the digest of these files when they were published; "" for prepared rows.
+    """
+
+    dataset: str
+    file: str
+    file_digest: str = ""
+    prepared: PreparedStep | None = None
+
+
+class PublicationRecord(Frozen):
+    """One publication.
+
+    Attributes:
+        reference: that of its method. Unlike the agreement id, it confirms nothing.
+        time: by the author's clock. It only orders the publications.
+        notebook, result: the absolute paths of these files.
+        link: the address of its verdict, or "".
+        has_fresh_ids: no other publication may share its datasets.
+        sources: by their names in its method.
+    """
+
+    reference: str
+    title: str
+    time: str
+    notebook: str
+    result: str
+    link: str
+    is_draft: bool
+    has_fresh_ids: bool
+    sources: dict[str, PublishedSource]
+
+    def method_path(self, project: Path) -> Path:
+        """The file of its method."""
+        return self._folder(project) / METHOD
+
+    def opening_path(self, project: Path, source: str) -> Path:
+        """The opening of a source, which also says how its file is read."""
+        return self._folder(project) / f"{self.sources[source].dataset[:12]}.opening"
+
+    def save(self, project: Path) -> None:
+        """Lists it in the project. Call it last, once its other files are there."""
+        write_private(self._folder(project) / _RECORD_FILE, self.model_dump_json(indent=2))
+
+    def _folder(self, project: Path) -> Path:
+        return project / "publications" / self.reference
+
+
+def read_publications(project: Path) -> list[PublicationRecord]:
+    """The publications of the project in a folder, the oldest first. A damaged record is skipped."""
+    records = []
+    for path in project.glob(f"publications/*/{_RECORD_FILE}"):
+        with suppress(OSError, ValidationError):
+            records.append(PublicationRecord.model_validate_json(path.read_bytes()))
+    return sorted(records, key=lambda record: record.time)
+
+
+def prepared_rows_file(dataset_id: str) -> str:
+    """The place of a prepared source's rows within a project."""
+    return f"prepared/{dataset_id}.parquet"
+
+
+def draft_setups_folder(project: Path) -> Path:
+    """Where a project keeps the setups of its drafts. A cache could be emptied, and the ids would then be lost."""
+    return project / "setups"
