@@ -64,6 +64,7 @@ nav:
       - tutorials/09-from-data-to-audit.md
       - tutorials/10-a-pay-gap.md
       - tutorials/11-a-confirmed-notebook.md
+      - tutorials/12-prepared-data.md
   - Your own work:
       - notebook.md
       - models.md

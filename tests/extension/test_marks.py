@@ -1,5 +1,6 @@
 """Marks and publishing in JupyterLab, as the first tutorial describes them."""
 
+import re
 import shutil
 from pathlib import Path
 
@@ -69,6 +70,42 @@ def test_from_an_ordinary_notebook_to_the_verdict(page, jupyter, at_work, shot, 
     expect(verdict).not_to_contain_text("E1001")
 
 
+def readers_text(page, jupyter, notebook, shot):
+    """Runs a tutorial, publishes it, and returns the text of the reader's page."""
+    opened(page, jupyter, notebook)
+    run_all(page)
+    page.get_by_text("Publish…", exact=True).first.click()
+    dialog = page.locator("dialog.zkp-publish")
+    expect(dialog).to_contain_text("The file also holds", timeout=PATIENCE)
+    shot(f"preview-{notebook.stem}")
+    dialog.get_by_role("button", name="Publish", exact=True).click()
+    link = dialog.get_by_role("link", name="Open as a reader")
+    link.or_(dialog.locator(".zkp-publish-error")).wait_for(timeout=PATIENCE)
+    assert link.count(), dialog.inner_text()
+    with page.context.expect_page() as opening:
+        link.click()
+    body = opening.value.locator("body")
+    expect(body).to_contain_text("Draft.", timeout=PATIENCE)
+    text = body.text_content()
+    opening.value.close()
+    return text
+
+
+def test_two_publications_show_one_dataset_and_the_prepared_steps(page, jupyter, at_work, shot):  # noqa: F811
+    with_model = TUTORIAL.with_name("12-prepared-data.ipynb")
+    for file in (with_model, TUTORIAL, TUTORIAL.with_name("staff.csv")):
+        shutil.copy(file, at_work)
+    page.set_viewport_size({"width": 1100, "height": 1500})
+    first = readers_text(page, jupyter, at_work / with_model.name, shot)
+    second = readers_text(page, jupyter, at_work / TUTORIAL.name, shot)
+    assert first.count("◐ From prepared data, draft") == 2
+    assert "winsorize(" in first
+    assert "model.predict(" in first
+    (dataset_id,) = set(re.findall(r"dataset id is ([0-9a-f]{64})", second))
+    assert f"dataset id is {dataset_id}" in first
+    assert "From prepared data" not in second.partition("Confirm your notebook")[2].partition("Publish")[0]
+
+
 def test_marks_follow_moves_deletions_and_restarts(page, jupyter, at_work, shot):  # noqa: F811
     cells = (
         "%load_ext zkp_nb\n%zkp_marks\nimport pandas as pd\nstaff = pd.DataFrame({'pay': range(60)})",
@@ -107,6 +144,11 @@ def test_the_magic_opens_the_dialog_which_writes_a_proposal(page, jupyter, at_wo
     expect(dialog).to_contain_text("2 can be confirmed", timeout=PATIENCE)
     shot("publish-light")
     dialog.get_by_role("button", name="Leave out results with warnings").click()
+    expect(dialog).to_contain_text("1 can be confirmed", timeout=PATIENCE)
+    dialog.get_by_label("Publish cell_2").press("Space")
+    expect(dialog).to_contain_text("2 can be confirmed", timeout=PATIENCE)
+    expect(dialog.get_by_label("Publish cell_2")).to_be_focused()
+    dialog.get_by_label("Publish cell_2").click()
     expect(dialog).to_contain_text("1 can be confirmed", timeout=PATIENCE)
     dialog.get_by_role("button", name="Write a proposal instead").click()
     expect(dialog).to_contain_text("Wrote the proposal job.method", timeout=PATIENCE)

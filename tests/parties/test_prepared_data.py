@@ -53,6 +53,7 @@ def test_prepared_results_have_their_own_mark_and_count(checked):
     assert "2 of 7 results rest on data that the author prepared" in checked.summary
     marks = [line.partition(" (")[0] for line in checked.lines() if line.startswith(("Draft", "◐"))]
     assert marks == ["Draft", "◐ From prepared data, draft", "Draft", "Draft", "◐ From prepared data, draft"]
+    assert checked.is_draft
     assert set(checked.prepared) == {"cell_3_2", "arms"}
     assert "(80 rows) is prepared data: the author says that cell 2, line 2" in str(checked)
 

@@ -1,5 +1,6 @@
 """An author who holds the data publishes a notebook in one action."""
 
+import re
 import shutil
 from contextlib import closing, nullcontext
 from dataclasses import replace
@@ -19,11 +20,13 @@ from zkp_nb.errors import MethodError, SetupError, TableError
 from zkp_nb.notebook import session
 from zkp_nb.parties.publication.asking import publish_after_asking
 from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.preview import preview_content, write_preview
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.public_setup import install_public
 from zkp_nb.verification.public_ceremonies import POINTS, PSE
 from zkp_nb.verification.shown_text import figure_texts
+from zkp_nb.views.markup import to_html
 
 CELLS = [
     READ,
@@ -56,6 +59,23 @@ def ask(publication, confirm):
     said = []
     options = {"say": said.append, "progress_bar": nullcontext, "out": Path("pay")}
     return publish_after_asking(publication, confirm=confirm, **options), said
+
+
+def test_the_preview_is_the_readers_page_with_each_warning_at_its_result(publication):
+    page = write_preview(publication, Path("preview")).read_text("utf-8")
+    article = page.partition('<section class="zkp-preview"')[2].partition("</section>")[0]
+    assert re.findall(r'<mark class="zkp-figure"[^>]*>([^<]*)', article) == FIGURES
+    first, second = article.split(FIGURES[1], 1)
+    assert "zkp-warning" not in first
+    assert "zkp-warning" in second
+    assert "It is not published" in second
+    assert "<input" not in page
+    assert not any(name in page for name in STAFF.name)
+    assert "has 80 rows" in page.partition("The file also holds")[2]
+
+    dialog = to_html(preview_content(publication, without=["cell_2"]))
+    switches = re.findall(r'data-results="([^"]*)"[^>]*?( checked)?(?:="")?>', dialog)
+    assert switches == [("cell_2", ""), ("cell_3", " checked"), ("cell_5", " checked")]
 
 
 def test_only_the_reviewed_figures_reach_a_reader(publication):

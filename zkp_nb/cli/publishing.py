@@ -27,6 +27,7 @@ class NotebookOptions(TypedDict):
     with_rows: Sequence[str]
     with_code: bool
     fresh_id: bool
+    preview: str | None
     propose: bool
     yes: bool
 
@@ -55,6 +56,9 @@ OPTIONS: Final[Sequence[click.Parameter]] = (
     _value("--with-rows", "NAME", "publish this result, if its rows are not people.", multiple=True),
     _flag("--with-code", "publish its code too."),
     _flag("--fresh-id", "give its data new ids, which link it to no other publication."),
+    _value(
+        "--preview", "FILE", "first write the article as readers would get it, as a page with your warnings."
+    ),
     _flag("--propose", "write a proposal for a reader and a custodian instead."),
     _flag("--yes", "accept the warnings, and ask nothing."),
 )
@@ -92,6 +96,10 @@ def publish_notebook(
             is_attended=has_terminal and not options["yes"],
             project=project,
         )
+    if options["preview"]:
+        from zkp_nb.parties.publication.preview import write_preview
+
+        say(f"Wrote the preview {write_preview(publication, Path(options['preview']))}.")
     if dry_run:
         lines = publication.lines(options["setup"], fresh_id=options["fresh_id"])
         for line in (*lines, "Dry run, nothing was published."):

@@ -212,7 +212,7 @@ def subject_line(audit: Audit) -> Content:
     return [
         element(
             "p",
-            [element("b", subject), " · "] if subject else None,
+            [element("b", without_ticks(subject)), " · "] if subject else None,
             f"Data handed over on {listed(sorted(days))}",
             class_="zkp-subject",
         )

@@ -6,15 +6,17 @@ meaning: `mark` is only for our marks and for proven figures, and the author's t
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Iterator
 from typing import Final
 
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.explanation.conventions import convention_sentences
+from zkp_nb.formats.methods.explanation.formulas import given_name
 from zkp_nb.formats.methods.explanation.outline import explain_outputs
 from zkp_nb.formats.methods.explanation.sentences import Sentence
 from zkp_nb.formats.methods.explanation.shown_results import result_line
 from zkp_nb.formats.methods.pictures import PICTURE_SCHEME
+from zkp_nb.formats.methods.reading import OPTIONS
 from zkp_nb.verification.prepared import PreparedSource, prepared_results
 from zkp_nb.verification.shown_cells import Passage, ShownCell, ShownNotebook
 from zkp_nb.verification.shown_text import (
@@ -149,12 +151,25 @@ class NotebookView:
         self._defined.add(output)
         explanation = self._explanations.get(output)
         sentences = explanation.sentences if explanation else [*map(Sentence, self._steps[output])]
-        return [element("p", "The output ", name, ":"), [*map(_definition_sentence, sentences)]]
+        readings = [*_reading_sentences(self._method, output)]
+        return [element("p", "The output ", name, ":"), [*map(_definition_sentence, [*readings, *sentences])]]
 
 
 def problem_view(problem: str) -> Element:
     """Returns why the results of a cell cannot be laid out."""
     return element("p", safe_line(problem), class_=f"zkp-warning {NO_MATH}")
+
+
+def _reading_sentences(method: Method, output: str) -> Iterator[Sentence]:
+    """Yields the reading options behind an output that can drop rows or change values, as a filter can."""
+    for source in sorted(method.outputs[output].sources):
+        reading = method.sources[source].reading
+        if reading is None or reading.is_by_headings:
+            continue
+        names = (name for name in reading.options if name in reading.changing_options or "skip" in name)
+        options = [f"{OPTIONS[name]}: {name}={reading.options[name]}" for name in names]
+        if options:
+            yield Sentence.of(f"Before it was committed, {given_name(source)} was read with", options)
 
 
 def _mark_line(passage: Passage, mark: str, status: str) -> Element:

@@ -62,6 +62,7 @@ export class PublishDialog {
     this._node.dataset.lmSuppressShortcuts = 'true';
     this._status.setAttribute('role', 'status');
     this._body.tabIndex = 0;
+    this._body.addEventListener('change', event => void this._switch(event.target as HTMLInputElement));
     button(this._footer, 'Close', () => this._node.close());
     this._node.addEventListener('close', () => this._dispose());
     _link.received.connect((_, data) => this._update((data.dialog ?? {}) as IUpdate), this);
@@ -70,10 +71,21 @@ export class PublishDialog {
 
   private async _review(without: string[]): Promise<void> {
     this._without = without;
+    this._actions.replaceChildren(); // If this review fails, the earlier one must not be published.
     await this._call('review', () => {
       const { name, content } = snapshot(this._panel);
       return { name, content, without };
     });
+  }
+
+  /** Reviews again, so that the article in the dialog is always the one that Publish would write. */
+  private async _switch({ checked, dataset }: HTMLInputElement): Promise<void> {
+    const results = (dataset.results ?? '').split(' ');
+    const others = this._without.filter(name => !results.includes(name));
+    const position = this._body.scrollTop;
+    await this._review(checked ? others : [...others, ...results]);
+    this._body.scrollTop = position;
+    this._body.querySelector<HTMLInputElement>(`[data-results~="${results[0]}"]`)?.focus();
   }
 
   private async _call(action: string, options: () => JSONObject): Promise<void> {
@@ -96,6 +108,7 @@ export class PublishDialog {
   private _setEnabled(isEnabled: boolean): void {
     this._choices.disabled = !isEnabled;
     this._actions.disabled = !isEnabled;
+    this._body.querySelectorAll('input').forEach(input => (input.disabled = !isEnabled));
   }
 
   private _update({ progress, review, outcome, error }: IUpdate): void {

@@ -13,6 +13,7 @@ from zkp_nb.compiler.compilation import ADD_DUMMY_DATA, CompiledResult, Prepared
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.shown.effects import parse_statements
 from zkp_nb.compiler.source.script import without_magics
+from zkp_nb.formats.methods.notebook import TablePart
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import Draft
@@ -61,6 +62,10 @@ def list_cautions(draft: Draft) -> Iterator[str]:
             cells_by_remark.setdefault(remark, {})[compiled.site.statement.cell] = None
     for remark, cells in cells_by_remark.items():
         yield f"{listed(f'cell {cell}' for cell in sorted(cells)).capitalize()}: {remark}"
+    for compiled in draft.selection.all_results:
+        charts = (part.chart for part in compiled.result.parts if isinstance(part, TablePart))
+        if omitted := dict.fromkeys(kind for chart in charts if chart for kind in chart.omitted):
+            yield f"Cell {compiled.site.statement.cell}: These parts of its chart are not drawn: {listed(omitted)}."
     for variable in sorted(draft.compilation._unset_variables):
         yield f"The notebook reads the environment variable {fence(variable)}, which is taken as not set."
     if not draft.document.has_outputs:

@@ -63,6 +63,7 @@ class MarkedNotebook:
         cautions: what else the author should know before publishing. None of them stops it.
         untyped_words: those of the method's fixed text that the notebook does not spell.
         constants: the numbers and strings in the notebook's code.
+        written_outputs: the outputs of each table file that is published, by the name of its mark.
     """
 
     marks: Sequence[Mark]
@@ -78,6 +79,7 @@ class MarkedNotebook:
     cautions: Sequence[str] = ()
     untyped_words: Sequence[str] = field(default=(), repr=False)
     constants: frozenset[object] = field(default=frozenset(), repr=False)
+    written_outputs: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
     def lines(self) -> Iterator[str]:
         """Yields the marks and their tally as text."""
@@ -205,6 +207,11 @@ def mark_notebook(
         [*list_cautions(draft)],
         _untyped_words(method, typed),
         compilation.constants,
+        {
+            compiled.result.name: [*map(output_name, compiled.outputs)]
+            for compiled in draft.selection.all_results
+            if not compiled.result.outputs
+        },
     )
 
 

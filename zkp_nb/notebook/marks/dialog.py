@@ -11,19 +11,18 @@ from typing import Final, cast
 
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import ZkpError
-from zkp_nb.methods.marks.mark import tally
 from zkp_nb.notebook import session
 from zkp_nb.notebook.marks.comm import notebook_path, page
 from zkp_nb.notebook.marks.frames import frame_files, save_variables
-from zkp_nb.notebook.marks.table import tabulate_marks
 from zkp_nb.parties.publication.preparing import LINKING, Publication, prepare
+from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.progress import REDRAW_S
 from zkp_nb.proving.project import project_folder
-from zkp_nb.views.cards import quiet, warnings
-from zkp_nb.views.markup import Content, Element, bullets, element, folded, prose
+from zkp_nb.views.cards import quiet
+from zkp_nb.views.markup import Content, Element, bullets, element, prose
 
 _FRESH: Final = " fresh"
 """Ends the value of a choice of setup that also asks for fresh ids."""
@@ -50,7 +49,7 @@ class _Dialog:
         names = {mark.name for mark in publication.marked.marks}
         _send(
             review={
-                "card": _review_card(publication),
+                "card": _review_card(publication, without),
                 "author": publication.author,
                 "setups": _setup_choices(publication),
                 "flagged": sorted(names & {finding.result for finding in publication.review.findings}),
@@ -115,25 +114,15 @@ def _card(*content: Content) -> Element:
     return element("div", *content, class_="zkp-card")
 
 
-def _review_card(publication: Publication) -> Element:
-    marks = publication.marked.marks
-    left_out = tabulate_marks([mark for mark in marks if not mark.is_published])
-    prepared = tabulate_marks([mark for mark in marks if mark.state == "prepared"])
+def _review_card(publication: Publication, without: Sequence[str]) -> Element:
     return _card(
-        element("p", element("strong", "Results: "), f"{tally(marks)}."),
-        warnings([*publication.warnings, *publication.marked.cautions]),
-        element("p", element("strong", "This becomes public")),
-        bullets(publication.disclosed),
+        preview_content(publication, without),
         element("p", element("strong", "Datasets")),
         bullets(
             [*publication.dataset_sentences(), f"{LINKING} To avoid that, choose a setup with fresh ids."]
         ),
-        prepared and folded("Results from prepared data", prepared),
-        left_out and folded("Results that are left out", left_out),
         quiet(
             [
-                *publication.marked.own_content.dropped,
-                *dict.fromkeys(publication.review.assumptions),
                 "Readers are told that you vouch for the data. For an independent custodian, write a proposal.",
                 publication.setup_offer,
             ]

@@ -28,7 +28,6 @@ _UNICODE_RANGES: Final = re.compile(r"(?:[^\x00-\x7f]-[^\x00-\x7f]){5,}")
 def disclosed_sentences(method: Method, marked: MarkedNotebook) -> Iterator[str]:
     """Yields a sentence for each kind of thing that a reader learns."""
     assert method.notebook
-    tables = marked.tables
     results = [result for result in method.notebook.results() if result.outputs]
     if results:
         names = listed(first_few([fence(result.name) for result in results], _MAX_NAMES))
@@ -36,13 +35,19 @@ def disclosed_sentences(method: Method, marked: MarkedNotebook) -> Iterator[str]
     shown = {output for result in results for output in result.outputs}
     if written := [fence(output) for output in method.outputs if output not in shown]:
         yield f"Every value of the tables that the notebook writes: {listed(written)}."
-    has_code = any(cell.source for cell in method.notebook.cells if cell.kind == "code")
-    code = (
-        "all code"
-        if has_code
-        else "the steps of each calculation with their constants, variables and file names"
-    )
-    yield f"All Markdown, all fixed text that is shown, and {code}."
+    yield "All Markdown, and all fixed text that is shown."
+    yield from marked.own_content.published
+    yield from beside_article_sentences(method, marked)
+
+
+def beside_article_sentences(method: Method, marked: MarkedNotebook) -> Iterator[str]:
+    """Yields a sentence for each kind of thing that a reader learns, and that the article does not show as such."""
+    assert method.notebook
+    tables = marked.tables
+    if any(cell.source for cell in method.notebook.cells if cell.kind == "code"):
+        yield "All code."
+    else:
+        yield "The steps of each calculation with their constants, variables and file names."
     for name in method.sources:
         table = tables[name].table
         yield (

@@ -110,7 +110,7 @@ class Publication:
     @property
     def disclosed(self) -> list[str]:
         """What becomes public."""
-        return [*disclosed_sentences(self.method, self.marked), *self.marked.own_content.published]
+        return list(disclosed_sentences(self.method, self.marked))
 
     @cached_property
     def warnings(self) -> list[str]:

@@ -315,8 +315,12 @@ class Audit:
 
     @property
     def is_draft(self) -> bool:
-        """Whether this machine's own development setup is the only reason that it fails."""
-        return bool(self.advice) and len(self.failures) == 1
+        """Whether its author made the trusted setup, and so could have forged the proofs.
+
+        That holds for an author's own publication without the public setup, and if this machine's development setup is
+        the only reason that the audit fails.
+        """
+        return is_authors_draft(self.method) or (bool(self.advice) and len(self.failures) == 1)
 
     @property
     def policy_name(self) -> str:
