@@ -1,9 +1,14 @@
 """The package uses only those parts of the standard library that every platform of the release has."""
 
 import ast
+import ntpath
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
+
+from zkp_nb.notebook import graphcomm
+from zkp_nb.util import files
 
 PACKAGE = Path(__file__).parents[1] / "zkp_nb"
 
@@ -46,3 +51,16 @@ def test_windows_has_every_standard_name_in_use(tmp_path):
     report = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True).stdout
     missing = [lines[int(line.split(":")[1]) - 1] for line in report.splitlines() if "[attr-defined]" in line]
     assert missing == lines[:1]
+
+
+def test_a_file_on_another_drive_has_a_path(monkeypatch):
+    monkeypatch.setattr(files, "os", SimpleNamespace(path=ntpath))
+    assert files.path_from("C:/work", "C:/data/staff.csv") == r"..\data\staff.csv"
+    assert files.path_from("C:/work", "S:/staff.csv") == r"S:\staff.csv"
+
+
+def test_the_side_panel_is_skipped_in_a_kernel_without_comms(monkeypatch):
+    monkeypatch.setitem(sys.modules, "comm", None)
+    monkeypatch.setattr(graphcomm, "_open", None)
+    graphcomm.open_comm(SimpleNamespace(kernel=object()))
+    assert graphcomm._open is None

@@ -19,6 +19,7 @@ from zkp_nb import cli, srs
 from zkp_nb.errors import MethodError, SetupError, TableError
 from zkp_nb.notebook import session
 from zkp_nb.parties.publication.asking import publish_after_asking
+from zkp_nb.parties.publication.author import default_author, ensure_key
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.preview import preview_content, write_preview
 from zkp_nb.parties.publication.publishing import publish
@@ -264,3 +265,11 @@ def test_a_connected_author_gets_a_link_and_can_withdraw(tmp_path):
         with member_of(server, "author"):
             assert cli.run(command.split()) == 0
         assert zkp.check_result(published.result, agreed).standing.state == "withdrawn"
+
+
+def test_the_name_that_a_key_was_created_for_is_offered_again(tmp_path, monkeypatch):
+    monkeypatch.delenv("ZKP_NB_SIGNING_KEY", raising=False)
+    monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / "new author"))
+    assert ensure_key("Vallée Post desk").startswith("Vallee-Post-desk+")
+    ensure_key("A pen name")
+    assert default_author() == "Vallée Post desk"

@@ -213,3 +213,10 @@ def test_an_agreement_carries_the_public_setup_without_choosing_it(key, tmp_path
     with under_setup(agreement.path, agreement.method, None):
         assert srs.chosen() == srs.srs_id_of(key)
     assert srs.chosen() is None
+
+
+def test_an_installed_setup_of_another_ceremony_needs_no_download(key, mirror, monkeypatch):
+    monkeypatch.setitem(POINTS, decode_key(key).ceremony[16:48], HERMEZ)
+    installed = public_setup.install_public(1, PTAU, None, None)
+    monkeypatch.setattr(public_setup, "MIRROR", "no such folder")
+    assert public_setup.usable_public(1, None) == installed.srs_id

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import shlex
 from collections.abc import Sequence
 from pathlib import Path
@@ -13,6 +12,7 @@ import click
 from zkp_nb.cli.output import data_file, say
 from zkp_nb.cli.verify import verifier_option
 from zkp_nb.errors import ZkpError
+from zkp_nb.util.files import path_from
 
 if TYPE_CHECKING:
     from zkp_nb.verification.verdict import Verifier
@@ -55,7 +55,7 @@ def init(paths: Sequence[Path], out: Path, method: Path | None, force: bool, ver
     ]
     method = method or (sent[0] if len(sent) == 1 else None)
     agreed = Method.read(method) if method else None
-    place = Path(os.path.relpath(method, out.parent)).as_posix() if method else ""
+    place = Path(path_from(out.parent, method)).as_posix() if method else ""
     draft = draft_policy(trace(paths, verifier=verifier), agreed, place).encode()
     try:
         with out.open("wb" if force else "xb") as file:

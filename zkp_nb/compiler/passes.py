@@ -7,7 +7,6 @@ those of the dummy data.
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -46,6 +45,7 @@ from zkp_nb.frontends.categories import PLACEHOLDER, Spread, Spreads
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.symbolic import Emptied, TypeUses
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template
+from zkp_nb.util.files import path_from
 
 _MAX_PROBING: Final = 2 * MAX_OPERATIONS
 """Operations of the runs that find the spreads which an output ignores. Beyond that, all are taken to matter."""
@@ -472,7 +472,7 @@ class _Passes:
         for path, location in session.disk.tested_files.items():
             if path not in sources | session.disk.folders:
                 name, state = (
-                    os.path.relpath(path, self._script.folder),
+                    path_from(self._script.folder, path),
                     "does" if path.exists() else "does not",
                 )
                 yield f"{location} asks whether {name} exists. The method takes it that it {state}."

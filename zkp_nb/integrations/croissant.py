@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import json
-import os
 from collections.abc import Mapping, Sequence
 from datetime import date, datetime
 from pathlib import Path
@@ -14,7 +13,7 @@ from zkp_nb.errors import ReceiptError
 from zkp_nb.integrations.evidence import AnyPath, Evidence, slug
 from zkp_nb.integrations.extras import IntegrationError, needs
 from zkp_nb.integrations.summary import line_of, type_of
-from zkp_nb.util.files import save
+from zkp_nb.util.files import path_from, save
 from zkp_nb.verification.provenance.tables import Table
 from zkp_nb.verification.verdict import shape_of
 
@@ -146,7 +145,7 @@ def _published(mlc: Any, evidence: Evidence, table: Table, file: Path, folder: P
     data = mlc.FileObject(
         id="data",
         name=file.name,
-        content_url=Path(os.path.relpath(file, folder)).as_posix(),
+        content_url=Path(path_from(folder, file)).as_posix(),
         encoding_formats=[_FORMATS[file.suffix.lower()]],
         sha256=evidence.digest_of(table, file),
     )

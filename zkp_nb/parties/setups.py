@@ -17,7 +17,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.setup import MethodSetup
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving import ceremony
-from zkp_nb.proving.public_setup import install_public
+from zkp_nb.proving.public_setup import usable_public
 from zkp_nb.proving.setup_headers import held_lanes, holds_bases, key_of_bases
 from zkp_nb.proving.setup_size import key_grids
 from zkp_nb.verification.agreed_setup import describe_setup, require_setup
@@ -60,9 +60,7 @@ def write_setup(
         return _write_new(folder, by, rows or srs.MAX_SMALL_ROWS, progress, is_narrow)
     if source == PUBLIC:
         rows = rows or srs.MAX_SMALL_ROWS
-        return _write_installed(
-            folder, install_public(rows, None, None, progress).srs_id, rows, progress, is_narrow
-        )
+        return _write_installed(folder, usable_public(rows, progress), rows, progress, is_narrow)
 
     with ceremony.powers_file(source) as original:
         file = folder / (BASES if holds_bases(original) else SETUP)

@@ -94,6 +94,20 @@ def install_public(
     return PublicSetup(srs_id, ceremony, most_rows(lanes, depths))
 
 
+def usable_public(rows: int, progress: Progress | None) -> str:
+    """The id of a public setup for that many rows. It is downloaded only if no installed one is large enough."""
+    from zkp_nb import _core
+
+    # The setup of exactly this size has the same id on every machine.
+    if exact := _installed(PSE, *grids_for(rows)):
+        return exact
+    for srs_id in installed_public(rows):
+        with suppress(_core.CoreError, _core.Rejected):
+            if _core.Srs.installed(setups_folder() / srs_id).is_intact():
+                return srs_id
+    return install_public(rows, None, None, progress).srs_id
+
+
 def bytes_to_download(rows: int) -> int:
     """The size of the powers that `install_public` would read; 0 if a large enough public setup is installed."""
     lanes, depths = grids_for(rows)

@@ -117,3 +117,11 @@ def beginning(path: str | os.PathLike[str], most: int, what: str) -> bytes:
     except (OSError, TypeError, ValueError) as error:
         why = f"{error.strerror}." if isinstance(error, OSError) else _NO_NAME
         raise ReceiptError(f"{what} {str(path)!r} cannot be read.", why=why, todo="Check the path.") from None
+
+
+def path_from(folder: Path, path: Path) -> str:
+    """The path of a file from a folder. On Windows, one on another drive has only its absolute path."""
+    try:
+        return os.path.relpath(path, folder)
+    except ValueError:
+        return os.path.abspath(path)

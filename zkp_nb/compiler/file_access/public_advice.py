@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import shlex
 from collections.abc import Sequence
 from contextlib import suppress
@@ -18,6 +17,7 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.relations.combining import one_row
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.util.files import path_from
 
 
 def public_option_advice(names: Sequence[str]) -> str:
@@ -38,7 +38,7 @@ def advice_for_constant(value: Value, read: Path | None = None) -> str:
         return ""
     if sum(path.stat().st_size for path in paths) > MAX_PUBLIC_BYTES:
         return ""
-    return public_option_advice(sorted(os.path.relpath(path, session.script.folder) for path in paths))
+    return public_option_advice(sorted(path_from(session.script.folder, path) for path in paths))
 
 
 def _tables_behind(value: Value) -> set[str]:

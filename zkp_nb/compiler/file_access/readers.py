@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -31,6 +30,7 @@ from zkp_nb.table.index import index_columns
 from zkp_nb.table.recorded.libraries import sheet_names
 from zkp_nb.table.recorded.options import table_options
 from zkp_nb.table.sources.patterns import is_pattern
+from zkp_nb.util.files import path_from
 
 _NOT_LOCAL: Final = (
     "A source must be a local file, or a table of a database that is opened with `sqlite3.connect` and only read.",
@@ -208,7 +208,7 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
         session.disk.tested_files.setdefault(path, session.location())
         if (handler := flow.handler_of(FileNotFoundError)) and not issubclass(Exception, handler.catches):
             raise FileNotFoundError(path.name)
-        name = os.path.relpath(path, session.script.folder)
+        name = path_from(session.script.folder, path)
         return session.unknown(f"{name} does not exist.", ADD_DUMMY_DATA)
     session.files.opened.add(path)
     sheets = options.get("sheet_name", 0) if reader == "pandas.read_excel" else 0

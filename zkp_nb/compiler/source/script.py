@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 
 from zkp_nb.compiler.source.document import read_document
 from zkp_nb.errors import ZkpError
+from zkp_nb.util.files import path_from
 from zkp_nb.verification.standard.catalogue import STANDARDS
 
 _WRAPPERS: Final = "time|capture|prun"
@@ -97,7 +98,7 @@ class Script:
         """Whether a path or a pattern with `*` names the file, or a folder above it."""
         wanted = Path(os.path.abspath(self.folder / pattern))
         return file.is_relative_to(wanted) or fnmatchcase(
-            os.path.relpath(file, self.folder), os.path.normpath(pattern)
+            path_from(self.folder, file), os.path.normpath(pattern)
         )
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -16,6 +15,7 @@ from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.published import output_name
+from zkp_nb.util.files import path_from
 
 
 class Selection:
@@ -62,7 +62,7 @@ class Selection:
             return False
         self.outputs = others
         for file, cause in dropped.items():
-            name = os.path.relpath(file, self._script.folder)
+            name = path_from(self._script.folder, file)
             self.notes.append(f"{name} is not part of the method, so do not send it. {cause}")
         return True
 

@@ -14,7 +14,7 @@ from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.public_files import MAX_PUBLIC_BYTES, PublicFile, check_public_files
-from zkp_nb.util.files import beginning
+from zkp_nb.util.files import beginning, path_from
 
 _MAX_TRIALS: Final = 3
 """Of leaving out a file, once it is known that `--public` helps."""
@@ -103,7 +103,7 @@ def _count_compiled(compilation: Compilation) -> int:
 
 
 def _relative_path(path: Path, script: Script) -> str:
-    return Path(os.path.relpath(path, script.folder)).as_posix()
+    return Path(path_from(script.folder, path)).as_posix()
 
 
 def _read_public_file(folder: Path, path: str) -> PublicFile:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -43,6 +42,7 @@ from zkp_nb.methods.making.stable_reports import reports_of_further_sources
 from zkp_nb.methods.making.stable_sources import StableSources
 from zkp_nb.methods.making.version_3_method import MakingOptions
 from zkp_nb.progress import Progress
+from zkp_nb.util.files import path_from
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.standard.binding import bind_method
 from zkp_nb.verification.standard.catalogue import STANDARDS
@@ -207,7 +207,7 @@ def problem_lines(
     """Yields every problem of the script and of these outputs. Outputs with the same problems share a list."""
     files: dict[tuple[Problem, ...], list[str]] = {compilation.problems: [script.path]}
     for output in outputs:
-        files.setdefault(output.problems, []).append(os.path.relpath(output.path, script.folder))
+        files.setdefault(output.problems, []).append(path_from(script.folder, output.path))
     for problems, names in files.items():
         if problems:
             yield f"✗ {listed(names)}"

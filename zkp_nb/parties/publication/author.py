@@ -5,14 +5,16 @@ from __future__ import annotations
 import getpass
 import re
 import unicodedata
+from contextlib import suppress
+from pathlib import Path
 
-from zkp_nb.ledger.keys import create_key, own_signer
+from zkp_nb.ledger.keys import create_key, key_path, own_signer
 
 
 def default_author() -> str:
     """The name of the user's signing key, or else of their account."""
     if signer := own_signer():
-        return signer.name
+        return _typed_name(signer.name)
     try:
         return getpass.getuser()
     except (KeyError, OSError):  # A container may run under an id without a name.
@@ -23,6 +25,25 @@ def ensure_key(author: str) -> str:
     """Returns the user's public key. If they have none, one is created with a name like the author's."""
     if signer := own_signer():
         return str(signer.key)
+    key = create_key(_key_name(author))
+    with suppress(OSError):  # It only saves typing the name again.
+        _name_file().write_text(author, "utf-8")
+    return key
+
+
+def _key_name(author: str) -> str:
     letters = unicodedata.normalize("NFKD", author).encode("ascii", "ignore").decode()
-    name = re.sub(r"[^\w@.]+", "-", letters).strip("-")
-    return create_key(name[:100] or "author")
+    return re.sub(r"[^\w@.]+", "-", letters).strip("-")[:100] or "author"
+
+
+def _typed_name(key_name: str) -> str:
+    """The name that a key was created for, so that a register lists its author under one spelling."""
+    with suppress(OSError, ValueError):
+        author = _name_file().read_text("utf-8")
+        if _key_name(author) == key_name:
+            return author
+    return key_name
+
+
+def _name_file() -> Path:
+    return Path(f"{key_path()}.author")
