@@ -8,6 +8,7 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from tests.parties.conftest import members_of, party
+from zkp_nb import cli
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.parties.publication.preparing import prepare
@@ -118,3 +119,22 @@ def test_a_proposal_has_no_prepared_data(publication, tmp_path):
     assert any(
         "custodian would have to sign the table of cell 2, line 2" in line for line in proposal.lines()
     )
+
+
+@pytest.mark.parametrize(
+    ("requirement", "cause"),
+    [
+        ("all-results", ""),
+        ("public-setup", "require the public trusted setup"),
+        ("custodian", "require an independent custodian"),
+        ("no-prepared-data", "require results without prepared data"),
+    ],
+)
+def test_a_reader_can_require_more_than_a_draft_has(published, capsys, requirement, cause):
+    check = ["check", str(published.result), "--method", published.method.agreement_id]
+    assert cli.run([*check, "--json", "--require", requirement]) == (1 if cause else 0)
+    fields = json.loads(capsys.readouterr().out)
+    assert fields["verdict"] == ("failed" if cause else "draft")
+    assert [cause in finding["detail"] for finding in fields["findings"] if not finding["ok"]] == [
+        True
+    ] * bool(cause)

@@ -14,6 +14,7 @@ from zkp_nb.cli.output import data_file, details_option, say, tell
 from zkp_nb.errors import MethodError
 
 if TYPE_CHECKING:
+    from zkp_nb.verification.auditing.requirements import Requirement
     from zkp_nb.verification.verdict import Verifier
 
 _OF_MAKE: Final = (
@@ -162,8 +163,16 @@ def write_result(
     metavar="FILE",
     help="If the result is confirmed, also write it as a Jupyter notebook.",
 )
+@click.option(
+    "--require",
+    "requirements",
+    multiple=True,
+    type=click.Choice(["public-setup", "custodian", "no-prepared-data", "all-results"]),
+    help="Fail unless the result has this too. May be repeated.",
+)
 @details_option
 def check(
+    requirements: Sequence[Requirement],
     details: bool,
     notebook: Path | None,
     online: bool | None,
@@ -184,6 +193,7 @@ def check(
     """
     from zkp_nb.cli.step_output import check_lines, next_step_after_check
     from zkp_nb.verification.auditing import PolicyError
+    from zkp_nb.verification.auditing.requirements import with_requirements
     from zkp_nb.verification.result_check import check_result
 
     try:
@@ -191,6 +201,7 @@ def check(
     except (PolicyError, MethodError) as error:
         say(f"Error: {error}", err=True)
         return click.UsageError.exit_code
+    checked = with_requirements(checked, requirements)
     exit_code = print_audit(
         checked, report=report, as_json=as_json, lines=check_lines(checked, details=details)
     )

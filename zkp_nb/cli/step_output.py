@@ -246,6 +246,8 @@ def _limits_of_trust(audit: Audit) -> Iterator[str]:
 
 def next_step_after_check(audit: Audit, *, details: bool, has_report: bool) -> str:
     """What the reader can do now, or "". The verdict on an unconfirmed result has its own next steps."""
+    if {finding.rule for finding in audit.failures} == {"required"}:
+        return "Next: the result lacks what --require asks for. Show the sender the lines marked ✗."
     if audit.status == "failed":
         return (
             "Next: do not use these figures. Check that you gave the right agreement, "

@@ -7,7 +7,7 @@ from typing import Final
 
 from zkp_nb.compiler.compilation import Problem
 
-_WAY_OUT: Final = (
+WAY_OUT: Final = (
     "Leave out what needs it, or compute it beforehand as a column of the data, which no proof covers."
 )
 
@@ -44,7 +44,7 @@ _DEFAULT_REWRITES: Final = (
         "Name the bins with `labels`, or convert periods with `astype(str)`.",
     ),
     (r"^This is not valid Python", "Correct the line."),
-    (r"with these arguments\.$", f"Try it without optional arguments, one operation at a time. {_WAY_OUT}"),
+    (r"with these arguments\.$", f"Try it without optional arguments, one operation at a time. {WAY_OUT}"),
 )
 
 
@@ -59,5 +59,5 @@ def with_advice(problem: Problem) -> Problem:
     if function and function[1] in EQUIVALENTS:
         rewrite = f"For a column `x` of positive numbers, write `{EQUIVALENTS[function[1]]}`."
     known = _REWRITES if rewrite else (*_REWRITES, *_DEFAULT_REWRITES)
-    rewrite = next((text for pattern, text in known if re.search(pattern, cause)), rewrite or _WAY_OUT)
+    rewrite = next((text for pattern, text in known if re.search(pattern, cause)), rewrite or WAY_OUT)
     return Problem(problem.location, cause, rewrite)

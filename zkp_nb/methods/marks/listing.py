@@ -9,11 +9,13 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
+from zkp_nb.compiler.advice import WAY_OUT
 from zkp_nb.compiler.compilation import ADD_DUMMY_DATA, CompiledResult, PreparedFile, Problem
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.shown.effects import parse_statements
 from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.formats.methods.notebook import TablePart
+from zkp_nb.frontends.symbolic import NO_FITTING
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import Draft
@@ -21,6 +23,10 @@ from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.methods.marks.own_content import KEEP_COMMENT
 
 _ROWS: Final = "It shows rows of the data, which stay private."
+_AS_COLUMN: Final = (
+    "If the figure summarises a value for each row, such as a prediction, put those values in a column, "
+    "and aggregate it with pandas or polars."
+)
 _KEPT_ROWS: Final = "Warning: it may show rows of the data, or single people."
 _OTHER_OUTPUT: Final = (
     "This cell's output is not published, because it comes from a widget, a magic or a library that the compiler "
@@ -85,9 +91,10 @@ def _with_kept_outputs(draft: Draft, marks: Sequence[Mark]) -> list[Mark]:
         elif is_gap and mark.cell in content.refusals:
             mark = mark._replace(detail=f"{mark.detail} {content.refusals[mark.cell]}")
         elif is_gap and mark.state == "unconfirmed" and draft.preparation:
-            mark = mark._replace(
-                detail=f"{mark.detail} {_offer(draft.preparation.tables_behind.get(mark.cell, ()))}"
-            )
+            # Unlike an analyst, an author need not write such a column to a file.
+            detail = mark.detail.replace(NO_FITTING, _AS_COLUMN).replace(WAY_OUT, _AS_COLUMN)
+            offer = _offer(draft.preparation.tables_behind.get(mark.cell, ()))
+            mark = mark._replace(detail=f"{detail} {offer}")
         changed.append(mark)
     return changed
 

@@ -55,6 +55,7 @@ Rule: TypeAlias = Literal[
     "accounted",
     "evaluations",
     "unchecked",
+    "required",
 ]
 
 Status: TypeAlias = Literal["confirmed", "unconfirmed", "failed"]
@@ -228,6 +229,15 @@ class Audit:
         return "unconfirmed" if self.unconfirmed else "confirmed"
 
     @property
+    def verdict(self) -> Status | Literal["draft", "no-figures"]:
+        """As `status`, but "confirmed" only for figures that their author cannot have forged."""
+        if self.status != "confirmed":
+            return self.status
+        if self._has_no_figures:
+            return "no-figures"
+        return "draft" if is_authors_draft(self.method) else "confirmed"
+
+    @property
     def unconfirmed(self) -> tuple[Unconfirmed, ...]:
         """What the reader has yet to confirm. An audit that demands no computation can be `ok`, yet confirms none."""
         policy = self.policy
@@ -357,9 +367,9 @@ class Audit:
             fence(statement.reason) for statement in self.handovers.values() if statement.reason
         )
         correction = f"The data are a correction: {listed(reasons)}." if reasons else ""
-        if self.status == "confirmed" and self._has_no_figures:
+        if self.verdict == "no-figures":
             verdict = verdict.replace("Confirmed", "No figures", 1)
-        elif self.status == "confirmed" and is_authors_draft(self.method):
+        elif self.verdict == "draft":
             verdict = f"{verdict.replace('Confirmed', 'Draft', 1).rstrip()} {AUTHOR_MADE_SETUP}"
         own_data = AUTHOR_VOUCHES if author_vouches(self) else ""
         has_blanks = self.method and self.method.rule and self.method.rule.blank
@@ -449,6 +459,7 @@ class Audit:
         return {
             "ok": self.ok,
             "status": self.status,
+            "verdict": self.verdict,
             **({"draft": True} if is_authors_draft(self.method) else {}),
             "unconfirmed": [*map(asdict, self.unconfirmed)],
             "policy": self.policy_name,
