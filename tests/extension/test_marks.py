@@ -77,6 +77,7 @@ def readers_text(page, jupyter, notebook, shot):
     page.get_by_text("Publish…", exact=True).first.click()
     dialog = page.locator("dialog.zkp-publish")
     expect(dialog).to_contain_text("The file also holds", timeout=PATIENCE)
+    expect(dialog).not_to_contain_text("cell 1, line 1")
     shot(f"preview-{notebook.stem}")
     dialog.get_by_role("button", name="Publish", exact=True).click()
     link = dialog.get_by_role("link", name="Open as a reader")

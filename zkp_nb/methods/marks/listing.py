@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
@@ -21,6 +22,9 @@ from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import Draft
 from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.methods.marks.own_content import KEEP_COMMENT
+
+_ZKP_CALL: Final = re.compile(r"%zkp|\bzkp\.\w")
+"""The output of such a cell may be our own card or message."""
 
 _ROWS: Final = "It shows rows of the data, which stay private."
 _AS_COLUMN: Final = (
@@ -120,6 +124,7 @@ def _mark_other_outputs(draft: Draft, marked_cells: set[int]) -> Iterator[Mark]:
         if (
             is_showing
             and number not in known
+            and not _ZKP_CALL.search(cell.source)
             and _has_analysis(draft.analysis.document.code_cells[number].source)
         ):
             yield Mark("", number, 1, "value", "unconfirmed", _OTHER_OUTPUT)
