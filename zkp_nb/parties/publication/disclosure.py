@@ -63,8 +63,8 @@ def beside_article_sentences(method: Method, marked: MarkedNotebook) -> Iterator
     yield from method_value_sentences(method, marked.constants)
     if marked.untyped_words:
         yield f"These words and numbers in the fixed text, which you did not type: {listed(marked.untyped_words)}."
-    for source, name, numbers in _named_numbers(method, tables, marked.person):
-        yield f"That the steps single out {listed(numbers)}, from the column {fence(name)} of {fence(source)}."
+    for owner, name, numbers in _named_numbers(method, tables, marked.person):
+        yield f"That the steps single out {listed(numbers)}, from the column {fence(name)} of {fence(owner)}."
     if signer := own_signer():
         yield f"The name of your signing key, {fence(signer.name)}."
 

@@ -75,7 +75,7 @@ def _filled_notebook(publication: Publication) -> ShownNotebook:
 
 def _annotations(publication: Publication, without: Collection[str]) -> dict[str, Annotation]:
     marked = publication.marked
-    annotations = {}
+    annotations: dict[str, Annotation] = {}
     for mark in marked.marks:
         if not mark.name:
             continue
