@@ -53,8 +53,11 @@ def test_the_same_reader_gives_the_same_types_and_no_rare_value(file, kind, opti
     assert [*dummy.dtypes.astype(str).items()] == [*real.dtypes.astype(str).items()]
     assert dummy.isna().any().equals(real.isna().any())
     assert {*dummy.team} & {*real.team} == {"Sales", "Küche", "Yard"}
-    for column in ("employee_id", "name", "pay", "bonus", "hired"):
-        assert {*dummy[column].dropna()}.isdisjoint(real[column])
+    for column in ("employee_id", "name"):
+        assert {*dummy[column]}.isdisjoint(real[column])
+    # Chance gives about four of the dates, and fewer of the amounts.
+    for column in ("pay", "bonus", "hired"):
+        assert len({*dummy[column].dropna()} & {*real[column]}) < 25
     assert dummy.employee_id.is_unique
     assert dummy.pay.between(20_000, 70_000).all()
     assert pd.to_datetime(dummy.hired).dt.year.between(2011, 2021).all()
@@ -63,13 +66,13 @@ def test_the_same_reader_gives_the_same_types_and_no_rare_value(file, kind, opti
 
 def test_a_value_on_many_rows_of_one_person_is_no_category():
     months = pd.DataFrame({"month": [f"2026-{month:02}" for month in range(1, 13)]})
-    # Few enough salaries to pass as categories, in a range wide enough that none is drawn by chance.
+    # Few enough salaries to pass as categories, in a range wide enough that few are drawn by chance.
     staff = STAFF[:24][["name", "team", "pay"]].rename(columns={"name": "wer"})
     staff.merge(months, how="cross").to_csv("pay.csv", index=False)
     assert "`wer`" in str(zkp.make_dummy_files("pay.csv")).partition("Assumed")[2]
     dummy = pd.read_csv("dummy/pay.csv")
     assert "Secret" not in dummy.to_csv()
-    assert {*dummy.pay}.isdisjoint(staff.pay)
+    assert len({*dummy.pay} & {*staff.pay}) < 8
     assert {*dummy.month} == {*months.month}
     assert not dummy.duplicated(["wer", "month"]).any()
     assert (dummy.groupby("wer").team.nunique() == 1).all()
@@ -137,6 +140,69 @@ def test_a_first_row_of_data_is_not_copied(columns):
     assert "Secret" not in zkp.make_dummy_files(DataFile("staff.csv", header_rows=0)).paths[0].read_text(
         "utf-8"
     )
+
+
+@pytest.mark.parametrize(
+    "row",
+    ["Secret{0},s{0}@example.org", "Secret{0},E10{1:02}", "{2} {3},Secret{0}"],
+    ids=["email", "id", "name"],
+)
+def test_a_first_row_of_text_is_not_copied(row):
+    firsts, lasts = ["Ada", "Bo", "Cy", "Di"], ["Ames", "Bell", "Cole", "Dunn", "Eyre"]
+    rows = [row.format(chr(97 + n), n, firsts[n % 4], lasts[n % 5]) for n in range(20)]
+    Path("staff.csv").write_text("\n".join(rows))
+    with pytest.raises(zkp.ZkpError, match="header_rows=0"):
+        zkp.make_dummy_files("staff.csv")
+
+
+@pytest.mark.parametrize(("header", "is_doubted"), [("Full Name,Team", True), ("name,team", False)])
+def test_a_header_that_looks_like_its_rows_is_pointed_out(header, is_doubted):
+    Path("staff.csv").write_text("\n".join([header, *(f"{name},Sales" for name in STAFF.name)]))
+    assert ("--header-rows 0" in str(zkp.make_dummy_files("staff.csv"))) == is_doubted
+
+
+def test_words_beside_a_number_are_listed_or_left_out():
+    notes = [f"Complained about Dr Secret, case {row}" if row < 12 else "" for row in PEOPLE]
+    STAFF.assign(note=notes, rate=[f"{row}.50 per hour" for row in PEOPLE]).to_csv("staff.csv", index=False)
+    said = str(zkp.make_dummy_files("staff.csv"))
+    dummy = pd.read_csv("dummy/staff.csv")
+    assert "Secret" not in said + dummy.to_csv()
+    assert dummy.rate.str.endswith(" per hour").all()
+    assert "`rate` has real words beside its numbers: … per hour" in said
+
+
+def test_real_values_are_drawn_as_often_as_others():
+    real = range(1_000, 3_000, 10)
+    pd.DataFrame({"rate": [*real, *real]}).to_csv("staff.csv", index=False)
+    zkp.make_dummy_files("staff.csv", rows=5_000)
+    assert 0.06 < pd.read_csv("dummy/staff.csv").rate.isin(real).mean() < 0.14
+
+
+@pytest.mark.parametrize(
+    ("pattern", "kind"),
+    [("%Y%m%d", str), ("%d%m%Y", str), ("%Y%m%d", int), ("%Y%m", int), ("%Y%m%d%H%M%S", str)],
+)
+def test_dates_without_separators_stay_dates(pattern, kind):
+    STAFF.assign(hired=STAFF.hired.dt.strftime(pattern).astype(kind)).to_parquet("staff.parquet")
+    zkp.make_dummy_files("staff.parquet")
+    hired = pd.read_parquet("dummy/staff.parquet").hired
+    assert type(hired.tolist()[0]) is kind
+    assert pd.to_datetime(hired.astype(str), format=pattern).dt.year.between(2011, 2050).all()
+
+
+@pytest.mark.parametrize("teams", [2, 4, 20])
+@pytest.mark.parametrize("files", [["budgets.csv"], ["staff.csv", "budgets.csv"]])
+def test_a_key_of_two_columns_stays_distinct_and_joins(teams, files):
+    keys = {"team": [f"Team {chr(65 + row % teams)}" for row in PEOPLE], "year": [2023] * 40 + [2024] * 40}
+    STAFF.assign(**keys).to_csv("staff.csv", index=False)
+    pd.DataFrame(keys).drop_duplicates().assign(budget=range(2 * teams)).to_csv("budgets.csv", index=False)
+    zkp.make_dummy_files(files)
+    budgets = pd.read_csv("dummy/budgets.csv")
+    assert budgets.pivot(index="team", columns="year", values="budget").notna().all(axis=None)
+    assert budgets.year.nunique() == 2
+    if "staff.csv" in files:
+        staff = pd.read_csv("dummy/staff.csv")
+        assert len(staff.merge(budgets, on=["team", "year"], validate="m:1")) == len(staff) == 200
 
 
 def test_no_file_is_lost():

@@ -3,11 +3,14 @@
 Three things are taken, each only if `MIN_PEOPLE` share it: categories, the forms of the other cells, and a rounded
 range without its extremes. The kinds of empty cell and the types are taken however rare they are, since one such cell
 changes how a library reads the column.
+
+Invented cells do not avoid the real values, because the gaps among them would then show those values.
 """
 
 from __future__ import annotations
 
 import math
+import re
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable, Sequence
 from datetime import date
@@ -21,8 +24,10 @@ from zkp_nb.parties.dummies.forms import (
     NumberForm,
     TextForm,
     TimeForm,
+    compact_date_pattern,
     date_patterns,
     parse_cell,
+    parse_compact_date,
 )
 from zkp_nb.table.readers.fields import NULL_WORDS
 
@@ -32,9 +37,10 @@ _MAX_LABELS: Final = 100
 _MAX_CODES: Final = 25
 """With more distinct numbers or dates, a column holds measurements."""
 
-_MIN_CHOICES: Final = 1_000
-"""In a narrower range, such as that of ages, avoiding the real values would show which they are."""
+_MAX_AFFIX_WORDS: Final = 2
+"""So many words around a number are a code or a unit, as in `12.50 per hour`. More are a note."""
 
+_WORD: Final = re.compile(r"[^\W\d_]+")
 _ATTEMPTS: Final = 50
 _MARKERS: Final = NULL_WORDS | {"-", "--", "?", ".", "..", "inf", "-inf"}
 
@@ -68,7 +74,10 @@ class ColumnModel:
         self._empty_share = round(1 - self.counts.total() / len(cells), 1)
         owned = {pair for pair in zip(cells, people, strict=True) if pair[0] in self.counts}
         patterns = date_patterns([cell for cell in islice(self.counts, 1_000) if isinstance(cell, str)])
-        parsed = {cell: parse_cell(cell, patterns) for cell in self.counts}
+        compact = compact_date_pattern(list(islice(self.counts, 1_000)))
+        parsed = {
+            cell: parse_compact_date(cell, compact) or parse_cell(cell, patterns) for cell in self.counts
+        }
         by_family: dict[Hashable, dict[int, float]] = defaultdict(dict)
         for cell, person in owned:
             form, number = parsed[cell]
@@ -78,7 +87,18 @@ class ColumnModel:
         self.is_text = any(isinstance(form, TextForm) for form in self._forms.values())
         self.categories = self._shared_values(Counter(cell for cell, _ in owned))
 
+    def real_words(self) -> list[str]:
+        """The spellings with real words that invented cells can have, such as `EMP-…`."""
+        forms = [form for form in self._forms.values() if isinstance(form, NumberForm)]
+        spellings = {f"{form.prefix}…{form.suffix}" for form in forms}
+        return sorted(filter(_WORD.search, spellings))
+
     def _public_form(self, form: Form) -> Form:
+        if (
+            isinstance(form, NumberForm)
+            and len(_WORD.findall(f"{form.prefix} {form.suffix}")) > _MAX_AFFIX_WORDS
+        ):
+            return TextForm(form.kind)
         is_plain = isinstance(form, NumberForm) and not (form.prefix + form.suffix).strip(" +$£€%")
         if is_plain or isinstance(form, TimeForm) or len(self._numbers[_family(form)]) >= MIN_PEOPLE:
             return form
@@ -148,14 +168,25 @@ class ColumnModel:
         # One key that is no number makes a reader take all for text.
         return [TextForm().write(0), *serial][:count] if self.is_text else serial
 
+    def distinct_values(self, most: int | None = None) -> Cells:
+        """The categories and a few invented cells. Without categories, `most` cells, or about as many as are real."""
+        others = self.counts.keys() - self.categories
+        if self.categories:
+            count = min(len(others), 3)
+        else:
+            count = most or 1 << len(others).bit_length() - 1
+        forms = RANDOM.choices([self._forms[cell] for cell in others], k=count)
+        values = set(self.categories)
+        for form in forms:
+            values.add(self._invent_cell(form, values))
+        return sorted(values, key=str)
+
     def _invent_cell(self, form: Form, taken: set[Hashable]) -> Hashable:
         low, high = self._range(form)
-        steps = (high - low) * 10 ** (form.decimals if isinstance(form, NumberForm) else 0)
-        avoids_real = isinstance(form, TextForm) or steps >= _MIN_CHOICES
         for attempt in range(4 * _ATTEMPTS):
             widened = high + (high - low) * (attempt // _ATTEMPTS)
             cell = form.write(RANDOM.uniform(max(low, -self._limit), min(widened, self._limit)))
-            if cell not in taken and not (avoids_real and cell in self.counts):
+            if cell not in taken:
                 break
         return cell
 

@@ -25,6 +25,7 @@ from pyarrow import feather
 from python_calamine import CalamineError, CalamineWorkbook, SheetTypeEnum
 
 from zkp_nb.errors import TableError
+from zkp_nb.parties.dummies.headers import is_like_its_rows, require_header
 from zkp_nb.table.files import reading_errors
 from zkp_nb.table.readers import delimited, encoding, layout
 from zkp_nb.table.readers.options import DataFile, Reading
@@ -43,6 +44,7 @@ class Sheet:
         name: "" unless the file is a workbook.
         above, below: the rows around the data, in which only the headings are real.
         limits: the largest integer that the type of a column holds, if it has one.
+        has_doubtful_header: the row that was taken for the header could be data.
     """
 
     columns: dict[str, Cells] = field(repr=False)
@@ -50,6 +52,7 @@ class Sheet:
     above: Sequence[Sequence[Hashable]] = ()
     below: Sequence[Sequence[Hashable]] = ()
     limits: dict[str, int] = field(default_factory=dict)
+    has_doubtful_header: bool = False
 
     @property
     def n_rows(self) -> int:
@@ -163,30 +166,16 @@ def _sheet_of(file: DataFile, rows: Sequence[Sequence[Hashable]], name: str = ""
             f"The file {file.name!r} has no rows below its header.", todo="Check that it is complete."
         )
     header = _head_of([rows[top]])[0] if start > top else []
+    is_doubtful = False
     if file.header_rows is None:
-        _require_header(file, header, _head_of(body))
+        require_header(file, header, _head_of(body))
+        is_doubtful = is_like_its_rows(header, _head_of(body))
     columns: dict[str, Cells] = {}
     for place, (heading, *cells) in enumerate(zip_longest(header, *body, fillvalue=""), 1):
         columns[str(heading) if heading and heading not in columns else f"{heading}#{place}"] = cells
     titles = [[_LEFT_OUT if cell else "" for cell in row] for row in rows[:top]]
-    return Sheet(columns, name, [*titles, *rows[top:start]], [[_LEFT_OUT]] * (file.skip_footer or 0))
-
-
-def _require_header(file: DataFile, header: layout.Row, body: Sequence[layout.Row]) -> None:
-    """The header is copied, so it must not be somebody's row."""
-    numbers = [heading for heading in header if layout.is_value(heading)]
-    recurs = any(
-        heading.strip() and heading == cell
-        for row in body
-        if row != header
-        for heading, cell in zip(header, row, strict=False)
-    )
-    if recurs or (numbers and not layout._is_series(numbers)):
-        raise TableError(
-            f"The first row of {file.name!r} may be data, so it is not copied as a header.",
-            todo=f"Add {file.option('header_rows', 0)} if it is data, or "
-            f"{file.option('header_rows', 1)} if it holds the column names.",
-        )
+    footer = [[_LEFT_OUT]] * (file.skip_footer or 0)
+    return Sheet(columns, name, [*titles, *rows[top:start]], footer, has_doubtful_header=is_doubtful)
 
 
 def _open_arrow(file: DataFile) -> OpenedFile:

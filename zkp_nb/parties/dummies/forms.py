@@ -8,6 +8,7 @@ from collections.abc import Hashable, Sequence
 from contextlib import suppress
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
+from itertools import islice
 from random import SystemRandom
 from typing import Final, NamedTuple, TypeAlias
 
@@ -22,6 +23,7 @@ _NUMBER: Final = re.compile(
 )
 _MAX_DECIMALS: Final = 6
 _DAY: Final = 86_400
+_COMPACT_DATES: Final = ("%Y%m%d", "%d%m%Y", "%m%d%Y", "%Y%m", "%Y%m%d%H%M", "%Y%m%d%H%M%S", "%Y%m%dT%H%M%S")
 
 
 class NumberForm(NamedTuple):
@@ -46,7 +48,7 @@ class NumberForm(NamedTuple):
 
 
 class TimeForm(NamedTuple):
-    """A date, a time or a duration of a Python type, or in a string with a `strftime` pattern."""
+    """A date, a time or a duration of a Python type, or in a string or a number with a `strftime` pattern."""
 
     kind: type
     has_clock: bool = True
@@ -56,8 +58,10 @@ class TimeForm(NamedTuple):
         """The cell for a day as `date.toordinal` numbers it."""
         clock = timedelta(seconds=RANDOM.randrange(_DAY) * self.has_clock)
         moment = datetime.fromordinal(round(day)) + clock
-        if self.kind is str:
-            return moment.strftime(self.pattern.replace("%z", "+00:00").replace("%Z", "UTC"))
+        if self.pattern:
+            text = moment.strftime(self.pattern.replace("%z", "+00:00").replace("%Z", "UTC"))
+            cell: Hashable = self.kind(text)
+            return cell
         by_kind: dict[type, Hashable] = {date: moment.date(), time: moment.time(), timedelta: clock}
         return by_kind.get(self.kind, moment)
 
@@ -108,6 +112,29 @@ def date_patterns(texts: Sequence[str]) -> list[str]:
     return sorted(filter(fits.get, patterns), key=lambda pattern: -fits[pattern])
 
 
+def compact_date_pattern(cells: Sequence[Hashable]) -> str:
+    """The pattern of dates such as 20230412, or "". Nearly all cells must fit, since a number can do so by chance."""
+    for pattern in _COMPACT_DATES:
+        misfits = (cell for cell in cells if parse_compact_date(cell, pattern) is None)
+        # One value in ten may be a code, such as 99999999 for "not yet".
+        allowed = max(len(cells) // 10, int(len(cells) > 3))
+        if cells and len(list(islice(misfits, allowed + 1))) <= allowed:
+            return pattern
+    return ""
+
+
+def parse_compact_date(cell: Hashable, pattern: str) -> tuple[Form, float] | None:
+    """The form and the day of a string or a number that is a date without separators."""
+    if not pattern or not isinstance(cell, str | int | float):
+        return None
+    text = cell if isinstance(cell, str) else str(cell).removesuffix(".0")
+    with suppress(ValueError):
+        moment = datetime.strptime(text, pattern)
+        if 1900 <= moment.year <= 2100 and moment.strftime(pattern) == text:
+            return TimeForm(type(cell), moment.time() != time(), pattern), moment.toordinal()
+    return None
+
+
 def _parse_date(text: str, patterns: Sequence[str]) -> tuple[Form, float] | None:
     for pattern in patterns:
         with suppress(ValueError):
@@ -129,7 +156,7 @@ def parse_cell(cell: Hashable, patterns: Sequence[str]) -> tuple[Form, float]:
         case time() | timedelta():
             return TimeForm(time if isinstance(cell, time) else timedelta), 0
         case str():
-            return _parse_date(cell, patterns) or _parse_number(cell) or (TextForm(str, _shape_of(cell)), 0)
+            return _parse_date(cell, patterns) or _parse_number(cell) or (TextForm(str, shape_of(cell)), 0)
     return TextForm(bytes), 0
 
 
@@ -146,6 +173,7 @@ def _parse_number(text: str) -> tuple[Form, float] | None:
     return form, float(f"{whole}.{parts['fraction']}0{parts['exponent']}")
 
 
-def _shape_of(text: str) -> str:
+def shape_of(text: str) -> str:
+    """The shape of a `TextForm`: `Ada Ames, 42` gives `A A, 99`."""
     words = re.sub(r"[^\W\d_]+", lambda word: "A" if word[0][0].isupper() else "a", text)
     return re.sub(r"\d", "9", words)

@@ -18,7 +18,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.methods.checks.review.people import find_people
 from zkp_nb.parties.dummies.columns import MIN_PEOPLE, is_empty
 from zkp_nb.parties.dummies.files import Cells, OpenedFile, Sheet, open_file
-from zkp_nb.parties.dummies.tables import TableModel, link_keys
+from zkp_nb.parties.dummies.tables import MAX_ROWS, TableModel, link_keys
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.table import DataFile, Table, from_frame
 from zkp_nb.table.files import data_file
@@ -26,7 +26,6 @@ from zkp_nb.table.sources.patterns import is_pattern, matching_files
 from zkp_nb.util.files import write_atomically
 from zkp_nb.util.text import printable
 
-_MAX_ROWS: Final = 100_000
 _STAGE: Final = "Making dummy files"
 
 
@@ -61,7 +60,7 @@ def make_dummy_files(
 ) -> DummyFiles:
     """Writes made-up files with the names, columns, types and kinds of empty cell of real ones, for `agree`.
 
-    Their keys join. The only real values in them are categories that at least ten people share.
+    Their keys join. The only real values in them are categories and codes that at least ten people share.
 
     Args:
         files: paths, patterns or `DataFile`s. Give all files of a script in one call, so that their keys match.
@@ -78,8 +77,8 @@ def make_dummy_files(
         >>> zkp.make_dummy_files("payroll.csv", "for the reader").paths[0].name
         'payroll.csv'
     """
-    if rows is not None and (type(rows) is not int or not MIN_PEOPLE <= rows <= _MAX_ROWS):
-        raise TableError(f"The number of dummy rows must be from {MIN_PEOPLE} to {_MAX_ROWS:,}.")
+    if rows is not None and (type(rows) is not int or not MIN_PEOPLE <= rows <= MAX_ROWS):
+        raise TableError(f"The number of dummy rows must be from {MIN_PEOPLE} to {MAX_ROWS:,}.")
     targets = _targets(_listed_files(files), Path(out), force)
     opened = {target: open_file(file) for target, file in targets.items()}
     sheets = _named_sheets(opened, Path(out))
@@ -100,6 +99,12 @@ def make_dummy_files(
         except OSError as error:
             raise TableError(f"{target} cannot be written.", why=f"{error.strerror}.") from None
     notes = [
+        *(
+            f"The first row of {fence(name)} looks like the rows below it, and was copied as the header. "
+            "If it is data, run again with --header-rows 0 (header_rows=0 in a DataFile)."
+            for name, sheet in sheets.items()
+            if sheet.has_doubtful_header
+        ),
         *_category_lines(models),
         *(
             f"The sheet {fence(sheet.name)} of {target.name} does not look like a table, and is left empty."
@@ -196,5 +201,11 @@ def _category_lines(models: Mapping[str, TableModel]) -> Iterator[str]:
         for name, column in model.columns.items():
             if column.categories:
                 yield f"    {fence(name)}: {', '.join(map(str, column.categories))}"
-        if invented := [fence(name) for name, column in model.columns.items() if not column.categories]:
+        invented = []
+        for name, column in model.columns.items():
+            if words := column.real_words():
+                yield f"    {fence(name)} has real words beside its numbers: {', '.join(words)}"
+            elif not column.categories:
+                invented.append(fence(name))
+        if invented:
             yield f"    All values are made up in {listed(invented)}."
