@@ -105,6 +105,7 @@ nav:
       - specification/shown-results.md
       - specification/prepared-data.md
       - specification/kept-datasets.md
+      - specification/privacy-review.md
       - specification/output-rules.md
       - specification/custody.md
       - specification/register.md

@@ -113,6 +113,19 @@ def test_a_warning_needs_the_authors_word(publication):
     assert not Path("pay.result").exists()
 
 
+@pytest.mark.slow("methods")
+def test_an_inference_stops_no_program(tmp_path):
+    pay = [10**5 if row == 7 else 30_000 + row for row in range(60)]
+    pd.DataFrame({"team": ["a", "b"] * 30, "ill": [1, 1, 1, 0] * 15, "pay": pay}).to_csv(
+        "staff.csv", index=False
+    )
+    cells = ["staff.groupby('team').ill.mean()", "staff.pay.sum()", "staff.pay.clip(upper=50_000).sum()"]
+    published, said = ask(prepare(run_notebook(tmp_path, [READ, *cells]), is_attended=False), None)
+    assert any(line.startswith("! `cell_2` has a rate") for line in said)
+    assert any("`cell_4` has a figure that differs" in line for line in said)
+    assert list(published.method.outputs) == ["cell_2", "cell_3"]
+
+
 def test_data_that_changed_after_the_review_are_refused(publication):
     file = publication.notebook.with_name("staff.csv")
     shutil.copy(file, "kept.csv")

@@ -107,7 +107,7 @@ def check_privacy(draft: Draft, person: Sequence[str], *, is_attended: bool) -> 
     """Leaves out what a handover would, since even the plan of such a result may list names. Returns the review.
 
     Args:
-        is_attended: the author will be asked about the findings. Otherwise a prepared result with one is left out.
+        is_attended: the author will be asked about the findings. Otherwise some results with one are left out.
     """
     while True:
         review = _review(draft, person)
@@ -115,7 +115,7 @@ def check_privacy(draft: Draft, person: Sequence[str], *, is_attended: bool) -> 
         outcomes = apply_findings(draft.outcomes, results, draft.evaluation().method, review)
         left_out = {name: outcome for name, outcome in outcomes.items() if outcome.state in LEFT_OUT_AS}
         if not (left_out or is_attended):
-            left_out = _unaccepted_prepared(draft, review)
+            left_out = _unaccepted_prepared(draft, review) or _unaccepted_differences(draft, review)
         draft.record(left_out or outcomes)
         if not left_out:
             return review
@@ -190,6 +190,20 @@ def _review(draft: Draft, person: Sequence[str]) -> Review:
             )
             findings.append(ReviewFinding("unreviewed", result, sentence))
     return replace(review, findings=tuple(findings))
+
+
+def _unaccepted_differences(draft: Draft, review: Review) -> dict[str, Outcome]:
+    """One of each two results that give a person's value, if that finding does not stop the command."""
+    findings = [finding for finding in review.findings if finding._is_advisory and finding.others]
+    flagged = {finding.result for finding in findings}
+    # The other result stays, so the notebook never loses its last one.
+    sentences = {finding.result: finding.sentence for finding in findings if set(finding.others) - flagged}
+    outcomes = {}
+    for compiled in draft.selection.all_results:
+        for name in sentences.keys() & {compiled.result.name, *map(output_name, compiled.outputs)}:
+            advice = "To publish it all the same, answer the question in a terminal or in the open notebook."
+            outcomes[compiled.result.name] = Outcome("withheld", f"{sentences[name]} {advice}")
+    return outcomes
 
 
 def _unaccepted_prepared(draft: Draft, review: Review) -> dict[str, Outcome]:

@@ -124,7 +124,7 @@ class Decision:
                     yield finding
             elif finding.kind == "difference":
                 if others := [name for name in finding.others if name not in self.left_out]:
-                    yield difference_finding(finding.result, others)
+                    yield difference_finding(finding.result, others, is_advisory=finding._is_advisory)
             elif finding.kind != "condition":
                 yield finding
 

@@ -41,8 +41,8 @@ class TableModel:
 
     def __init__(self, sheet: Sheet, people: People) -> None:
         self._sheet = sheet
-        self._person = people.column
-        self.has_people = bool((people.numbers >= 0).any())
+        self._person = "" if people.lists_groups else people.column
+        self.has_people = bool((people.numbers >= 0).any()) and not people.lists_groups
         self.keys: dict[str, Cells] = {}
         numbers = people.numbers.tolist()
         self.columns = {

@@ -46,7 +46,7 @@ def publish_after_asking(
     if ask and not ask("Publish it?"):
         say("Nothing was published.")
         return None
-    if publication.warnings and not (ask or is_confirmed):
+    if publication.needs_acceptance and not (ask or is_confirmed):
         raise MethodError(
             "Nothing was published, because nobody has accepted the lines marked with !.",
             todo="Add --yes to accept them. --without NAME leaves a result out.",

@@ -130,6 +130,12 @@ class Publication:
             sentences.append("That server makes the proofs, so it sees the rows.")
         return sentences
 
+    @property
+    def needs_acceptance(self) -> bool:
+        """Whether some warning stops a command that cannot ask."""
+        advice = {str(finding) for finding in self.review.findings if finding._is_advisory}
+        return not advice.issuperset(self.warnings)
+
     @cached_property
     def download_bytes(self) -> int:
         """The size of the public setup; 0 if it is installed."""

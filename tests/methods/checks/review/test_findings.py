@@ -20,7 +20,7 @@ KINDS = {
     "df.sex.value_counts(normalize=True)": "",
     "df.pivot_table(index='age', columns='sex', values='pay', margins=True)": "",
     "df.groupby('name').pay.sum().mean()": "",
-    "(df.pay / df.pay.max()).groupby(df.sex).mean()": "",
+    "(df.pay / df.pay.max()).groupby(df.sex).mean()": "difference",
     "(df.pay - df.groupby('age').pay.transform('mean')).groupby(df.sex).mean()": "",
     "df.groupby('age').pay.sum().diff()": "",
     "df[['age', 'pay']].corr()": "",

@@ -1,30 +1,41 @@
-"""Finds pairs of figures that measure the same columns, and whose rows differ only in those of one person."""
+"""Finds pairs of figures that measure the same columns, and that differ only by one person."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from functools import cache
 from itertools import product
 
 import numpy as np
 
 from zkp_nb.methods.checks.review.figures import Figures
+from zkp_nb.methods.checks.review.influence import Total
 from zkp_nb.methods.checks.review.origins import COUNT, is_statistic
 from zkp_nb.methods.checks.review.row_sets import RowSets, differ_by_one_person
 
 
 def close_pairs(
-    outputs: Mapping[str, Figures], sets: RowSets, threshold: int, *, compares_counts: bool
+    outputs: Mapping[str, Figures],
+    sets: RowSets,
+    threshold: int,
+    *,
+    compares_counts: bool,
+    across_readings: bool = False,
 ) -> set[frozenset[str]]:
     """The pairs of outputs that have such figures, and the single outputs that have both.
 
     A figure of fewer people than the threshold is skipped, since it is a finding by itself.
+
+    Args:
+        across_readings: two readings of one file count as the same rows.
     """
+    identify: Callable[[int], int] = cache(sets.in_originals) if across_readings else sets.without_note
     holders: dict[tuple[int, int], set[str]] = defaultdict(set)
     for name, figures in outputs.items():
         for topic, number in _statistics(figures, sets, threshold):
             if compares_counts or topic != COUNT:
-                holders[topic, number].add(name)
+                holders[topic, identify(number)].add(name)
     by_size: dict[tuple[int, int], list[int]] = defaultdict(list)
     sizes = sets.count_people(np.array([number for _, number in holders], np.int64))
     for (topic, number), people in zip(holders, sizes.tolist(), strict=True):
@@ -40,6 +51,44 @@ def close_pairs(
             for other in np.flatnonzero(differ_by_one_person(fingerprint, fingerprints)).tolist():
                 pairs.update(map(frozenset, product(holders[topic, number], holders[topic, near[other]])))
     return pairs
+
+
+def close_totals(outputs: Mapping[str, Figures], sets: RowSets, threshold: int) -> set[frozenset[str]]:
+    """The same for sums and means of the same rows, to which only one person adds different amounts."""
+    pairs: set[frozenset[str]] = set()
+    for holders in _totals_of_same_rows(outputs, sets, threshold):
+        names = list(holders.values())
+        fingerprints = np.array([total.fingerprint for total in holders])
+        for own, fingerprint in zip(names, fingerprints, strict=True):
+            for other in np.flatnonzero(differ_by_one_person(fingerprint, fingerprints)).tolist():
+                pairs.update(map(frozenset, product(own, names[other])))
+    return pairs
+
+
+def shifted_totals(outputs: Mapping[str, Figures], sets: RowSets, threshold: int) -> set[tuple[str, str]]:
+    """Each output with a total that a rare extreme shifts or scales, paired with each that has the plain total."""
+    pairs: set[tuple[str, str]] = set()
+    for holders in _totals_of_same_rows(outputs, sets, threshold):
+        derived = [total for total in holders if total.has_extreme]
+        for total, plain in product(derived, holders):
+            if not plain.has_extreme and total.is_rescaled(plain):
+                pairs.update(product(holders[total], holders[plain]))
+    return pairs
+
+
+def _totals_of_same_rows(
+    outputs: Mapping[str, Figures], sets: RowSets, threshold: int
+) -> list[dict[Total, set[str]]]:
+    """For each topic and set of rows that has several totals, the outputs that have each."""
+    identify = cache(sets.in_originals)
+    holders: dict[tuple[int, int], dict[Total, set[str]]] = defaultdict(lambda: defaultdict(set))
+    for name, figures in outputs.items():
+        is_large = is_statistic(figures.origins) & (figures.people >= threshold)
+        topics = figures.origins.topics[is_large].tolist()
+        for topic, number in zip(topics, figures.origins.sets[is_large].tolist(), strict=True):
+            if isinstance(total := sets.notes.get(number), Total):
+                holders[topic, identify(sets.without_note(number))][total].add(name)
+    return [totals for totals in holders.values() if len(totals) > 1]
 
 
 def _statistics(figures: Figures, sets: RowSets, threshold: int) -> Iterator[tuple[int, int]]:

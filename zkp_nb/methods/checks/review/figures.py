@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Container, Iterator
 from dataclasses import dataclass
 from functools import cached_property
@@ -50,6 +51,7 @@ class Figures:
         row_people: how many people each row is about.
         is_blank: the cell is empty or a constant, in a column that can hold figures.
         is_of_nobody: the cell is a figure, such as a count of 0, to which nobody contributes.
+        is_amount: for each column, whether it has numbers or times.
     """
 
     result: Result
@@ -58,6 +60,7 @@ class Figures:
     row_people: Places
     is_blank: Mask
     is_of_nobody: Mask
+    is_amount: Mask
 
     def has_names(self) -> bool:
         """Whether a cell names someone."""
@@ -86,6 +89,21 @@ class Figures:
         is_figure = is_small & ~self._is_label
         is_covered = (is_figure | self.is_blank).any(axis=1, keepdims=True)
         return np.asarray((is_figure & (roles != Role.EXTREME)) | (is_small & ~is_covered))
+
+    def telling_labels(self) -> Mask:
+        """The labels that tell a value of one person although the figures of their row are suppressed.
+
+        The label `board` alone tells only that there is a board. But `41,999` is someone's bonus, and so is the
+        `1,000` beside the only `CEO`.
+        """
+        is_label = self._is_label & (self.people == 1) & self.is_blank.any(axis=1, keepdims=True)
+        is_unique = np.zeros_like(is_label)
+        for column in np.flatnonzero(is_label.any(axis=0)).tolist():
+            cells = [row[column] for row in self.result.cells]
+            counts = Counter(cells)
+            is_unique[:, column] = [counts[cell] == 1 for cell in cells]
+        has_several = is_label.sum(axis=1, keepdims=True) > 1
+        return np.asarray(is_label & is_unique & (self.is_amount | has_several))
 
     def empty_cells(self, fixed_columns: Container[str]) -> Mask:
         """The cells of a cross table that show that nobody of a group is in some category."""
@@ -156,6 +174,7 @@ def trace_figures(tracer: Tracer, lowered: LoweredPlan, result: Result) -> Figur
         np.column_stack([origins.roles for origins in columns]),
         np.column_stack([origins.topics for origins in columns]),
     )
+    kinds = [lowered.relation.value(column.expr).kind for column in lowered.plan.columns]
     return Figures(
         result,
         cells,
@@ -163,4 +182,5 @@ def trace_figures(tracer: Tracer, lowered: LoweredPlan, result: Result) -> Figur
         row_people=tracer.sets.count_people(step.rows.take(rows).sets),
         is_blank=(cells.sets == EMPTY) & ~np.array(is_constant),
         is_of_nobody=np.column_stack(is_of_nobody),
+        is_amount=np.array([kind not in ("text", "bool") for kind in kinds]),
     )

@@ -11,6 +11,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.methods.checks.review.figures import Figures
+from zkp_nb.methods.checks.review.inferences import Inference
 
 Kind: TypeAlias = Literal["single-people", "small-group", "extreme", "difference", "unreviewed", "condition"]
 
@@ -29,6 +30,7 @@ class ReviewFinding:
         sentence: it holds no value or label of the data.
         places: the first of the figures, with their labels.
         others: for a difference, the results that have the other figure.
+        _is_advisory: it never makes a command fail, since programs that publish such a result must keep working.
     """
 
     kind: Kind
@@ -36,6 +38,7 @@ class ReviewFinding:
     sentence: str
     places: tuple[str, ...] = field(default=(), repr=False)
     others: tuple[str, ...] = field(default=(), repr=False)
+    _is_advisory: bool = field(default=False, repr=False)
 
     @property
     def name(self) -> str:
@@ -50,13 +53,19 @@ class ReviewFinding:
         return self.sentence
 
 
-def listing_finding(result: str, tables: Sequence[Figures], *, is_suspect: bool) -> ReviewFinding | None:
-    """The finding on a result that lists single people. It has no places, since those would name them."""
+def listing_finding(
+    result: str, tables: Sequence[Figures], *, is_suspect: bool, lists_groups: bool
+) -> ReviewFinding | None:
+    """The finding on a result that lists single people. It has no places, since those would name them.
+
+    Args:
+        lists_groups: its sources have a row for each place or class, so only names make it a list of people.
+    """
     if any(table.has_names() for table in tables):
         return ReviewFinding(
             "single-people", result, f"{fence(result)} shows names or other identifiers of people."
         )
-    if any(table.lists_people(is_suspect=is_suspect) for table in tables):
+    if not lists_groups and any(table.lists_people(is_suspect=is_suspect) for table in tables):
         return ReviewFinding("single-people", result, f"{fence(result)} shows the values of individuals.")
     return None
 
@@ -102,14 +111,24 @@ def figure_findings(
         )
 
 
-def difference_finding(result: str, others: Sequence[str]) -> ReviewFinding:
+def inference_finding(result: str, inferences: Sequence[tuple[Figures, Inference]]) -> ReviewFinding:
+    """The finding on the small groups that follow from the tables of a result."""
+    clauses = dict.fromkeys(inference.clause for _, inference in inferences)
+    places = (place for table, inference in inferences for place in table.places(inference.cells))
+    sentence = f"{fence(result)} has {'; and '.join(clauses)}."
+    return ReviewFinding(
+        "small-group", result, sentence, tuple(islice(places, _MAX_PLACES)), _is_advisory=True
+    )
+
+
+def difference_finding(result: str, others: Sequence[str], *, is_advisory: bool = False) -> ReviewFinding:
     """The finding on the later of two results whose figures differ by one person."""
     names = [fence(name) for name in others if name != result]
     other = f"one in {listed(first_few(names, 3), 'or')}" if names else "another of its own"
     sentence = (
         f"{fence(result)} has a figure that differs from {other} by one person, whom subtraction reveals."
     )
-    return ReviewFinding("difference", result, sentence, others=tuple(others))
+    return ReviewFinding("difference", result, sentence, others=tuple(others), _is_advisory=is_advisory)
 
 
 def unreviewed_finding(result: str, missing: Sequence[str], *, is_suspect: bool) -> ReviewFinding:

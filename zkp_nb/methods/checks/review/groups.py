@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -15,9 +15,17 @@ from zkp_nb.circuits.plans.ordering import Order
 from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Expr
-from zkp_nb.methods.checks.review.origins import COUNT, FROM_EXTREME, Origins, Role
+from zkp_nb.methods.checks.review.influence import Note, Summands, Total, Unanimous
+from zkp_nb.methods.checks.review.origins import (
+    COUNT,
+    FROM_DATES,
+    FROM_EXTREME,
+    FROM_LIFE_DATES,
+    Origins,
+    Role,
+)
 from zkp_nb.methods.checks.review.row_sets import EMPTY
-from zkp_nb.methods.checks.review.witness import is_present, key_codes, magnitudes
+from zkp_nb.methods.checks.review.witness import is_present, key_codes, magnitudes, numbers_of
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
 if TYPE_CHECKING:
@@ -82,7 +90,8 @@ class Groups:
                 is_chosen = self._is_at_end(measure.order, has_value, is_last=measure.function == "last")
                 return self.value_in(arg, is_chosen)
             case "min" | "max" if self._relation.value(arg).kind != "bool":
-                return self._extreme(arg, has_value, is_greatest=measure.function == "max")
+                extreme = self._extreme(arg, has_value, is_greatest=measure.function == "max")
+                return self._without_date_ranges(extreme, arg, has_value)
             case "quantile":
                 return self._quantile(arg, has_value, float(measure.fraction))
         return self._statistic(arg, has_value)
@@ -131,8 +140,70 @@ class Groups:
         total = self._statistic(expr, has_value if is_mean else amounts > 0)
         if not is_mean and ((amounts == 0) | (amounts == 1)).all():
             total = replace(total, topics=np.array([COUNT]))
-        is_dominated = self._is_dominated(self._origins(expr).spread(len(amounts)).sets, amounts)
-        return total.with_role(Role.DOMINATED, is_dominated & (total.roles == Role.STATISTIC))
+        cells = self._origins(expr).spread(len(amounts))
+        is_dominated = self._is_dominated(cells.sets, amounts)
+        total = total.with_role(Role.DOMINATED, is_dominated & (total.roles == Role.STATISTIC))
+        # The total of one cell is that cell, and keeps its note.
+        is_combined = (self._sizes(has_value) > 1) & (self._sets.count_people(total.sets) > 1)
+        notes: dict[int, Note] = {}
+        if not ((amounts == 0) | (amounts == 1)).all():
+            notes |= self._total_notes(expr, cells, has_value, is_combined)
+        is_unanimous = is_combined & self._is_unanimous(expr, cells.sets, amounts, has_value)
+        notes |= dict.fromkeys(np.flatnonzero(is_unanimous).tolist(), Unanimous(is_rate=is_mean))
+        return self._with_notes(total, notes)
+
+    def _total_notes(self, expr: Expr, cells: Origins, has_value: Mask, is_wanted: Mask) -> dict[int, Note]:
+        summands = Summands(
+            self._sets,
+            cells.sets,
+            np.where(has_value, self.codes, -1),
+            partial(numbers_of, self._relation, expr),
+        )
+        has_extreme = self._sizes(has_value & (cells.topics & FROM_EXTREME != 0)) > 0
+        # If a summand is itself a figure of many people, a change to it describes none of them.
+        has_figures = self._sizes(has_value & (self._sets.count_people(cells.sets) > 1)) > 0
+        groups = np.flatnonzero(is_wanted & ~has_figures).tolist()
+        return {group: Total(summands, group, bool(has_extreme[group])) for group in groups}
+
+    def _is_unanimous(
+        self, expr: Expr, sets: Places, amounts: npt.NDArray[np.float64], has_value: Mask
+    ) -> Mask:
+        """The groups in which at most one person differs from the others, if the rows have 0 and one other value."""
+        is_yes = has_value & (amounts > 0)
+        is_no = has_value & (amounts == 0)
+        has_two_values = is_yes.any() and is_no.any() and (amounts[is_yes] == amounts.max()).all()
+        # That a column is complete tells nothing about anyone.
+        if not has_two_values or self._step.tests_for_nulls(expr):
+            return np.zeros(self.count, np.bool_)
+        return self._has_one_person_at_most(sets, is_yes) | self._has_one_person_at_most(sets, is_no)
+
+    def _has_one_person_at_most(self, sets: Places, mask: Mask) -> Mask:
+        mask = mask & (sets != EMPTY)
+        groups = self.codes[mask]
+        people = self._sets.person_in(sets[mask])
+        someone = np.zeros(self.count, np.int64)
+        someone[groups] = people
+        is_another = (people != someone[groups]) | (self._sets.count_people(sets[mask]) > 1)
+        return np.asarray(np.bincount(groups[is_another], minlength=self.count) == 0)
+
+    def _with_notes(self, origins: Origins, notes: Mapping[int, Note]) -> Origins:
+        sets = origins.sets.copy()
+        for group, note in notes.items():
+            sets[group] = self._sets.with_note(int(sets[group]), note)
+        return replace(origins, sets=sets)
+
+    def _without_date_ranges(self, extreme: Origins, expr: Expr, has_value: Mask) -> Origins:
+        """The first and the last date of a large group label the period that it covers, and describe nobody."""
+        kind = self._relation.value(expr).kind
+        if kind not in ("time", "text") or self._sets.counts_candidates:
+            return extreme
+        is_date = (kind == "time") | (extreme.topics & FROM_DATES != 0)
+        is_range = is_date & (extreme.topics & FROM_LIFE_DATES == 0) & (extreme.roles == Role.EXTREME)
+        if not is_range.any():
+            return extreme
+        whole = self._unite(self._origins(expr), has_value)
+        is_range = is_range & (self._sets.count_people(whole.sets) >= FEW_ROWS)
+        return replace(whole, roles=np.array([Role.LABEL])).where(is_range, extreme)
 
     def _is_dominated(self, sets: Places, amounts: npt.NDArray[np.float64]) -> Mask:
         is_used = amounts > 0

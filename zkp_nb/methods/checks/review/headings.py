@@ -37,10 +37,29 @@ _PATTERNS: Final = {
     Heading.PERIOD: re.compile(r"(.* )?(year|quarter|month|week|day|date|period|wave)"),
     Heading.GROUP: re.compile(rf"(.* )?({_GROUPS})( ?({_CODES}|abbr|abbreviation))?"),
 }
+_ROLE: Final = re.compile(
+    rf"(.* )?({_PEOPLE}|agent|chair|chief|contact|director|doctor|head|lead|leader|manager|nurse|officer|owner|"
+    r"principal|representative|supervisor|teacher|by)( name)?"
+)
+_LIFE_DATE: Final = re.compile(r"birth|death|\b(born|died|dob|dod)\b")
 _WORD: Final = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[^\W_A-Z]+")
 
 
 def classify_heading(heading: str) -> Heading:
     """The kind of a heading in any style, such as `EmployeeID` or `Employee no.`."""
-    words = " ".join(_WORD.findall(heading)).lower()
+    words = _words_of(heading)
     return next((kind for kind, pattern in _PATTERNS.items() if pattern.fullmatch(words)), Heading.OTHER)
+
+
+def is_role(heading: str) -> bool:
+    """Whether the column says who holds some role, as `store_manager` and `Approved by` do."""
+    return bool(_ROLE.fullmatch(_words_of(heading)))
+
+
+def is_life_date(heading: str) -> bool:
+    """Whether the column has dates of birth or death."""
+    return bool(_LIFE_DATE.search(_words_of(heading)))
+
+
+def _words_of(heading: str) -> str:
+    return " ".join(_WORD.findall(heading)).lower()

@@ -33,9 +33,15 @@ class Role(IntEnum):
 COUNT: Final = 0
 """The topic of a count."""
 
-COLUMN_BITS: Final = 62
+COLUMN_BITS: Final = 60
 FROM_EXTREME: Final = 1 << COLUMN_BITS
 """A further bit of a topic: the value is calculated from a rare extreme, as the edge of a histogram's bin is."""
+
+FROM_DATES: Final = FROM_EXTREME << 1
+"""A further bit: the value comes from a column of dates, which may be text."""
+
+FROM_LIFE_DATES: Final = FROM_EXTREME << 2
+"""A further bit: the value comes from dates of birth or death, of which even the earliest identifies someone."""
 
 
 @dataclass(frozen=True, eq=False)

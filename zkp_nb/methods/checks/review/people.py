@@ -5,7 +5,7 @@ The custodian's word comes first. Otherwise the first of these that applies is a
 1. A column with a heading such as `employee_id` or `name`, or with e-mail addresses, identifies the person.
 2. So does a column whose values each occur once in most periods, as in a monthly payroll.
 3. So does a column that holds the people of another source.
-4. A list of groups, such as regions, is not about people.
+4. A list of groups, such as regions, is not about people, unless it names one for each group, such as its manager.
 5. Each row is one person.
 """
 
@@ -15,6 +15,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from itertools import combinations
 from typing import Final, cast
 
 import numpy as np
@@ -25,7 +26,7 @@ from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.vectors import Mask
-from zkp_nb.methods.checks.review.headings import Heading, classify_heading
+from zkp_nb.methods.checks.review.headings import Heading, classify_heading, is_role
 from zkp_nb.table import Table
 from zkp_nb.table.cell_texts import cell_texts
 
@@ -42,6 +43,8 @@ _EMAIL: Final = re.compile(r"[^@\s]+@[^@\s]+\.\w+")
 _PLACEHOLDER: Final = re.compile(
     r"(?i)\W*(name )?(redacted|withheld|suppressed|anonymous|confidential|unknown|not (given|provided))\W*"
 )
+_DATE: Final = re.compile(r"\d{4}[-/]\d\d([-/]\d\d([T ].*)?)?|\d\d?[-/.]\d\d?[-/.]\d{2,4}( .*)?")
+_FULL_NAME: Final = re.compile(r"[^\W\d][^\s\d]*( [^\s\d]+){1,4}")
 _DATE_OR_AMOUNT: Final = re.compile(r"\d{1,4}[-/.]\d\d?([-/.]\d{1,4})?([T ].*)?|[-$£€]?\d+[.,:][\d.,:]+%?")
 
 
@@ -55,6 +58,9 @@ class People:
         names: the columns of which every value identifies a person.
         name_parts: the columns of which a rare value does, such as surnames.
         sentence: what was given or assumed. It holds no value.
+        dates: the columns of dates, also as text.
+        lists_groups: each row is a place or a class, and `column` names the person in charge of it.
+        original: another source that is the same file and stands for this one, or "".
     """
 
     column: str
@@ -62,6 +68,9 @@ class People:
     names: frozenset[str]
     name_parts: frozenset[str]
     sentence: str
+    dates: frozenset[str] = frozenset()
+    lists_groups: bool = False
+    original: str = ""
 
 
 class _Profile:
@@ -110,6 +119,12 @@ class _Profile:
     @cached_property
     def is_missing(self) -> Mask:
         return np.asarray((self.codes < 0) | self.is_placeholder)
+
+    def has_dates(self) -> bool:
+        if not self.is_text:
+            return self.column.type.kind in ("date", "timestamp")
+        first_rows = self.column.take(np.arange(min(self.column.rows, _SAMPLE)))
+        return _is_majority([bool(_DATE.fullmatch(text)) for text in cell_texts(first_rows) if text])
 
     def looks_like(self, pattern: re.Pattern[str]) -> bool:
         return self.is_text and _is_majority([bool(pattern.fullmatch(text)) for text in self.sample])
@@ -162,6 +177,18 @@ def find_people(
         if name not in (*given, *keys) and (key := _reference_to(keys.values(), columns.values())):
             keys[name] = key
 
+    in_charge: dict[str, _Profile] = {}
+    for name, columns in profiles.items():
+        if (
+            name not in (*given, *keys)
+            and _lists_groups(name, profiles)
+            and (key := _person_in_charge(columns.values()))
+        ):
+            in_charge[name] = key
+
+    # A reading that has the person's column stands for the others.
+    originals = _originals({name: tables[name] for name in (*keys, *tables)})
+    keys |= in_charge
     people = {}
     known: dict[str, int] = {}
     start = 0
@@ -180,7 +207,16 @@ def find_people(
             clause = f"each row of {fence(name)} is a person"
         names, parts = _naming_columns([*profiles[name].values()], key)
         sentence = f"{'Given' if name in given else 'Assumed'}: {clause}."
-        people[name] = People(key.column.name if key else "", numbers, names, parts, sentence)
+        people[name] = People(
+            key.column.name if key else "",
+            numbers,
+            names,
+            parts,
+            sentence,
+            dates=frozenset(heading for heading, profile in profiles[name].items() if profile.has_dates()),
+            lists_groups=name in in_charge,
+            original=originals.get(name, ""),
+        )
         start += table.n_rows
     return people
 
@@ -275,6 +311,33 @@ def _lists_groups(name: str, profiles: Mapping[str, Mapping[str, _Profile]]) -> 
         if (key is columns[0] and key.count >= _MIN_PEOPLE) or any(other.refers_to(key) for other in larger):
             return True
     return False
+
+
+def _person_in_charge(columns: Iterable[_Profile]) -> _Profile | None:
+    """The column of a list of groups that has full names under a heading such as `manager`."""
+    for profile in columns:
+        if is_role(profile.column.name) and profile.count >= _MIN_PEOPLE and profile.looks_like(_FULL_NAME):
+            return profile
+    return None
+
+
+def _originals(tables: Mapping[str, Table]) -> dict[str, str]:
+    """For each table that is a further reading of a file, the first reading."""
+    originals: dict[str, str] = {}
+    for first, second in combinations(tables, 2):
+        if first not in originals and _have_same_rows(tables[first], tables[second]):
+            originals.setdefault(second, first)
+    return originals
+
+
+def _have_same_rows(first: Table, second: Table) -> bool:
+    """Whether they have columns of the same name and type, and all those are equal."""
+    if first.n_rows != second.n_rows:
+        return False
+    others = {column.name: column for column in second.columns}
+    pairs = [(column, others[column.name]) for column in first.columns if column.name in others]
+    comparable = [(one.parts[0], other.parts[0]) for one, other in pairs if one.type == other.type]
+    return bool(comparable) and all(np.array_equal(one.cells, other.cells) for one, other in comparable)
 
 
 def _person_numbers(key: _Profile, row_numbers: Places, known: dict[str, int] | None) -> Places:

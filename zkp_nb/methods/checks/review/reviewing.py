@@ -2,23 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from itertools import product
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import outputs_by_result
-from zkp_nb.methods.checks.review.differences import close_pairs
+from zkp_nb.methods.checks.review.differences import close_pairs, close_totals, shifted_totals
 from zkp_nb.methods.checks.review.figures import Figures, SmallFigure, trace_figures
 from zkp_nb.methods.checks.review.findings import (
     ReviewFinding,
     difference_finding,
     figure_findings,
+    inference_finding,
     listing_finding,
     unreviewed_finding,
 )
+from zkp_nb.methods.checks.review.inferences import Inferences
 from zkp_nb.methods.checks.review.people import People, find_people
+from zkp_nb.methods.checks.review.row_sets import EMPTY
 from zkp_nb.methods.checks.review.steps import Tracer
 from zkp_nb.methods.checks.review.witness import TracedLowering
 from zkp_nb.methods.evaluation.library_checks import library_errors
@@ -85,6 +90,7 @@ class Reviewer:
         method = self._method = evaluation.method
         self._outputs = outputs
         self._people = people
+        self._tables = evaluation.tables
         self._threshold = method.rule.threshold + 1 if method.rule else FEW_ROWS
         self._tracer = Tracer(people)
         self.evaluated: dict[str, Evaluated] = {}
@@ -108,28 +114,42 @@ class Reviewer:
         traced = {name: figures for name in evaluated if (figures := self._figures[name])}
         sets = self._tracer.sets
         rounds_counts = self._method.rule and self._method.rule.base > 1
-        pairs = close_pairs(traced, sets, self._threshold, compares_counts=not rounds_counts)
+        find_pairs = partial(close_pairs, traced, sets, self._threshold, compares_counts=not rounds_counts)
+        pairs = find_pairs()
+        all_pairs = pairs | close_totals(traced, sets, self._threshold)
+        if sets.originals is not None:
+            all_pairs |= find_pairs(across_readings=True)
+        shifted = shifted_totals(traced, sets, self._threshold)
+        inferences = Inferences(traced, sets, self._threshold, has_rule=bool(self._method.rule))
         shown = self._method.notebook.results() if self._method.notebook else ()
         suspects = {result.name for result in shown if result.needs_review}
 
         findings: list[ReviewFinding] = []
         earlier: dict[str, list[str]] = {}
-        for result, all_outputs in outputs_by_result(self._method).items():
+        results = outputs_by_result(self._method)
+        for result, all_outputs in results.items():
             outputs = [name for name in all_outputs if name in self._outputs]
             own = [*self._own_findings(result, outputs, traced, is_suspect=result in suspects)]
+            if self._lists_groups(outputs):
+                own = [replace(finding, _is_advisory=True) for finding in own]
             findings += own
             kinds = {finding.kind for finding in own}
             if kinds & {"single-people", "condition"}:
                 continue
+            if "small-group" not in kinds:
+                findings += self._inferred_findings(result, outputs, traced, inferences)
             # A total differs from its parts by any figure about one person.
             compared = earlier if "small-group" in kinds else earlier | {result: outputs}
-            others = [
+            others = _paired_results(outputs, compared, all_pairs)
+            # The total that has the extreme gets the finding, even if the plain one comes later.
+            others += [
                 other
-                for other, theirs in compared.items()
-                if any(frozenset([first, second]) in pairs for first in outputs for second in theirs)
+                for other, theirs in results.items()
+                if other not in others and not shifted.isdisjoint(product(outputs, theirs))
             ]
             if others:
-                findings.append(difference_finding(result, others))
+                is_advisory = self._lists_groups(outputs) or not _paired_results(outputs, compared, pairs)
+                findings.append(difference_finding(result, others, is_advisory=is_advisory))
             earlier[result] = outputs
         return Review(
             tuple(findings),
@@ -152,6 +172,34 @@ class Reviewer:
         sources = (source for name in outputs for source in self._method.outputs[name].sources)
         return [source for source in dict.fromkeys(sources) if source not in self._people]
 
+    def _lists_groups(self, outputs: Iterable[str]) -> bool:
+        """Whether the only people in their sources are those in charge of places or classes."""
+        sources = {source for name in outputs for source in self._method.outputs[name].sources}
+        people = [self._people[source] for source in sources & self._people.keys()]
+        about_people = [own for own in people if (own.numbers >= 0).any()]
+        return bool(about_people) and all(own.lists_groups for own in about_people)
+
+    def _inferred_findings(
+        self, result: str, outputs: Sequence[str], traced: Mapping[str, Figures], inferences: Inferences
+    ) -> Iterator[ReviewFinding]:
+        inferred = [
+            (traced[name], inference)
+            for name in outputs
+            if name in traced
+            for inference in inferences.of_output(name, self._counted_sources(name))
+        ]
+        if inferred:
+            yield inference_finding(result, inferred)
+
+    def _counted_sources(self, output: str) -> Iterator[int]:
+        """Yields the rows of each source whose exact size a reader can compare with the output's counts."""
+        if self._method.rule and self._method.rule.base > 1:
+            return
+        for source in self._method.outputs[output].sources:
+            is_padded = self._tables[source].table.n_rows > len(self._people[source].numbers)
+            if not is_padded and (rows := self._tracer.all_rows(source)) != EMPTY:
+                yield rows
+
     def _own_findings(
         self, result: str, outputs: Sequence[str], traced: Mapping[str, Figures], *, is_suspect: bool
     ) -> Iterator[ReviewFinding]:
@@ -168,7 +216,10 @@ class Reviewer:
             return
         tables = [traced[name] for name in outputs if name in traced]
         headings = [figures for name in outputs for figures in self._headings.get(name, ())]
-        if listing := listing_finding(result, [*tables, *filter(None, headings)], is_suspect=is_suspect):
+        shown = [*tables, *filter(None, headings)]
+        if listing := listing_finding(
+            result, shown, is_suspect=is_suspect, lists_groups=self._lists_groups(outputs)
+        ):
             yield listing
         elif len(tables) < len(outputs) or not all(headings):
             yield unreviewed_finding(result, self._missing_sources(outputs), is_suspect=is_suspect)
@@ -182,3 +233,14 @@ class Reviewer:
             if template.categories and not self._method.rule:
                 fixed_columns = {column.name for column in template.plan.columns}
                 yield from traced[name].places(traced[name].empty_cells(fixed_columns))
+
+
+def _paired_results(
+    outputs: Sequence[str], results: Mapping[str, Sequence[str]], pairs: Collection[frozenset[str]]
+) -> list[str]:
+    """The results with an output that forms one of the pairs with one of these outputs."""
+    return [
+        result
+        for result, theirs in results.items()
+        if any(frozenset([first, second]) in pairs for first in outputs for second in theirs)
+    ]

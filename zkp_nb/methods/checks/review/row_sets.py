@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.formats.cells.vectors import Mask
+
+if TYPE_CHECKING:
+    from zkp_nb.methods.checks.review.influence import Note
 
 EMPTY: Final = -1
 
@@ -21,10 +24,19 @@ class RowSets:
     Args:
         person_of_row: numbers below its length, or -1 for a row that is in no set.
         counts_candidates: the set of a minimum or maximum has all rows that it was chosen from, not only its holders.
+        originals: for each row, the same row in another reading of its file, or itself. None if no file is read twice.
+
+    Attributes:
+        notes: how a figure depends on its rows, for the numbers that `with_note` gave.
     """
 
-    def __init__(self, person_of_row: Places, *, counts_candidates: bool = False) -> None:
+    def __init__(
+        self, person_of_row: Places, *, counts_candidates: bool = False, originals: Places | None = None
+    ) -> None:
         self.counts_candidates = counts_candidates
+        self.originals = originals
+        self.notes: dict[int, Note] = {}
+        self._plain: dict[int, int] = {}
         self._person_of_row = person_of_row
         self._row_count = len(person_of_row)
         self._are_rows_people = np.bincount(person_of_row + 1)[1:].max(initial=0) <= 1
@@ -39,6 +51,25 @@ class RowSets:
         if number < self._row_count:
             return np.array([] if number == EMPTY else [number], np.int64)
         return self._members[number - self._row_count]
+
+    def with_note(self, number: int, note: Note) -> int:
+        """A further number for a set, which carries the note through every step that passes the figure on."""
+        noted = self._row_count + len(self._members)
+        self._members.append(self.rows_in(number))
+        self._people.append(self._people[number - self._row_count] if number >= self._row_count else 1)
+        self._plain[noted] = self.without_note(number)
+        self.notes[noted] = note
+        return noted
+
+    def without_note(self, number: int) -> int:
+        """The number that all sets of the same rows have in common."""
+        return self._plain.get(number, number)
+
+    def in_originals(self, number: int) -> int:
+        """The same rows in the reading that stands for all readings of their file."""
+        if self.originals is None or number == EMPTY:
+            return self.without_note(number)
+        return self.unite(self.originals[self.rows_in(number)])
 
     def count_people(self, sets: Places) -> Places:
         """The number of people in each set."""
@@ -104,6 +135,26 @@ class RowSets:
             points = self._points[self._person_of_row[rows]]
             sums[place] = weights.sum(), weights @ points, (weights * points) @ points
         return sums
+
+    def weighted_fingerprints(
+        self, rows: Places, factors: npt.NDArray[np.uint64], groups: Places, count: int
+    ) -> npt.NDArray[np.uint64]:
+        """The fingerprint of each group of rows, with every w multiplied by a factor of its row."""
+        if self.originals is not None:
+            rows = self.originals[rows]
+        terms = self._weights[rows] * factors
+        points = self._points[self._person_of_row[rows]]
+        sums = np.zeros((3, count), np.uint64)
+        for power in range(3):
+            np.add.at(sums[power], groups, terms)
+            terms *= points
+        return sums.T
+
+    def random_values(self, rows: Places) -> npt.NDArray[np.float64]:
+        """A number between 0 and 1 for each row, which is the same in every call."""
+        if self.originals is not None:
+            rows = self.originals[rows]
+        return np.asarray(self._weights[rows] / 2.0**64, np.float64)
 
     def _distinct(self, numbers: Places) -> Places:
         if (numbers[1:] > numbers[:-1]).all():

@@ -22,9 +22,13 @@ from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Unsupported, columns_of, substitute
 from zkp_nb.methods.checks.review.groups import Groups
+from zkp_nb.methods.checks.review.headings import is_life_date
+from zkp_nb.methods.checks.review.influence import ExactFit, exactly_fitted_rows
 from zkp_nb.methods.checks.review.origins import (
     COLUMN_BITS,
     CONSTANT,
+    FROM_DATES,
+    FROM_LIFE_DATES,
     Origins,
     Role,
     add,
@@ -34,7 +38,15 @@ from zkp_nb.methods.checks.review.origins import (
 )
 from zkp_nb.methods.checks.review.people import People
 from zkp_nb.methods.checks.review.row_sets import EMPTY, RowSets
-from zkp_nb.methods.checks.review.witness import TracedLowering, is_present, is_true, key_codes, magnitudes
+from zkp_nb.methods.checks.review.witness import (
+    TracedLowering,
+    is_present,
+    is_true,
+    key_codes,
+    magnitudes,
+    numbers_of,
+)
+from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
 _BINNING: Final = ("floor", "ceil", "floor_div", "sign")
 
@@ -45,27 +57,57 @@ class Tracer:
     def __init__(self, people: Mapping[str, People], *, counts_candidates: bool = False) -> None:
         self._people = people
         numbers = np.concatenate([own.numbers for own in people.values()])
-        self.sets = RowSets(numbers, counts_candidates=counts_candidates)
         starts = accumulate((len(own.numbers) for own in people.values()), initial=0)
         self._starts = dict(zip(people, starts, strict=False))
+        self.sets = RowSets(numbers, counts_candidates=counts_candidates, originals=self._original_rows())
         self._topics: dict[str, int] = {}
         self.step = cache(self._step)
         self.source_rows = cache(self._source_rows)
 
-    def source_column(self, table: str, name: str, rows: Origins) -> Origins:
-        """The origins of a column of a source."""
+    def source_column(self, table: str, name: str, count: int) -> Origins:
+        """The origins of a column of a source that has so many rows, with any padding."""
+        rows = self.source_rows(table, count)
         people = self._people[table]
         role = (
             Role.NAME if name in people.names else Role.NAME_PART if name in people.name_parts else Role.OWN
         )
         # Columns that share a bit cause at most a needless comparison of two figures.
         topic = self._topics.setdefault(name, 1 << len(self._topics) % COLUMN_BITS)
+        if is_life_date(name):
+            topic |= FROM_LIFE_DATES
+        elif any(name in own.dates for own in self._people.values()):
+            topic |= FROM_DATES
+        if rows is CONSTANT and people.lists_groups and role == Role.NAME:
+            rows = self._numbered_rows(table, count)
         return rows if rows is CONSTANT else Origins.of(rows.sets, role, topic)
 
+    def all_rows(self, table: str) -> int:
+        """The set of a source's rows, or `EMPTY` if they are not about people."""
+        rows = self._starts[table] + np.flatnonzero(self._people[table].numbers >= 0)
+        return self.sets.unite(rows) if len(rows) else EMPTY
+
+    def _original_rows(self) -> Places | None:
+        about_people = {name for name, own in self._people.items() if (own.numbers >= 0).all()}
+        if not any(own.original in about_people for own in self._people.values()):
+            return None
+        parts = []
+        for name, own in self._people.items():
+            original = own.original if own.original in about_people else name
+            parts.append(self._starts[original] + np.arange(len(own.numbers)))
+        return np.concatenate(parts)
+
     def _source_rows(self, table: str, count: int) -> Origins:
-        numbers = self._people[table].numbers
-        if (numbers < 0).all():
+        people = self._people[table]
+        if (people.numbers < 0).all():
             return CONSTANT
+        # Beside a table of people, a list of shops is a lookup table, in which only the names are personal.
+        others = (own for own in self._people.values() if not own.lists_groups)
+        if people.lists_groups and any((own.numbers >= 0).any() for own in others):
+            return CONSTANT
+        return self._numbered_rows(table, count)
+
+    def _numbered_rows(self, table: str, count: int) -> Origins:
+        numbers = self._people[table].numbers
         places = np.arange(count)  # Padding follows the rows.
         return Origins.of(np.where(places < len(numbers), self._starts[table] + places, EMPTY), Role.OWN)
 
@@ -96,7 +138,8 @@ class Tracer:
                 names = [lowering.names[source] for source in plan.inputs]
                 return _Union(relation, [*map(step, plan.inputs)], names)
             case op.Regress():
-                return _Fit(relation, step(plan.input), _term_masks(step(plan.input), plan))
+                fitted = step(plan.input)
+                return _Fit(relation, fitted, _term_masks(fitted, plan), _exact_fit(fitted, plan))
         return _Subset(relation, step(op.inputs_of(plan)[0]))
 
 
@@ -115,6 +158,17 @@ class Step:
         self.sets = sets
         self.rows = rows
         self.origins = cache(self._origins)
+
+    def tests_for_nulls(self, expr: Expr) -> bool:
+        """Whether an expression depends only on which values are missing."""
+        if isinstance(expr, Column):
+            return self._is_test_for_nulls(expr)
+        if isinstance(expr, Call):
+            return expr.function == "is_null" or all(map(self.tests_for_nulls, expr.args))
+        return True
+
+    def _is_test_for_nulls(self, column: Column) -> bool:
+        return False
 
     def _column(self, name: str) -> Origins:
         return self.rows
@@ -166,7 +220,7 @@ class _Scan(Step):
         self._table = table
 
     def _column(self, name: str) -> Origins:
-        return self._tracer.source_column(self._table, name, self.rows)
+        return self._tracer.source_column(self._table, name, self.relation.rows.count)
 
 
 class _Subset(Step):
@@ -176,6 +230,9 @@ class _Subset(Step):
         super().__init__(relation, source.sets, source.rows)
         self._source = source
         self.is_deduplicated = source.is_deduplicated
+
+    def _is_test_for_nulls(self, column: Column) -> bool:
+        return column.name in self._source.relation.columns and self._source.tests_for_nulls(column)
 
     def _origins(self, expr: Expr) -> Origins:
         # A formula may be the same in a whole group although its columns are not.
@@ -216,6 +273,9 @@ class _Project(Step):
         self._source = source
         self._exprs = {Column(name=column.name): column.expr for column in plan.columns}
         self.is_deduplicated = source.is_deduplicated
+
+    def _is_test_for_nulls(self, column: Column) -> bool:
+        return self._source.tests_for_nulls(self._exprs[column])
 
     def _origins(self, expr: Expr) -> Origins:
         if isinstance(expr, Column) or self.is_deduplicated:
@@ -300,11 +360,16 @@ class _Union(Step):
 class _Fit(Step):
     """A regression or a correlation matrix. All its figures count as resting on the smallest of some subsets."""
 
-    def __init__(self, relation: Relation, source: Step, subsets: Sequence[Mask]) -> None:
+    def __init__(
+        self, relation: Relation, source: Step, subsets: Sequence[Mask], note: ExactFit | None = None
+    ) -> None:
         whole = Groups(source, key_codes((source.relation, ()))[0])
         smallest = reduce(partial(narrowest, source.sets), map(whole.count_of, subsets), whole.rows)
+        sets = smallest.sets
+        if note and sets[0] != EMPTY:
+            sets = np.array([source.sets.with_note(int(sets[0]), note)])
         # The topic of all columns is compared only with that of other fits.
-        super().__init__(relation, source.sets, Origins.of(smallest.sets, Role.STATISTIC, ~0))
+        super().__init__(relation, source.sets, Origins.of(sets, Role.STATISTIC, ~0))
 
 
 def _pair_masks(source: Step, matrix: Matrix) -> list[Mask]:
@@ -316,10 +381,28 @@ def _pair_masks(source: Step, matrix: Matrix) -> list[Mask]:
     return [min(filter(np.any, pairs), key=np.count_nonzero, default=xs[0])]
 
 
+def _used_rows(relation: Relation, plan: op.Regress) -> Mask:
+    return np.asarray(np.logical_and.reduce([is_present(relation, expr) for expr in op.expressions_of(plan)]))
+
+
+def _exact_fit(source: Step, plan: op.Regress) -> ExactFit | None:
+    """The note on a regression that fits a few people apart from all others, as in a small reference level."""
+    is_used = _used_rows(source.relation, plan)
+    cells = source.rows.spread(len(is_used)).sets[is_used]
+    if not len(cells) or (cells == EMPTY).any():
+        return None
+    design = np.column_stack([numbers_of(source.relation, term)[is_used] for term in plan.features])
+    is_fitted = exactly_fitted_rows(design, source.sets.person_in(cells), FEW_ROWS - 1)
+    if not is_fitted.any():
+        return None
+    (people,) = source.sets.count_people(np.array([source.sets.unite(cells[is_fitted])])).tolist()
+    return ExactFit(people)
+
+
 def _term_masks(source: Step, plan: op.Regress) -> list[Mask]:
     """The rows on which a term is not 0, those on which an indicator is, and the levels within which a term varies."""
     relation = source.relation
-    is_used = np.logical_and.reduce([is_present(relation, expr) for expr in op.expressions_of(plan)])
+    is_used = _used_rows(relation, plan)
     levels = [key_codes((relation, [factor]))[0] for factor in plan.factors]
     masks = []
     for term in (*plan.features, *plan.instruments):

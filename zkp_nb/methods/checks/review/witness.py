@@ -96,6 +96,11 @@ def is_true(relation: Relation, expr: Expr) -> Mask:
 
 def magnitudes(relation: Relation, expr: Expr) -> npt.NDArray[np.float64]:
     """The approximate absolute values of a number, and 0 for null."""
+    return np.abs(numbers_of(relation, expr))
+
+
+def numbers_of(relation: Relation, expr: Expr) -> npt.NDArray[np.float64]:
+    """The approximate values of a number, and 0 for null."""
     rows = relation.rows
     value = relation.value(expr)
     if value.kind == "float64":
@@ -104,7 +109,7 @@ def magnitudes(relation: Relation, expr: Expr) -> npt.NDArray[np.float64]:
         floats = rows.values(value.number).astype(np.float64) * float(value.unit)
     if value.divisor != ONE:
         floats = floats / np.maximum(rows.values(value.divisor).astype(np.float64), 1)
-    return np.where(is_present(relation, expr), np.abs(floats), 0.0)
+    return np.where(is_present(relation, expr), floats, 0.0)
 
 
 def key_codes(*sides: tuple[Relation, Sequence[Expr]]) -> list[Places]:
