@@ -192,10 +192,8 @@ def test_the_kernel_supplies_what_a_second_run_cannot_repeat(mark, tmp_path):
     assert states(marked) == {3: "prepared"}
     assert marked.review.results["cell_3"].rows == [(sample.pay.sum(),)]
 
-    written = "sample.groupby('sex').pay.sum().to_csv('sums.csv')\nprint('done')"
-    assert "no output to compare" in detail(
-        mark(seeded, written, edits={2: UNSEEDED}, kernel_values=kernel_values), 3
-    )
+    unseen = mark(seeded, "pass", edits={2: UNSEEDED, 3: "sample.pay.sum()"}, kernel_values=kernel_values)
+    assert "no output to compare" in detail(unseen, 3)
 
     other_seed = UNSEEDED.replace("rng()", "rng(8)")
     assert states(mark(other_seed, "sample.pay.sum()", edits={2: UNSEEDED}, kernel_values=kernel_values)) == {
