@@ -255,7 +255,7 @@ report_ledger() { # a node's answer to `log-state`, the public address, and the 
     case $1 in
         open) echo "The ledger runs at $2." ;;
         fenced)
-            echo "The restored ledger can be read at $2, but it ACCEPTS NO ENTRY yet."
+            echo "The ledger can be read at $2, but it ACCEPTS NO ENTRY yet: its database was restored, or promoted after etcd was lost."
             echo "Get the newest receipt that any reader holds, which shows whether entries are missing. Then run:"
             echo "  $3"
             ;;

@@ -17,7 +17,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: No node takes entries.
-          todo: See whether PostgreSQL has a leader (patronictl list) and etcd a majority (etcdctl endpoint status).
+          todo: See whether PostgreSQL has a leader (patronictl list) and etcd a majority (etcdctl endpoint status). After the loss of etcd, read Patroni's log.
 
       - alert: HighErrorRate
         expr: sum(rate(http_requests_total{status=~"5.."}[300s])) > 0.05
@@ -171,12 +171,19 @@ groups:
           todo: Check drill_schedule, and read the backup scheduler's log (journalctl -u zkp-backup).
 
       - alert: RestoredDatabaseFenced
-        expr: max(zkp_backup_fenced) == 1
+        expr: max(zkp_backup_fenced) == 1 unless max(zkp_promotion_fenced) == 1
         for: 300s # the first node lifts the fence if etcd shows that nothing is missing
         labels: {severity: page}
         annotations:
           summary: The database was restored from a backup, and accepts no entries.
           todo: Run zkp backups resume with your readers' newest checkpoints; see docs/backups.md.
+
+      - alert: PromotedDatabaseFenced
+        expr: max(zkp_promotion_fenced) == 1
+        labels: {severity: page}
+        annotations:
+          summary: A database server was promoted after etcd was lost. It may lack entries, and accepts no new ones.
+          todo: Copy the data folders of the servers that are still down. Then see "Losing etcd" in docs/backups.md.
 
       - alert: SetupDiffers
         expr: zkp_setup_differs == 1

@@ -62,7 +62,7 @@ def test_the_manual_restores_every_acknowledged_entry(home, capsys):
     )
     assert restored == acknowledged == final[-len(acknowledged) :]  # newest first
     assert len(final) > len(acknowledged) >= 4
-    assert "was restored from a backup and accepts no entries" in (home / "fenced.txt").read_text()
+    assert "may be incomplete and accepts no entries" in (home / "fenced.txt").read_text()
 
     cluster = LocalCluster(home / "zkp-cluster")
     metrics = backups.read_metrics(cluster.folder / cluster.require_primary())

@@ -6,7 +6,7 @@ import shutil
 import socket
 import tempfile
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import pytest
@@ -32,8 +32,8 @@ def network() -> Iterator[namespaces.Network | None]:
         yield made
 
 
-@pytest.fixture(scope="session")
-def one_cluster(own_folders: None, network: namespaces.Network | None) -> Iterator[LocalCluster]:
+@contextmanager
+def new_cluster(network: namespaces.Network | None) -> Iterator[LocalCluster]:
     try:
         programs.check_machine()
     except ZkpError as error:
@@ -64,6 +64,12 @@ def one_cluster(own_folders: None, network: namespaces.Network | None) -> Iterat
     finally:
         cluster.stop()
         shutil.rmtree(folder, ignore_errors=True)
+
+
+@pytest.fixture(scope="session")
+def one_cluster(own_folders: None, network: namespaces.Network | None) -> Iterator[LocalCluster]:
+    with new_cluster(network) as cluster:
+        yield cluster
 
 
 @pytest.fixture

@@ -152,6 +152,8 @@ CASES: list[tuple[str, int, Series, Series]] = [
     ("RecoveryDrillFailed", 1, {"zkp_backup_drill_failed": "0 1+0x200"}, held("zkp_backup_drill_failed", 0)),
     ("RecoveryDrillOld", 1, *(held("zkp_backup_drill_time_seconds", end) for end in (-8 * DAY, -7 * DAY))),
     ("RestoredDatabaseFenced", 5, held("zkp_backup_fenced", 1), {"zkp_backup_fenced": "1 1 0+0x200"}),
+    ("RestoredDatabaseFenced", 5, *(held("zkp_backup_fenced", 1) | held("zkp_promotion_fenced", n) for n in (0, 1))),
+    ("PromotedDatabaseFenced", 1, {"zkp_promotion_fenced": "0 1+0x200"}, held("zkp_promotion_fenced", 0)),
     ("BackupFailed", 1, {"zkp_backup_failed": "0 1+0x200"}, held("zkp_backup_failed", 0)),
     ("JobsWait", 5, held("zkp_jobs_queued_seconds", 901), held("zkp_jobs_queued_seconds", 900)),
     ("SetupDiffers", 30, held("zkp_setup_differs", 1), held("zkp_setup_differs", 0)),

@@ -16,7 +16,9 @@ from tests.server.conftest import Join, body_of, client_of, make_record
 from tests.server.test_ledger_api import problem
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger import DatasetEntry
+from zkp_nb.server.backups.config import BackupError, Fenced
 from zkp_nb.server.backups.database import raise_fence
+from zkp_nb.server.backups.resume import resume
 from zkp_nb.server.cluster import postgres as database
 from zkp_nb.server.settings import SettingsError
 from zkp_nb.server.watch import Watch
@@ -206,3 +208,46 @@ def test_what_a_member_needs_is_named(join: Join, tmp_path: Path) -> None:
     ):
         with pytest.raises(SettingsError, match=sentence):
             join("node-0", **{section: {key: value}})
+
+
+async def test_a_promoted_database_without_marks_is_fenced_until_it_is_resumed(
+    join: Join, postgres: services.Postgres, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """tests/deploy promotes a real standby. Here the record of the last timeline is changed instead."""
+    monkeypatch.setattr(Watch, "start", lambda _: None)  # the test chooses when the node looks
+    app = join("node-0")
+    node = app.state.node
+    etcd = node.storage.coordination
+    entries = [body_of(DatasetEntry(record=make_record(name))) for name in "abc"]
+    node.storage.create_namespace("team")
+    async with client_of(app) as client:
+        await client.post("/api/v1/entries", json=entries[0])
+        node.watch.look()
+        marks = {mark.key: mark.value for mark in etcd.below("checkpoint")}
+        assert marks.keys() == {"checkpoint", "checkpoint/team"}
+        for key in marks:
+            etcd.delete(key)
+        node.watch.look()  # On the same timeline, idle logs get their marks back.
+        assert {mark.key: mark.value for mark in etcd.below("checkpoint")} == marks
+
+        for key in marks:
+            etcd.delete(key)
+        promote = "UPDATE marked_timeline SET timeline = 7; UPDATE ns_team.marked_timeline SET timeline = 7"
+        postgres.run("psql", "-d", node.settings.database.name, "-c", promote)
+        for entry in (entries[1], entries[1], entries[2]):  # The first is stored before the node notices.
+            problem(await client.post("/api/v1/entries", json=entry), "log-fenced", 500)
+        assert (await client.get("/api/v1/checkpoint")).content == marks["checkpoint"]
+        node.watch.look()
+        assert "zkp_promotion_fenced 1.0" in (await client.get("/metrics")).text
+        assert (await client.get("/health/ready")).status_code == 200
+        assert etcd.below("checkpoint") == []
+        with pytest.raises(Fenced):
+            node.storage.create_namespace("other")
+        with pytest.raises(BackupError, match="Nothing shows that"):
+            resume(node.settings, [marks["checkpoint"]], unchecked=False)
+
+        assert resume(node.settings, list(marks.values()), unchecked=False)
+        node.watch.look()
+        assert "zkp_promotion_fenced 0.0" in (await client.get("/metrics")).text
+        assert (await client.post("/api/v1/entries", json=entries[1])).json()["index"] == 1
+        assert (await client.post("/api/v1/entries", json=entries[2])).status_code == 201

@@ -94,6 +94,10 @@ class Metrics:
         self.log_inconsistent = self._gauge(
             "zkp_log_inconsistent", "Whether the log contradicts what was signed."
         )
+        self.promotion_fenced = self._gauge(
+            "zkp_promotion_fenced",
+            "Whether the database was promoted after etcd was lost, and signs nothing.",
+        )
         self.log_read = self._gauge(
             "zkp_log_read_time_seconds", "When this node had last compared the whole log with its tree."
         )

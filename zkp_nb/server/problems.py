@@ -69,9 +69,9 @@ _ALL: Final = (
     Kind("internal", 500, "The server failed", "Try again; the server's log has the cause."),
     Kind("log-inconsistent", 500, "The log contradicts itself; nothing more is signed",
          "Tell its operator, and keep your checkpoints."),
-    Kind("log-fenced", 500, "The log was restored from a backup and accepts no entries",
-         "It may lack entries that were signed. Its operator must run `zkp backups resume`,"
-         " or `zkp cluster resume` for a local cluster."),
+    Kind("log-fenced", 500, "The log may be incomplete and accepts no entries",
+         "Its database was restored from a backup, or promoted after etcd was lost. Its operator must run"
+         " `zkp backups resume`, or `zkp cluster resume` for a local cluster."),
     Kind("entry-unreadable", 500, "This server's version cannot read the entry",
          "Ask its operator to upgrade it."),
     Kind("unavailable", 503, "The server cannot do this now", "Wait as long as Retry-After says."),

@@ -17,8 +17,10 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from zkp_nb.errors import LedgerInconsistent, ZkpError
+from zkp_nb.formats.note import Checkpoint, split_note
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.log import AnyEntry, Placed
+from zkp_nb.server.backups.config import Fenced
 from zkp_nb.server.spans import span
 from zkp_nb.server.state import NodeState
 from zkp_nb.server.storage import Marks
@@ -77,8 +79,11 @@ class Sequencer:
         self._queue.put(waiting)
         return await asyncio.wrap_future(waiting.placed)
 
-    def check(self) -> None:
+    def check(self) -> int:
         """See that the log continues what this node has signed, and remember its newest checkpoint.
+
+        Returns:
+            How many entries may be acknowledged: all, unless a fence withholds the newest.
 
         Raises:
             LedgerInconsistent: it does not, or there is a `doubt`.
@@ -87,9 +92,23 @@ class Sequencer:
         if doubt is not None:
             raise doubt.with_traceback(None)
         note = self._ledger.checkpoint()
-        if note != self._last:
-            self.size = self._marks.observe(self._ledger).size
+        size = Checkpoint.parse(split_note(note)[0]).size
+        if note == self._last:
+            return size
+        self.size = marked = self._marks.observe(self._ledger).size
+        if marked >= size:
             self._last = note
+        return marked
+
+    def publish(self, places: Sequence[Placed]) -> None:
+        """Publish entries that were just committed. They may be acknowledged only if this returns.
+
+        Raises:
+            LedgerError: as `check` does, or the database was fenced meanwhile.
+        """
+        size = self.check()
+        if any(placed.index >= size for placed in places):
+            raise Fenced("The entries are stored, but cannot be published.")
 
     def _run(self) -> None:
         ending = False
@@ -142,7 +161,7 @@ class Sequencer:
         self.check()
         # Verified by whoever submitted them: verifying takes time, and here everybody waits.
         places = self._ledger.extend_verified(entries, subjects)
-        self.check()
+        self.publish(places)
         self._state.audit_all(
             [
                 ("entry appended", subject, {"index": placed.index, "kind": entry.kind})

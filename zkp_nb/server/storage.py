@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Final, Protocol
@@ -52,12 +52,14 @@ class NamespaceStorage:
         written: the log as its writer sees it, which may be a commit ahead.
         marks: the highest checkpoint that was signed.
         state: audit events, idempotency keys and verification keys.
+        refresh_mark: in a cluster, keeps the mark current while the log gets no entries.
     """
 
     log: LogStore
     written: LogStore
     marks: Marks
     state: SqlState
+    refresh_mark: Callable[[], None] = field(default=lambda: None, kw_only=True)
 
     def close(self) -> None:
         """Release files and connections."""
@@ -88,7 +90,8 @@ class Storage(NamespaceStorage):
         archive_fails: whether the database cannot archive its write-ahead log.
         failures: how often each service did not answer, by its name.
         setups: the trusted setups of a cluster; None for a single node, which has its own.
-        is_fenced: whether the database was restored and not yet resumed. A single node does not start then.
+        is_fenced: whether the database may lack entries and is not yet resumed. A single node does not start then.
+        fence_cause: "restore" or "promotion" while it is fenced.
     """
 
     directory: Directory
@@ -100,6 +103,7 @@ class Storage(NamespaceStorage):
     failures: Callable[[], Mapping[str, int]] = dict
     setups: SetupStore | None = None
     is_fenced: Callable[[], bool] = lambda: False
+    fence_cause: Callable[[], str | None] = lambda: None
 
     def close(self) -> None:
         """Release files and connections."""

@@ -89,9 +89,11 @@ class Watch:
         node, metrics = self._node, self._node.metrics
         metrics.quota_away.set(node.quota.away)
         metrics.setup_differs.set(node.workers.setups is not None and node.workers.setups.is_overruled)
+        has_etcd = True
         try:
             self._look_at_members()
         except LedgerError:
+            has_etcd = False
             metrics.members.set(math.nan)
             metrics.leader.set(math.nan)
         try:
@@ -102,7 +104,7 @@ class Watch:
             if not isinstance(error, LedgerInconsistent):
                 metrics.ready.set(0)
                 return
-        self._compare()
+        self._compare(has_etcd)
         with suppress(LedgerError):
             self._read_new_entries()
         metrics.ready.set(not node.ready())
@@ -150,8 +152,9 @@ class Watch:
         metrics.jobs_wait.set(waited)
         metrics.replication_lag.set(storage.replication_lag())
         metrics.archive_fails.set(storage.archive_fails())
+        metrics.promotion_fenced.set(storage.fence_cause() == "promotion")
 
-    def _compare(self) -> None:
+    def _compare(self, has_etcd: bool) -> None:
         """See that each log is what was signed: its head each time, its entries in turn."""
         namespaces, metrics = self._node.namespaces, self._node.metrics
         names = [namespaces.home.name]
@@ -162,6 +165,8 @@ class Watch:
             try:
                 if (namespace := namespaces.get(name)) is not None:
                     _check(namespace, reading, _READING_SECONDS / len(names))
+                    if has_etcd:  # or each log would wait for it in turn
+                        namespace.storage.refresh_mark()
             except LedgerInconsistent as error:
                 if error.what != reading.fault:  # its first sentence names entries by their number only
                     message = "the log contradicts itself; nothing more is signed"

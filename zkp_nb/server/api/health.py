@@ -56,7 +56,7 @@ class ClusterDocument(BaseModel):
 class ClusterSummary(BaseModel):
     """What anybody may know: no names, addresses or checkpoint. `nodes_running` is null while etcd is away.
 
-    A `fenced` ledger was restored. It can be read, but accepts no entry until `zkp backups resume`.
+    A `fenced` ledger may lack entries. It can be read, but accepts no entry until `zkp backups resume`.
     """
 
     status: Literal["ok", "fenced", "unavailable"]

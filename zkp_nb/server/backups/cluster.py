@@ -167,7 +167,7 @@ class _RepositoryPlan:
                     raise BackupError("This server is a standby.", todo="Run the command on the primary.")
                 if archiving.follow_fence(session, self._server.data):
                     raise BackupError(
-                        "This database was restored and is fenced, so it takes no backup.",
+                        "This database is fenced, so it takes no backup.",
                         why="It may lack entries, and its backups would expire those that have them.",
                         todo="Run `zkp backups resume` first.",
                     )

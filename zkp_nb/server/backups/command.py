@@ -235,7 +235,7 @@ def _restore(
 @click.option("--unchecked", is_flag=True, help="Also resume logs for which no file is given.")
 @_config
 def resume(files: Sequence[Path], unchecked: bool, config: Path | None) -> None:
-    """Let restored logs sign again after their high-water marks were lost.
+    """Let restored or promoted logs sign again after their high-water marks were lost.
 
     FILES are results, receipts or signed checkpoints: for each log, the newest that any reader holds. If a log lacks
     one of them, nothing is resumed. If a reader holds a newer one than you give, the log will fork.

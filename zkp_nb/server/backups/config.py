@@ -22,7 +22,11 @@ class BackupError(ZkpError):
 
 
 class Fenced(LedgerError):
-    """A restored database refuses entries until it is resumed, so a retry is of no use."""
+    """A database that may lack entries refuses new ones until it is resumed, so a retry is of no use."""
+
+    def __init__(self, what: str) -> None:
+        why = "It was restored from a backup, or promoted after etcd was lost, and may lack signed entries."
+        super().__init__(what, why=why, todo="See `zkp backups resume --help`.")
 
 
 class Damaged(BackupError):

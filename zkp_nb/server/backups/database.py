@@ -4,6 +4,8 @@ A restored database may lack entries that were signed after its last archived WA
 which it was restored. Its next checkpoint would then contradict one that readers hold: a fork. So every
 restore ends with triggers that refuse new entries, on any node. Reading goes on. The fence is lifted only
 when the logs are shown to contain all that was signed.
+
+A node raises the same fence on a database that was promoted while etcd had no marks (`zkp_nb.server.cluster.mark`).
 """
 
 from __future__ import annotations
@@ -22,9 +24,12 @@ from zkp_nb.ledger.rows import LogRows
 from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.backups.logs import StoredLog
 from zkp_nb.server.cluster.mark import published
+from zkp_nb.server.cluster.postgres import namespace_of
 from zkp_nb.storage.sql import Rows
 
 Session = psycopg.Connection[tuple[Any, ...]]
+
+_FENCE_LOCK: Final = 0x7A6B7066  # "zkpf"
 
 _FENCE: Final = """
     CREATE TABLE IF NOT EXISTS public.restore_fence (checkpoint BYTEA PRIMARY KEY);
@@ -78,7 +83,8 @@ def database_logs(session: Session, *, only_published: bool = False) -> Iterator
             if only_published and connection.execute("SELECT to_regclass('published')").fetchone()[0]:
                 end = published(connection)
             for (vkey,) in connection.execute("SELECT vkey FROM identity").fetchall():
-                found.append(StoredLog(VerifierKey.parse(vkey), LogRows(connection, "in PostgreSQL", end)))
+                rows = LogRows(connection, "in PostgreSQL", end)
+                found.append(StoredLog(VerifierKey.parse(vkey), rows, namespace_of(schema)))
         yield found
 
 
@@ -104,16 +110,34 @@ def raise_fence(session: Session, lacking: Sequence[bytes]) -> None:
         query = "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = current_database()"
         [(owner,)] = session.execute(query).fetchall()
         session.execute(sql.SQL("SET LOCAL ROLE {}").format(sql.Identifier(owner)))  # a node lifts it
-        session.execute(_FENCE)
-        query = "SELECT schemaname, tablename FROM pg_tables WHERE tablename IN ('leaves', 'identity')"
-        for table in session.execute(query).fetchall():
-            trigger = sql.SQL(
-                "CREATE OR REPLACE TRIGGER restore_fence BEFORE INSERT ON {}"
-                " FOR EACH ROW EXECUTE FUNCTION public.refuse_after_restore()"
-            )
-            session.execute(trigger.format(sql.Identifier(*table)))
+        _refuse_entries(session)
+        session.execute("COMMENT ON TABLE public.restore_fence IS NULL")
         for note in lacking:
             session.execute("INSERT INTO public.restore_fence VALUES (%s) ON CONFLICT DO NOTHING", (note,))
+
+
+def raise_promotion_fence(session: Session) -> bool:
+    """Refuse new entries from now on, as the database's owner. Returns False if there was a fence already."""
+    with session.transaction():
+        session.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED, READ WRITE")
+        session.execute("SELECT pg_advisory_xact_lock(%s)", (_FENCE_LOCK,))
+        # Unlike `to_regclass`, this query uses no cache from before the wait for the lock.
+        if session.execute("SELECT FROM pg_tables WHERE tablename = 'restore_fence'").rowcount:
+            return False
+        _refuse_entries(session)
+        session.execute("COMMENT ON TABLE public.restore_fence IS 'promotion'")
+    return True
+
+
+def _refuse_entries(session: Session) -> None:
+    session.execute(_FENCE)
+    query = "SELECT schemaname, tablename FROM pg_tables WHERE tablename IN ('leaves', 'identity')"
+    for table in session.execute(query).fetchall():
+        trigger = sql.SQL(
+            "CREATE OR REPLACE TRIGGER restore_fence BEFORE INSERT ON {}"
+            " FOR EACH ROW EXECUTE FUNCTION public.refuse_after_restore()"
+        )
+        session.execute(trigger.format(sql.Identifier(*table)))
 
 
 def fence(session: Session) -> list[bytes] | None:

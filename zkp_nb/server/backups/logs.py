@@ -18,10 +18,11 @@ from zkp_nb.server.backup import log_folders
 
 @dataclass(frozen=True)
 class StoredLog:
-    """A snapshot of one log."""
+    """A snapshot of one log. In a database, `namespace` is its name, and empty for the home namespace."""
 
     key: VerifierKey
     reader: LogReader
+    namespace: str = ""
 
 
 @contextmanager

@@ -1,4 +1,4 @@
-"""Decides whether restored logs may sign again."""
+"""Decides whether fenced logs may sign again."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ def resume_if_marked(pool: Pool, coordination: Coordination) -> None:
         if resume_cluster(pool, coordination, [], unchecked=False):
             log("info", "the restored logs contain all that was signed")
     except (BackupError, LedgerInconsistent) as error:
-        log("error", "the database was restored and signs nothing", why=str(error))
+        log("error", "the database is fenced and signs nothing", why=str(error))
 
 
 def resume_cluster(pool: Pool, coordination: Coordination, notes: Sequence[bytes], unchecked: bool) -> bool:
@@ -96,10 +96,23 @@ def resume_cluster(pool: Pool, coordination: Coordination, notes: Sequence[bytes
             marks = [each.value for each in coordination.below("checkpoint")]
             with database_logs(session) as found:
                 _check(found, [*notes, *marks], lacking, unchecked)
+            with database_logs(session, only_published=True) as found:
+                create_marks(coordination, found)  # or the nodes would raise the fence again
             lift_fence(session)
     except psycopg.Error as error:
         raise BackupError("PostgreSQL does not answer.", why=f"{type(error).__name__}.") from None
     return True
+
+
+def create_marks(coordination: Coordination, published: Sequence[logs.StoredLog]) -> None:
+    """Give a high-water mark to each log that has none. The caller knows that the logs are complete."""
+    from zkp_nb.server.cluster.mark import MARK_KEY
+
+    # The home namespace's comes last, because it lets a promotion skip its check.
+    for stored in sorted(published, key=lambda stored: stored.namespace, reverse=True):
+        key = f"{MARK_KEY}/{stored.namespace}" if stored.namespace else MARK_KEY
+        if (note := stored.reader.checkpoint()) is not None:
+            coordination.swap(key, note, None)
 
 
 def _check(

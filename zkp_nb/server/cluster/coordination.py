@@ -1,4 +1,4 @@
-"""A minimal etcd client: get, put, compare-and-swap, and keys with a lease."""
+"""A minimal etcd client: get, put, delete, compare-and-swap, and keys with a lease."""
 
 from __future__ import annotations
 
@@ -41,10 +41,11 @@ class Coordination:
 
     Args:
         settings: endpoints and certificates; the cluster's name is the beginning of all keys.
+        prefix: another beginning, for the keys of another program.
     """
 
-    def __init__(self, settings: ClusterSection) -> None:
-        self._prefix = f"/zkp-ledger/{settings.cluster_id}/"
+    def __init__(self, settings: ClusterSection, prefix: str = "") -> None:
+        self._prefix = prefix or f"/zkp-ledger/{settings.cluster_id}/"
         self._clients = [_client(each, settings) for each in settings.etcd_endpoints]
         self.failures = 0
         """How often no member has answered."""
@@ -77,6 +78,10 @@ class Coordination:
         put = {"request_put": {"key": encoded, "value": _encode(value)}}
         answer = self._ask(lambda client: client.transaction({"compare": [condition], "success": [put]}))
         return bool(answer.get("succeeded", False))
+
+    def delete(self, key: str) -> None:
+        """Remove a key, if it exists."""
+        self._ask(lambda client: client.delete(self._prefix + key))
 
     def lease(self, seconds: int) -> int:
         """A new lease: keys that are written under it vanish once it has not been kept for so long."""

@@ -146,6 +146,11 @@ def _cut(connection: psycopg.Connection[tuple[Any, ...]]) -> None:
         return
 
 
+def namespace_of(schema: str) -> str:
+    """The namespace whose tables a schema holds; empty for the home namespace."""
+    return schema.removeprefix(_NAMESPACE_PREFIX) if schema.startswith(_NAMESPACE_PREFIX) else ""
+
+
 def failures(pool: Pool) -> int:
     """How often a connection was refused, lost, or not to be had in time."""
     counted = pool.get_stats()
@@ -271,9 +276,7 @@ class PostgresDatabase:
             rows = connection.execute(
                 "SELECT schemaname FROM pg_tables WHERE tablename = 'identity'"
             ).fetchall()
-        return sorted(
-            name.removeprefix(_NAMESPACE_PREFIX) for (name,) in rows if name.startswith(_NAMESPACE_PREFIX)
-        )
+        return sorted(name for (schema,) in rows if (name := namespace_of(schema)))
 
     def _enter(self, connection: psycopg.Connection[tuple[Any, ...]]) -> None:
         """Limit this transaction to the namespace's tables."""
@@ -313,8 +316,7 @@ class PostgresDatabase:
         except (psycopg.Error, PoolTimeout) as error:
             what = f"The {self._schema.label} in PostgreSQL cannot be {doing}."
             if getattr(error, "sqlstate", None) == "ZK001":  # `zkp_nb.server.backups.database`
-                why = "It was restored from a backup and may lack entries that were signed."
-                raise Fenced(what, why=why, todo="See `zkp backups resume --help`.") from None
+                raise Fenced(what) from None
             why, todo = _sentences(error)
             raise self._schema.error(what, why=why, todo=todo) from None
 

@@ -58,6 +58,7 @@ etc: /etc/zkp-ledger          # settings, each file readable by the one service 
 state: /var/lib/zkp-ledger    # data, a folder for each service
 setup_cache: "{{ state }}/zkp-ledger/cache"   # nodes that prove must have the same trusted setup there
 units: /etc/systemd/system
+python: /opt/zkp-ledger/bin/python
 postgres_programs: /usr/lib/postgresql/17/bin
 users: {etcd: etcd, postgres: postgres, valkey: valkey, node: zkp-ledger, nginx: www-data, prometheus: prometheus}
 

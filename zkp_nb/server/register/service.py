@@ -113,10 +113,10 @@ class Register:
     def history(self, reference: str, challenge: str = "") -> History:
         """Signs what the log has on an agreement, even if that is nothing."""
         # A log that was restored or rolled back may lack a correction, so it must not call anything current.
+        now = utc_now()
+        self._namespace.sequencer.check()  # first, because it may raise the fence
         if self._node.storage.is_fenced():
             raise Problem("log-fenced")
-        now = utc_now()
-        self._namespace.sequencer.check()
         store = self._namespace.store
         with store.reading() as reader:
             size = reader.size()
@@ -186,7 +186,7 @@ class Register:
                 tables.update(state)
                 if content:
                     tables.add_file(content)
-        namespace.sequencer.check()
+        namespace.sequencer.publish(places)
         namespace.state.audit_all(
             [("entry appended", subject, {"index": place.index, "kind": "register"}) for place in places]
         )

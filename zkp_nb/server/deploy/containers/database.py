@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import subprocess
+import sys
 from pathlib import Path
 
 import psycopg
@@ -10,7 +11,7 @@ import yaml
 from psycopg import sql
 
 from zkp_nb.server.backups.pgbackrest import archive_parameters
-from zkp_nb.server.deploy.configuration import Configuration
+from zkp_nb.server.deploy.configuration import Configuration, defaults
 from zkp_nb.server.deploy.containers import layout
 from zkp_nb.server.deploy.containers.context import Container, Start, log
 from zkp_nb.server.deploy.containers.nodes import variables_for
@@ -22,7 +23,12 @@ def configure(container: Container) -> Configuration:
     login = container.login()
     quoted = login.password.replace("'", "''")  # for the string literal in database.sql
     return container.configure(
-        layout.POSTGRES, database_password=quoted, database_user=login.user, database_name=login.database
+        layout.POSTGRES,
+        database_password=quoted,
+        database_user=login.user,
+        database_name=login.database,
+        cluster_id=container.environment.get("ZKP_LEDGER_CLUSTER_ID") or defaults()["cluster_id"],
+        python=sys.executable,
     )
 
 

@@ -211,8 +211,7 @@ def _warn(text: str) -> None:
 def _signed_checkpoints(container: Container) -> list[bytes]:
     """Returns the high-water mark of each log; none if etcd was lost with the database."""
     configuration = configure(container)
-    cluster = container.environment.get("ZKP_LEDGER_CLUSTER_ID") or configuration["cluster_id"]
-    key = f"/zkp-ledger/{cluster}/checkpoint"
+    key = f"/zkp-ledger/{configuration['cluster_id']}/checkpoint"
     deadline = time.monotonic() + _ETCD_WAIT_SECONDS
     # A namespace's key goes on with "/", and "0" is the next character.
     while not (answer := _ask_etcd(container, configuration, "range", key=key, range_end=f"{key}0")):

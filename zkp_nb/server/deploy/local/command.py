@@ -92,7 +92,7 @@ def up(
     if backup_folder is not None:
         tell("a verified backup")
         if not backups.wait_for_backup(local, backup_folder):
-            _warn("This cluster was restored. It takes no entries and no backups until `zkp cluster resume`.")
+            _warn("This cluster is fenced. It takes no entries and no backups until `zkp cluster resume`.")
     click.echo(f"The cluster is ready at {local.url}. To use it:\n  . {folder / 'client.env'}")
     click.echo(f"Backups:      {backup_folder or ('on' if local.has_backups else 'off')}")
     if monitoring:
@@ -207,7 +207,7 @@ def restore(
 @_folder
 @click.option("--unchecked", is_flag=True, help="Also resume logs for which no file is given.")
 def resume(files: tuple[str, ...], folder: Path, unchecked: bool) -> int:
-    """Let a restored cluster accept entries again.
+    """Let a fenced cluster accept entries again.
 
     FILES are results, receipts or signed checkpoints: for each log, the newest that any reader holds. If a log lacks
     one of them, nothing is resumed. If a reader holds a newer one than you give, the log will fork.

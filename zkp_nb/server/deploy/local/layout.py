@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import secrets
 import socket
+import sys
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -65,7 +66,7 @@ class Description(BaseModel):
         local = {
             "etc": str(here), "units": str(here), "state": str(here / "state"), "ports": self.ports,
             "public_listen": f"{self.addresses[machine]}:{self.ports['public']}",
-            "setup_cache": str(folder / "setups"),
+            "setup_cache": str(folder / "setups"), "python": sys.executable,
             "backup_metrics": str(here / BACKUP_METRICS), "backup_wal_seconds": 10,
         }  # fmt: skip
         return Configuration(topology, machine, local | self.secrets | self.variables | more)

@@ -1,0 +1,147 @@
+"""etcd is started empty, so nothing records which database server has every acknowledged entry."""
+
+from __future__ import annotations
+
+import shutil
+import signal
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+import httpx
+import psycopg
+import pytest
+import yaml
+
+from tests.deploy.cluster import PATIENCE, database, lasting_token, until
+from tests.deploy.conftest import new_cluster
+from tests.deploy.network import Network
+from tests.server.conftest import bearer, body_of, make_record
+from zkp_nb.ledger import DatasetEntry
+from zkp_nb.server.deploy.local import layout, programs
+from zkp_nb.server.deploy.local.cluster import LocalCluster
+from zkp_nb.server.deploy.local.parts import kill_part
+
+
+def ask(cluster: LocalCluster, path: str, body: object = None) -> httpx.Response:
+    with httpx.Client(base_url=cluster.url, verify=cluster.tls(), timeout=PATIENCE) as client:
+        method = "GET" if body is None else "POST"
+        return client.request(method, path, json=body, headers=bearer(lasting_token(cluster)))
+
+
+def append(cluster: LocalCluster, name: str) -> httpx.Response:
+    return ask(cluster, "/api/v1/entries", body_of(DatasetEntry(record=make_record(name))))
+
+
+def logged_names(cluster: LocalCluster) -> list[str]:
+    return [item["entry"]["record"]["name"] for item in ask(cluster, "/api/v1/entries").json()["entries"]]
+
+
+def is_standby(cluster: LocalCluster, machine: str) -> bool | None:
+    with suppress(psycopg.OperationalError), database(cluster, machine) as connection:
+        return connection.execute("SELECT pg_is_in_recovery()").fetchone()[0]
+    return None
+
+
+def start_empty_etcd(cluster: LocalCluster) -> None:
+    for member in cluster.every("etcd"):
+        member.stop(signal.SIGKILL)
+        shutil.rmtree(member.folder / "state/etcd/data")
+    for member in cluster.every("etcd"):
+        member.start()
+    until(lambda: all(cluster.ready(machine, "etcd") for machine in cluster.machines), "etcd does not start")
+
+
+@dataclass(frozen=True)
+class Outage:
+    """The server on the machine `lagging` runs alone beside an empty etcd, and lacks the entry "second"."""
+
+    cluster: LocalCluster
+    lagging: str
+    checkpoint: Path
+
+
+@pytest.fixture
+def own_cluster(own_folders: None, network: Network | None) -> Iterator[LocalCluster]:
+    with new_cluster(network) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def outage(own_cluster: LocalCluster, tmp_path: Path) -> Outage:
+    cluster = own_cluster
+    (lagging,) = [machine for machine, role in cluster.database().items() if role == "replica"]
+    append(cluster, "first").raise_for_status()
+    with database(cluster, lagging) as connection:
+        until(lambda: connection.execute("SELECT size FROM published").fetchone() == (1,), "no replication")
+    patroni = cluster.services[lagging]["patroni"]
+    patroni.stop()
+    append(cluster, "second").raise_for_status()
+    checkpoint = tmp_path / "checkpoint"
+    checkpoint.write_bytes(ask(cluster, "/api/v1/checkpoint").content)
+    for machine in cluster.machines:
+        kill_part(cluster, machine)
+    start_empty_etcd(cluster)
+    patroni.log.write_text("")
+    patroni.start()
+    until(
+        lambda: is_standby(cluster, lagging) is False or "is not promoted yet" in patroni.log.read_text(),
+        "the lagging server neither takes over nor says why not",
+    )
+    return Outage(cluster, lagging, checkpoint)
+
+
+def test_a_lagging_server_that_starts_first_does_not_take_over(outage: Outage) -> None:
+    cluster = outage.cluster
+    cluster.start()
+    assert append(cluster, "third").json()["index"] == 2
+    assert logged_names(cluster) == ["first", "second", "third"]
+    assert ask(cluster, "/api/cluster/status").json()["fenced"] is False
+    for machine in cluster.machines:
+        with database(cluster, machine) as connection:
+            count = "SELECT count(*) FROM leaves"
+            until(lambda: connection.execute(count).fetchone() == (3,), f"{machine} does not replicate")  # noqa: B023
+
+
+def test_a_lagging_server_that_is_promoted_by_hand_signs_nothing(outage: Outage) -> None:
+    cluster, folder = outage.cluster, outage.cluster.folder / outage.lagging
+    pg_ctl = Path(yaml.safe_load((folder / "patroni.yml").read_text())["postgresql"]["bin_dir"], "pg_ctl")
+    programs.run([str(pg_ctl), "promote", "-D", str(folder / layout.DATA)], {}).check_returncode()
+    cluster.start()
+    assert cluster.primary() == outage.lagging
+    assert append(cluster, "third").json()["type"] == "/problems/log-fenced"
+    assert logged_names(cluster) == ["first"]
+    refused = cluster.run_on_node("backups", "resume", str(outage.checkpoint))
+    assert "has 1 entries, but 2 were signed" in refused.stderr
+    # By now all three servers agree on the short log, which shows nothing.
+    cluster.stop()
+    cluster.start()
+    assert append(cluster, "third").json()["type"] == "/problems/log-fenced"
+
+
+def test_a_copy_of_the_lagging_server_does_not_vouch_for_it(outage: Outage) -> None:
+    cluster = outage.cluster
+    replaced, intact = [machine for machine in cluster.machines if machine != outage.lagging]
+    shutil.rmtree(cluster.folder / replaced / layout.DATA)
+    cluster.services[replaced]["patroni"].start()
+    log = cluster.services[outage.lagging]["patroni"].log
+    until(lambda: f"{replaced} was copied from a standby" in log.read_text(), "the copy is not recognised")
+    assert is_standby(cluster, outage.lagging)
+    cluster.start()
+    assert cluster.primary() == intact
+    assert append(cluster, "third").json()["index"] == 2
+    assert logged_names(cluster) == ["first", "second", "third"]
+
+
+def test_the_loss_of_etcd_alone_needs_no_operator(own_cluster: LocalCluster) -> None:
+    cluster = own_cluster
+    append(cluster, "first").raise_for_status()
+    start_empty_etcd(cluster)
+    until(lambda: append(cluster, "second").is_success, "nothing is signed after etcd was replaced")
+    until(cluster.replicated, "the standbys do not follow")
+    cluster.stop()
+    start_empty_etcd(cluster)
+    cluster.start()
+    append(cluster, "third").raise_for_status()
+    assert logged_names(cluster) == ["first", "second", "third"]
