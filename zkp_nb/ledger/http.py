@@ -4,20 +4,23 @@ from __future__ import annotations
 
 import ssl
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, Final
 
 import httpx
 import httpx_sse
 from pydantic_core import ValidationError, from_json
 from socksio import SOCKSError
-from tenacity import RetryCallState, Retrying, retry_if_exception_type, stop_after_delay
+from tenacity import RetryCallState, Retrying, retry_if_exception_type, stop_after_attempt, stop_after_delay
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ProofRejected, SetupError, StatementError, ZkpError
 from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import UnreadableEntry
 from zkp_nb.ledger.certificates import certificate_problem
 from zkp_nb.ledger.connections import client_for, is_loopback, proxy_for
+from zkp_nb.util.connection import split_addresses
+from zkp_nb.verification.register.fetching import other_addresses
 
 MAX_ANSWER: Final = 64 * 1024 * 1024
 """Longest answer that is read, in bytes."""
@@ -48,40 +51,53 @@ class AnswerTooLarge(LedgerError):
 
 
 class _Again(Exception):
-    """The request may succeed later."""
+    """The request may succeed later. After an outage, unlike a rate limit, it may succeed at another address."""
 
-    def __init__(self, error: ZkpError, after: float | None) -> None:
+    def __init__(self, error: ZkpError, after: float | None, *, is_outage: bool = True) -> None:
         super().__init__()
         self.error = error
         self.after = after
+        self.is_outage = is_outage
+
+
+@dataclass(frozen=True)
+class _Address:
+    """One address of a server, with its connections."""
+
+    url: str
+    proxy: httpx.Proxy | None
+    client: httpx.Client
 
 
 class Http:
-    """Connections to one server.
+    """Connections to one server. Requests go to one of its addresses until that fails, and then to the next.
 
     Args:
         url: of the server, as `safe_url` gives it.
         token: sent with every request; never shown.
         tls: trusted certificates; those of the system, where None.
         patience: seconds for which a request is tried again.
+        fallbacks: its further addresses; by default those that ZKP_NB_SERVER lists beside `url`.
     """
 
-    def __init__(self, url: str, token: str | None, tls: ssl.SSLContext | None, patience: float) -> None:
+    def __init__(
+        self,
+        url: str,
+        token: str | None,
+        tls: ssl.SSLContext | None,
+        patience: float,
+        fallbacks: Sequence[str] = (),
+    ) -> None:
         self._url = url
         self._patience = patience
-        self._proxy = proxy_for(url)
-        self._client = client_for(
-            url,
-            tls,
-            base_url=url,
-            headers={} if token is None else {"Authorization": f"Bearer {token}"},
-            timeout=httpx.Timeout(30.0, connect=5.0),
-            event_hooks={"request": [_go_on_with_trace]},
-        )
+        urls = [url, *(fallbacks or map(safe_url, other_addresses(url)))]
+        self._addresses = [_open_address(address, token, tls) for address in urls]
+        self._current = 0
 
     def close(self) -> None:
         """End the connections."""
-        self._client.close()
+        for address in self._addresses:
+            address.client.close()
 
     def json(self, path: str, *, missing: bool = False, **request: Any) -> dict[str, Any]:
         """The JSON object at `path`; with `missing`, an empty object on 404."""
@@ -107,8 +123,9 @@ class Http:
     def events(self, path: str, after: int) -> Iterator[httpx_sse.ServerSentEvent]:
         """Server-sent events after number `after`, until the server or the network ends the stream."""
         headers = {"Last-Event-ID": str(after)}
+        client = self._addresses[self._current].client
         try:
-            with httpx_sse.connect_sse(self._client, "GET", path, headers=headers) as source:
+            with httpx_sse.connect_sse(client, "GET", path, headers=headers) as source:
                 if source.response.is_success:
                     yield from source.iter_sse()
         except (httpx.TransportError, httpx_sse.SSEError, SOCKSError):
@@ -139,21 +156,42 @@ class Http:
         """
         attempts = Retrying(
             retry=retry_if_exception_type(_Again),
-            stop=stop_after_delay(self._patience if patience is None else patience),
-            wait=_wait,
+            stop=stop_after_delay(self._patience if patience is None else patience)
+            & stop_after_attempt(len(self._addresses)),
+            wait=self._wait,
             before_sleep=None if waiting is None else lambda _: waiting(),
             reraise=True,
         )
         try:
-            return attempts(self._once, method, path, missing, request)
+            return attempts(self._attempt, method, path, missing, request)
         except _Again as again:
             raise again.error from None
 
-    def _once(
+    def _wait(self, state: RetryCallState) -> float:
+        """The retry delay: none for an untried address, then what the server asks for, or exponential backoff."""
+        error = state.outcome.exception() if state.outcome is not None else None
+        assert isinstance(error, _Again)
+        if error.is_outage and state.attempt_number < len(self._addresses):
+            return 0.0
+        return error.after if error.after is not None else min(5.0, 0.1 * 2.0**state.attempt_number)
+
+    def _attempt(
         self, method: str, path: str, missing: bool, request: dict[str, Any]
     ) -> tuple[bytes, httpx.Headers]:
+        # Threads that fail at the same address all choose the same successor.
+        position = self._current
         try:
-            with self._client.stream(method, path, **request) as response:
+            return self._once(self._addresses[position], method, path, missing, request)
+        except _Again as again:
+            if again.is_outage and self._current == position:
+                self._current = (position + 1) % len(self._addresses)
+            raise
+
+    def _once(
+        self, address: _Address, method: str, path: str, missing: bool, request: dict[str, Any]
+    ) -> tuple[bytes, httpx.Headers]:
+        try:
+            with address.client.stream(method, path, **request) as response:
                 data = bytearray()
                 for chunk in response.iter_bytes():
                     data += chunk
@@ -162,24 +200,38 @@ class Http:
                             f"The answer of {self._url} is longer than {MAX_ANSWER:,} bytes."
                         )
         except (httpx.TransportError, SOCKSError) as error:
-            raise self._failure(error) from None
+            raise _failure(address, error) from None
         if response.is_success:
             return bytes(data), response.headers
         if response.status_code == 404 and missing:
             return b"", response.headers
         error_ = _refusal(response.status_code, bytes(data))
         if response.status_code in _BUSY:
-            raise _Again(error_, _seconds(response.headers.get("retry-after", "")))
+            after = _seconds(response.headers.get("retry-after", ""))
+            raise _Again(error_, after, is_outage=response.status_code != 429)
         raise error_
 
-    def _failure(self, error: Exception) -> Unreachable | _Again:
-        what = f"The server {self._url} cannot be reached."
-        if problem := certificate_problem(error):
-            return Unreachable(what, why=problem.why, todo=problem.todo)
-        todo = "Check the address and the network, then try again."
-        if self._proxy is not None:
-            todo = f"Check the proxy {self._proxy.url.netloc.decode()}, or add the server's host to NO_PROXY."
-        return _Again(Unreachable(what, why=f"The connection says: {error}.", todo=todo), None)
+
+def _open_address(url: str, token: str | None, tls: ssl.SSLContext | None) -> _Address:
+    client = client_for(
+        url,
+        tls,
+        base_url=url,
+        headers={} if token is None else {"Authorization": f"Bearer {token}"},
+        timeout=httpx.Timeout(30.0, connect=5.0),
+        event_hooks={"request": [_go_on_with_trace]},
+    )
+    return _Address(url, proxy_for(url), client)
+
+
+def _failure(address: _Address, error: Exception) -> Unreachable | _Again:
+    what = f"The server {address.url} cannot be reached."
+    if problem := certificate_problem(error):
+        return Unreachable(what, why=problem.why, todo=problem.todo)
+    todo = "Check the address and the network, then try again."
+    if address.proxy is not None:
+        todo = f"Check the proxy {address.proxy.url.netloc.decode()}, or add the server's host to NO_PROXY."
+    return _Again(Unreachable(what, why=f"The connection says: {error}.", todo=todo), None)
 
 
 def _go_on_with_trace(request: httpx.Request) -> None:
@@ -188,13 +240,6 @@ def _go_on_with_trace(request: httpx.Request) -> None:
         from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
         TraceContextTextMapPropagator().inject(request.headers)
-
-
-def _wait(state: RetryCallState) -> float:
-    """The retry delay: what the server asks for, or else exponential backoff up to 5 seconds."""
-    error = state.outcome.exception() if state.outcome is not None else None
-    after = error.after if isinstance(error, _Again) else None
-    return after if after is not None else min(5.0, 0.1 * 2.0**state.attempt_number)
 
 
 def _seconds(text: str) -> float | None:
@@ -218,6 +263,11 @@ def _refusal(status: int, data: bytes) -> ZkpError:
         return Refused("The server does not accept the token.", slug, why=said, todo="Ask for a new one.")
     title = str(fields.get("title", f"The server answers with status {status}"))[:200]
     return Refused(f"{title}.", slug, why=said)
+
+
+def safe_urls(addresses: str) -> list[str]:
+    """`safe_url` of each address in a list that the user wrote, with commas between them."""
+    return [safe_url(address) for address in split_addresses(addresses)]
 
 
 def safe_url(url: str) -> str:

@@ -31,7 +31,7 @@ from zkp_nb.formats.records import (
     canonical_json,
     canonical_object,
 )
-from zkp_nb.ledger.http import AnswerTooLarge, Http, Refused, nonsense, safe_url
+from zkp_nb.ledger.http import AnswerTooLarge, Http, Refused, nonsense, safe_urls
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, Lineage, LoggedEntry, UnknownDataset, Verifier
 from zkp_nb.ledger.remote_records import RecordCache
@@ -56,7 +56,7 @@ class RemoteLedger:
     """A server's log. Safe to use from several threads.
 
     Args:
-        url: the server's address, "https://ledger.example.org".
+        url: the server's address, "https://ledger.example.org", or several of its addresses with commas between them.
         token: a JWT or an API key; None if the server allows anonymous reads.
         known: the reader's list of known logs; the user's own if None.
         pins: the file that records which log each server showed first; the user's own if None.
@@ -80,8 +80,8 @@ class RemoteLedger:
         tls: ssl.SSLContext | None = None,
         patience: float = PATIENCE,
     ) -> None:
-        self.url = safe_url(url)
-        self._http = Http(self.url, token, tls, patience)
+        self.url, *fallbacks = safe_urls(url)
+        self._http = Http(self.url, token, tls, patience, fallbacks)
         self._known = known if known is not None else KnownLogs.open()
         self._verification_key = verification_key
         self._newest = 0

@@ -32,7 +32,7 @@ from zkp_nb.errors import (
 )
 from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import ProofEntry, canonical_json
-from zkp_nb.ledger.http import Http, nonsense, safe_url
+from zkp_nb.ledger.http import Http, nonsense, safe_urls
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.ceremony import write_installed_bases
 from zkp_nb.proving.protocol import CommittedTable, Task
@@ -119,8 +119,8 @@ class RemoteProver:
         tls: ssl.SSLContext | None = None,
         patience: float = 60.0,
     ) -> None:
-        self.url = safe_url(url)
-        self._http = Http(self.url, token, tls, patience)
+        self.url, *fallbacks = safe_urls(url)
+        self._http = Http(self.url, token, tls, patience, fallbacks)
         self._patience = _PATIENCE_AT_WORK * patience
         self._tell: Callable[[str], object] | None = tell
         self._agreed = override()

@@ -45,10 +45,11 @@ from zkp_nb.proving.vault.vault import FILE_NAME
 from zkp_nb.receipt import Dataset, Receipt, without_project
 from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
-from zkp_nb.util.connection import Connection, current_connection
+from zkp_nb.util.connection import Connection, current_connection, split_addresses
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.known import KnownLogs
 from zkp_nb.verification.openings import AnyOpening, Opening
+from zkp_nb.verification.register.fetching import other_addresses
 from zkp_nb.verification.trust import Origin, setup_origin
 from zkp_nb.verification.verdict import AnyReceipt, read_receipt
 
@@ -186,7 +187,7 @@ class Project:
         """Returns a project that logs to a server's ledger. Openings stay in the local vault.
 
         Args:
-            url: the server's address, such as "https://ledger.example.org".
+            url: the server's address, such as "https://ledger.example.org", or several with commas between them.
             token: a JWT or an API key; None for a server that allows anonymous reading.
             prover: "local"; "remote" to prove on the server, which then sees the rows; or a `Distributed`.
             folder: as in `open`.
@@ -211,7 +212,9 @@ class Project:
         ledger = RemoteLedger(url, token, verification_key=prover.verification_key)
         project = cls(project_folder(folder), prover, ledger)
         is_remote = isinstance(prover, RemoteProver) and prover.url == ledger.url
-        project._connection = Connection(ledger.url, token, "remote" if is_remote else "local")
+        fallbacks = tuple(split_addresses(url)[1:] or other_addresses(ledger.url))
+        chosen = "remote" if is_remote else "local"
+        project._connection = Connection(ledger.url, token, chosen, fallbacks=fallbacks)
         return project
 
     def __repr__(self) -> str:

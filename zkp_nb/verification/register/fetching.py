@@ -20,10 +20,21 @@ from zkp_nb.formats.methods.ledger import server_of
 from zkp_nb.util.connection import current_connection
 
 _SECONDS: Final = 15
+_UNAVAILABLE: Final = (502, 503, 504)
 
 
 def fetch_history(address: str, reference: str, challenge: str) -> tuple[int, bytes]:
     """Returns the HTTP status and the body of the ledger's answer. Raises `LedgerError` if there is none."""
+    *earlier, last = [address, *other_addresses(address)]
+    for candidate in earlier:
+        with suppress(LedgerError):
+            status, body = _fetch(candidate, reference, challenge)
+            if status not in _UNAVAILABLE:
+                return status, body
+    return _fetch(last, reference, challenge)
+
+
+def _fetch(address: str, reference: str, challenge: str) -> tuple[int, bytes]:
     asking = request.Request(f"{address}/register/{reference}/history?challenge={challenge}")
     token = (current_connection().token or "").strip()
     if is_own_server(address) and re.fullmatch("[!-~]+", token):
@@ -42,7 +53,22 @@ def fetch_history(address: str, reference: str, challenge: str) -> tuple[int, by
 
 def is_own_server(address: str) -> bool:
     """Whether ZKP_NB_SERVER names this server. Only then does it get the token: anyone can write an address."""
-    return server_of(current_connection().server) == server_of(address)
+    return server_of(address) in _own_servers()
+
+
+def other_addresses(address: str) -> list[str]:
+    """The other addresses that ZKP_NB_SERVER lists for this server, each with the namespace of `address`."""
+    if not is_own_server(address):
+        return []
+    namespace = re.search(r"/namespaces/[a-z0-9-]+$", address.rstrip("/"))
+    suffix = namespace[0] if namespace else ""
+    return [server + suffix for server in _own_servers() if server != server_of(address)]
+
+
+def _own_servers() -> list[str]:
+    connection = current_connection()
+    fallbacks = connection.fallbacks if connection.server else ()
+    return [server_of(address) for address in (connection.server, *fallbacks)]
 
 
 def _opener(address: str) -> request.OpenerDirector:
