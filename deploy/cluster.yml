@@ -1,4 +1,13 @@
 # Lays out the ledger's cluster and updates it. Each run restarts the machines, one after the other.
+- name: Before anything is changed
+  hosts: ledger
+  any_errors_fatal: true
+  gather_facts: false
+  tasks:
+    - name: Check the regions
+      ansible.builtin.import_role: {name: ledger, tasks_from: regions}
+      tags: regions
+
 - name: One machine at a time
   hosts: ledger
   serial: "{{ together | default(1) }}"

@@ -3,7 +3,7 @@ ledger:
   hosts:
     ledger-1: {address: 10.0.0.1}   # on which the machines reach each other; IPv4
     ledger-2: {address: 10.0.0.2}
-    ledger-3: {address: 10.0.0.3}
+    ledger-3: {address: 10.0.0.3}   # to survive the loss of a region, give each another `ledger_region: NAME`
   vars: &all
     ansible_host: "{{ address }}"
     ansible_user: root

@@ -10,6 +10,7 @@ import sys
 import tomllib
 from pathlib import Path
 
+import pytest
 import yaml
 
 from deploy.make_secrets import make
@@ -85,3 +86,61 @@ def test_systemd_takes_every_unit(tmp_path: Path) -> None:
     words = [services.program("systemd-analyze"), "verify", "--man=no", *tmp_path.iterdir()]
     ended = subprocess.run(words, capture_output=True, text=True)
     assert (ended.returncode, ended.stderr) == (0, "")
+
+
+def in_regions(*regions: str, **settings: object) -> dict:
+    inventory = yaml.safe_load((ROOT / "deploy/inventory.example.yml").read_text())
+    for machine, region in zip(inventory["ledger"]["hosts"].values(), regions, strict=False):
+        machine["ledger_region"] = region
+    inventory["ledger"]["vars"] |= settings
+    return inventory
+
+
+BUCKET = {"s3_endpoint": "https://s3", "s3_bucket": "b"}
+
+
+@pytest.mark.parametrize(
+    ("inventory", "refusal"),
+    [
+        (in_regions(), ""),
+        (in_regions("a", "b", "c", **BUCKET), ""),
+        (in_regions("a", "b", "c", **BUCKET, s3_region="b", s3_replicated=True), ""),
+        (in_regions("a", "b", "c", **BUCKET, s3_region="b"), "The backups could be lost with one region"),
+        (in_regions("a", "b", "c", backups=True), "The backups could be lost with one region"),
+        (in_regions("a", "b", "a", **BUCKET), "Without the region a, etcd has no majority."),
+    ],
+)
+@pytest.mark.slow("cluster", one_in=3)
+def test_the_playbook_refuses_an_indispensable_region(tmp_path: Path, inventory: dict, refusal: str) -> None:
+    (tmp_path / "inventory.yml").write_text(yaml.safe_dump(inventory))
+    words = ["-i", tmp_path / "inventory.yml", "-c", "local", "--tags=regions", ROOT / "deploy/cluster.yml"]
+    ended = subprocess.run(
+        [sys.executable, "-m", "ansible", "playbook", *words], capture_output=True, text=True
+    )
+    assert bool(ended.returncode) == bool(refusal), ended.stdout + ended.stderr
+    assert refusal in ended.stdout
+
+
+@pytest.mark.parametrize(
+    ("regions", "problems"),
+    [
+        ("abc", []),
+        ("ab", ["No region is given for 2"]),
+        ("aab", ["Without the region a, etcd", "The region a has 0 and 1, which could be the primary"]),
+        ("aabcd", ["The region a has 0 and 1"]),
+    ],
+)
+def test_each_fault_of_a_layout_is_named(regions: str, problems: list[str]) -> None:
+    machines = {str(number): f"10.0.0.{number}" for number in range(max(3, len(regions)))}
+    topology = Topology.of_machines(machines, regions=dict(zip(machines, regions, strict=False)))
+    for problem, beginning in zip(topology.region_problems(), problems, strict=True):
+        assert problem.startswith(beginning)
+
+
+def test_regions_get_longer_timeouts_and_their_own_node(tmp_path: Path) -> None:
+    inventory = in_regions("a", "b", "c", election_timeout_ms=3000)
+    files = render(tmp_path, inventory, make(inventory, {}))["ledger-2"]
+    timeouts = yaml.safe_load(files["/etc/zkp-ledger/patroni.yml"])["bootstrap"]["dcs"]
+    assert (timeouts["retry_timeout"], timeouts["ttl"]) == (12, 26)
+    stand_ins = re.findall(r"server (\S+):8080 .* backup;", files["/etc/zkp-ledger/nginx.conf"])
+    assert stand_ins == ["10.0.0.1", "10.0.0.3"]

@@ -5,7 +5,7 @@
 cluster_id: zkp-ledger
 node_role: member
 requests_per_minute: 1000     # of each caller, exactly; nginx lets an address have six times as many
-election_timeout_ms: 1000     # of etcd: how long its leader may be silent
+election_timeout_ms: 1000     # of etcd: how long its leader may be silent; at least ten round trips between regions
 node_settings: {}             # more variables for the nodes, see docs/server.md
 upgrade: false                # whether this run also takes newer Debian packages
 together: 1                   # how many machines are changed at once; more than one only while nobody needs the cluster
@@ -16,6 +16,7 @@ powers: ""                    # a file of `zkp ceremony` on this machine: the se
 s3_endpoint: ""
 s3_bucket: ""
 s3_region: us-east-1
+s3_replicated: false          # whether the bucket is replicated to another region
 s3_authority: ""              # a file on the machines, if the S3 server's certificate is your own
 s3_retention_days: 90
 s3_timeout_seconds: 30        # after so long without an answer, S3 counts as failed
@@ -36,6 +37,7 @@ slack_webhook_url: ""         # receives every alert; belongs into the vault
 pagerduty_routing_key: ""     # receives pages, and tickets too if there is no Slack; belongs into the vault
 pagerduty_url: https://events.pagerduty.com/v2/enqueue
 scrape_seconds: 15
+metrics_retention_days: 32    # the availability is that of 30 days
 # Who reads metrics without TLS: "local" or "anywhere". Without a group `monitoring`, your own Prometheus may.
 plain_metrics: "{{ 'local' if endpoints.prometheus else 'anywhere' }}"
 alert_time_scale: 1           # multiplies every waiting time and window of the alerts; below 1 for drills
@@ -47,8 +49,12 @@ nginx_workers: auto
 # Open between the machines only; that of Prometheus to its own machine only. The defaults are in topology.py.
 ports: "{{ 'PORTS' | ledger_constant }}"
 probes: "{{ 'PROBES' | ledger_constant }}"
-# For each kind of port, who listens on it: [{name, host, port, address, weight}]. A machine may have a `weight`.
+# For each kind of port, who listens on it: [{name, host, port, address, weight, region}].
+# A machine may have a `weight` and a `ledger_region`.
 endpoints: "{{ groups | ledger_endpoints(hostvars, ports) }}"
+has_regions: "{{ endpoints.postgres | selectattr('region') | list | length > 0 }}"
+# How long a primary waits for etcd. Between regions, that must outlast an election and a new connection to each member.
+patroni_retry_seconds: "{{ 3 + (3 * election_timeout_ms | int / 1000) | round(0, 'ceil') | int if has_regions else 3 }}"
 listen: "{{ address }}"       # the address that services bind to
 trusted_proxies: "{{ endpoints.public | map(attribute='host') | unique | list }}"
 # Addresses or networks that may connect to PostgreSQL.
@@ -157,7 +163,7 @@ monitoring_services:
     user: "{{ users.prometheus }}"
     run: >-
       /usr/bin/prometheus --config.file={{ etc }}/prometheus.yml --storage.tsdb.path={{ state }}/prometheus
-      --web.listen-address=127.0.0.1:{{ ports.prometheus }}
+      --storage.tsdb.retention.time={{ metrics_retention_days }}d --web.listen-address=127.0.0.1:{{ ports.prometheus }}
   - name: prometheus-alertmanager
     user: "{{ users.prometheus }}"
     run: >-

@@ -37,6 +37,7 @@ class Endpoint(TypedDict):
     port: int
     address: str
     weight: int
+    region: str
 
 
 @dataclass(frozen=True)
@@ -48,12 +49,14 @@ class Member:
         host: IPv4 address or DNS name by which the other members reach it.
         ports: what it listens on. A member runs exactly the services whose ports it has.
         weight: its node's share of the requests.
+        region: where it is, if the cluster is to survive the loss of a region.
     """
 
     name: str
     host: str
     ports: Mapping[Port, int]
     weight: int = 1
+    region: str = ""
 
 
 @dataclass(frozen=True)
@@ -69,6 +72,7 @@ class Topology:
         monitoring: Mapping[str, str] | None = None,
         ports: Mapping[Port, int] = PORTS,
         weights: Mapping[str, int] | None = None,
+        regions: Mapping[str, str] | None = None,
     ) -> "Topology":
         """Returns a cluster of equal machines, given their addresses by name. A machine may be in both groups."""
         numbers, monitoring = {**PORTS, **ports}, monitoring or {}
@@ -76,7 +80,8 @@ class Topology:
         for name, host in {**ledger, **monitoring}.items():
             its = (LEDGER_PORTS if name in ledger else ()) + (MONITORING_PORTS if name in monitoring else ())
             weight = (weights or {}).get(name, 1)
-            members.append(Member(name, host, {port: numbers[port] for port in its}, weight))
+            region = (regions or {}).get(name, "")
+            members.append(Member(name, host, {port: numbers[port] for port in its}, weight, region))
         return cls(tuple(members))
 
     def member(self, name: str) -> Member:
@@ -88,8 +93,37 @@ class Topology:
         found: dict[Port, list[Endpoint]] = {port: [] for port in PORTS}
         for each in self.members:
             for port, number in each.ports.items():
-                address = f"{each.host}:{number}"
-                found[port].append(
-                    Endpoint(name=each.name, host=each.host, port=number, address=address, weight=each.weight)
+                endpoint = Endpoint(
+                    name=each.name,
+                    host=each.host,
+                    port=number,
+                    address=f"{each.host}:{number}",
+                    weight=each.weight,
+                    region=each.region,
                 )
+                found[port].append(endpoint)
         return found
+
+    def region_problems(self) -> list[str]:
+        """Returns why the loss of one region could stop the ledger or lose entries; nothing if none is named."""
+        servers = [member for member in self.members if member.ports.keys() & {"etcd", "postgres"}]
+        if not any(member.region for member in servers):
+            return []
+        if unplaced := [member.name for member in servers if not member.region]:
+            return [f"No region is given for {' and '.join(unplaced)}, but for the other machines."]
+        problems = []
+        voters = [member for member in servers if "etcd" in member.ports]
+        for region in sorted({member.region for member in servers}):
+            remaining = [member for member in voters if member.region != region]
+            if 2 * len(remaining) <= len(voters):
+                problems.append(f"Without the region {region}, etcd has no majority.")
+            # Patroni may choose any standby as the synchronous one.
+            names = [
+                member.name for member in servers if member.region == region and "postgres" in member.ports
+            ]
+            if len(names) > 1:
+                problems.append(
+                    f"The region {region} has {' and '.join(names)},"
+                    " which could be the primary and its synchronous standby."
+                )
+        return problems

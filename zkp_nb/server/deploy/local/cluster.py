@@ -76,10 +76,11 @@ class LocalCluster:
         *,
         addresses: Mapping[str, str] = layout.LOOPBACK,
         launchers: Mapping[str, list[str]] | None = None,
+        regions: Mapping[str, str] | None = None,
     ) -> LocalCluster:
         """Creates a cluster in a new or empty folder, and does not start it. See `layout.Description`."""
         programs.check_machine()
-        layout.create(folder.resolve(), variables or {}, addresses, launchers or {})
+        layout.create(folder.resolve(), variables or {}, addresses, launchers or {}, regions)
         return cls(folder)
 
     def every(self, name: str) -> list[Service]:

@@ -45,6 +45,7 @@ class Description(BaseModel):
         variables: override `defaults.yml`.
         secrets: what the Ansible vault would hold.
         launchers: for a machine in a network namespace, the command prefix that enters it.
+        regions: of the machines, by name, if they stand for machines in different regions.
     """
 
     version: Literal[1] = 1
@@ -53,6 +54,7 @@ class Description(BaseModel):
     variables: dict[str, Any]
     secrets: dict[str, Any]
     launchers: dict[str, list[str]]
+    regions: dict[str, str] = {}
 
     @property
     def machines(self) -> dict[str, str]:
@@ -61,7 +63,8 @@ class Description(BaseModel):
 
     def configuration(self, folder: Path, machine: str, **more: Any) -> Configuration:
         """Returns the configuration of one machine, with all its files under `folder`."""
-        topology = Topology.of_machines(self.machines, {MONITOR: self.addresses[MONITOR]}, self.ports)
+        monitoring = {MONITOR: self.addresses[MONITOR]}
+        topology = Topology.of_machines(self.machines, monitoring, self.ports, regions=self.regions)
         here = folder / machine
         local = {
             "etc": str(here), "units": str(here), "state": str(here / "state"), "ports": self.ports,
@@ -94,6 +97,7 @@ def create(
     variables: Mapping[str, Any],
     addresses: Mapping[str, str],
     launchers: Mapping[str, list[str]],
+    regions: Mapping[str, str] | None = None,
 ) -> None:
     """Describes a new cluster, with free ports and new secrets."""
     check_new_folder(folder)
@@ -108,6 +112,7 @@ def create(
         variables=dict(variables),
         secrets=make(inventory, {}),
         launchers=dict(launchers),
+        regions=dict(regions or {}),
     )
     write(folder, description)
 
